@@ -44,18 +44,24 @@ CONCERNED: dict[str, list[str]] = {
     **{
         f"{_HANDOVER}/{name}.py": [f"{_UNIT}/module_utils/handover/test_{test}.py" for test in tests.split()]
         for name, tests in {
+            "after": "after receipt",
             "host": "host first_leader runtime old_nodes",
             "node": "node host",
             "election": "election host",
+            "launch": "launch",
             "messages": "messages runtime",
+            "program": "receipt after launch old_nodes runtime hostile_accounts",
             "protocol": "coordinator participant messages",
             "record": "heard record host",
+            "removal": "launch",
             "runtime": "runtime hostile_accounts",
+            "settings": "launch receipt host runtime",
         }.items()
     },
     **{
         f"plugins/module_utils/{name}.py": [f"{_UNIT}/module_utils/{test}.py" for test in tests.split()]
         for name, tests in {
+            "_member/apart": "test_seal",
             "_member/seal": "test_raft_dir test_seal",
             "_member/fence": "test_fence",
             "_member/store": "test_store test_raft_dir test_member_unit",

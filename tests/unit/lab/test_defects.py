@@ -49,5 +49,10 @@ def test_every_defect_of_the_product_can_be_compiled_and_its_tests_exist(path: s
         assert (CHECKOUT / test.partition("::")[0]).is_file()
 
 
+def test_no_file_of_the_handover_is_left_out() -> None:
+    files = (CHECKOUT / "plugins/module_utils/_handover").glob("[!_]*.py")
+    assert {str(path.relative_to(CHECKOUT)) for path in files} - defects.CONCERNED.keys() == set()
+
+
 def test_a_seed_gives_the_same_defects_again() -> None:
     assert defects.choose(20, 7) == defects.choose(20, 7) != defects.choose(20, 8)

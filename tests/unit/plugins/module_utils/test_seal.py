@@ -45,7 +45,11 @@ seen = {{"home": str(home), "arguments": arguments, "settings": (home / "config"
 (place / "seen").write_text(json.dumps(seen))
 if (place / "complaint").exists():
     sys.exit("Error: " + (place / "complaint").read_text())
-(place / "raft" / "raft-log.db").write_bytes(bytes.fromhex("{SEALED_LOG.hex()}"))
+if (place / "own").exists():
+    (home / (place / "own").read_text()).mkdir()
+raft = pathlib.Path([word for word in arguments if word.startswith("--evnode.raft.raft_dir=")][-1].partition("=")[2])
+raft.mkdir(exist_ok=True)
+(raft / "raft-log.db").write_bytes(bytes.fromhex("{SEALED_LOG.hex()}"))
 with socket.create_server(("127.0.0.1", @PORT@)) as port:
     while True:
         link, _peer = port.accept()
@@ -102,6 +106,16 @@ def test_the_node_runs_once_in_raft_mode_with_a_home_and_a_signer_that_vanish(jo
     os.unlink(tmp_path / "seen")
     assert seal.seal(joiner)[0] is False
     assert not (tmp_path / "seen").exists()
+
+
+def test_what_a_program_keeps_in_its_home_is_found_out_once_for_each_program(joiner, tmp_path):
+    joiner.profile["binary_sha256"] = "first"
+    assert apart.data_in_home(joiner, ROOT) == []
+    (tmp_path / "own").write_text("executor")
+    assert apart.data_in_home(joiner, ROOT) == []
+    joiner.profile["binary_sha256"] = "second"
+    assert apart.data_in_home(joiner, ROOT) == ["executor"]
+    assert not os.path.exists(joiner.raft_dir)
 
 
 def test_a_node_that_ends_is_reported_with_its_error_and_can_be_sealed_later(joiner, tmp_path):

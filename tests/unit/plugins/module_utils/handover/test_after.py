@@ -6,7 +6,9 @@
 
 from __future__ import annotations
 
+import dataclasses
 import os
+import socket
 import subprocess
 
 import pytest
@@ -38,6 +40,37 @@ def test_a_member_shows_the_first_block_on_top_of_the_last_one(cluster):
     assert found["healthy"] and found["height"] > 20
     assert found["parent"] == "h20"
     assert found["block_time_ns"] == {height: height * 10**9 for height in range(12, 22)}
+
+
+def test_a_member_names_the_hash_of_the_first_block_its_role_and_its_port(cluster):
+    node = cluster[1]
+    node.chain.go_on = lambda: None
+    with socket.create_server(("127.0.0.1", 0)) as port:
+        node.settings = dataclasses.replace(node.settings, raft_address=f"127.0.0.1:{port.getsockname()[1]}")
+        node.height = 21
+        found = watch(node)
+    assert (found["hash_next"], found["leader"], found["raft_port_open"], found["restarts"]) == ("h21", True, True, 0)
+    # Only the newest header has its own hash, an older one is known by its child.
+    node.height, cluster[0].height = 22, 23
+    found = watch(node)
+    assert (found["hash_next"], found["leader"], found["raft_port_open"]) == ("h21", False, False)
+
+
+def test_a_node_that_has_the_next_block_and_is_no_member_has_not_joined(cluster):
+    node = cluster[1]
+    node.chain.go_on = lambda: None
+    node.runs_as, node.height = "follower", 21
+    found = watch(node)
+    assert not found["healthy"] and "height 21, no Raft answer" in found["problem"]
+
+
+def test_after_an_abort_the_longest_time_between_the_newest_blocks_is_told(tmp_path):
+    node = Node(Chain(height=2), member(tmp_path, health=60))
+    node.chain.go_on = lambda: None
+    heights = iter((2, 3))
+    node.state = lambda: {"height": next(heights)}
+    node.block = lambda height: {"time_ns": {1: 1.0, 2: 2.0, 3: 6.26}[height] * 1e9}
+    assert watch(node, "aborted")["gap_s"] == 4.3
 
 
 def test_another_parent_is_another_history(cluster):

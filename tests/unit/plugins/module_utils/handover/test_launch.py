@@ -94,6 +94,22 @@ def test_what_is_left_of_a_handover_that_was_killed_while_it_cleaned_up_does_not
     assert record.begin(settings) == Begin() and record.heard(settings, set()) == set()
 
 
+def test_a_handover_runs_now_and_after_a_boot_and_knows_the_mode_to_return_to(settings, node):
+    launch.start(dataclasses.replace(settings, was=""), KEY, run=node)
+    own = [command.split()[1] for command in node.commands if command.endswith(settings.own_unit)]
+    assert own[-2:] == ["enable", "start"]
+    assert launch.under_way(settings.state).was == "single"
+    assert os.stat(settings.folder).st_mode & 0o777 == 0o700
+
+
+def test_a_rehearsal_finds_a_handover_and_leaves_it(settings, node):
+    assert not launch.end(settings.state, run=node)
+    launch.start(settings, KEY, run=node)
+    assert launch.end(settings.state, check=True, run=node) and launch.under_way(settings.state)
+    assert launch.end(settings.state, run=node) and not launch.under_way(settings.state)
+    assert any(command.startswith("systemctl disable") for command in node.commands)
+
+
 def test_a_unit_that_systemd_remembers_as_failed_is_no_obstacle(settings, node):
     failed = {settings.own_unit}
 

@@ -56,6 +56,7 @@ def test_a_single_sequencer_becomes_a_cluster_and_a_single_one_again(tmp_path):
         assert (own["healthy"], own["parent"]) == (True, own["hash"])
         assert own["parts"].keys() >= {"arm_s", "agree_s", "commit_s", "first_block_s"}, own["parts"]
         assert "start_s" in receipts["node-2"]["parts"]
+        assert all(node.enabled for node in fleet.nodes.values()), "a boot has to start them"
         assert not os.path.exists(fleet.settings["node-1"].folder), "with the key in it"
         done = [said for said in fleet.nodes["node-1"].commands if "nft" in said or said.startswith("systemctl stop")]
         assert done.index("systemctl stop -- ev-node.service") > 0 and done[-1].startswith("nft delete")

@@ -1,0 +1,99 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the handover's process writes into its receipt once the outcome is known, and when it lets clients in again."""
+
+from __future__ import annotations
+
+import json
+import os
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, program
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Finish
+from tests.unit.plugins.conftest import journal
+from tests.unit.plugins.module_utils.handover.made_up import KEY, Chain, Node, machine, member
+
+CALLED_OFF = Finish("aborted", "node-3: connection lost")
+
+
+def ending(node, *, n=0, digest="", marks=None):
+    """The process on this node's host, whose state machine has come to its end."""
+    handover = program.Handover(node.settings)
+    handover.machine = machine(node.settings, node)
+    state = SimpleNamespace(n=n, hash=digest)
+    handover.runtime = SimpleNamespace(driver=SimpleNamespace(state=state), marks=marks or {})
+    return handover
+
+
+def test_the_outcome_is_on_disk_before_the_wait_for_a_block_and_final_after_it(tmp_path):
+    node = Node(Chain(), member(tmp_path))
+    meanwhile, state = [], node.state
+    node.state = lambda: meanwhile.append(launch.receipt(node.settings)) or state()
+    ending(node, n=20, digest="h20").ended(CALLED_OFF)
+    assert (meanwhile[0]["outcome"], meanwhile[0]["final"]) == ("aborted", False)
+    found = launch.receipt(node.settings)
+    assert (found["final"], found["healthy"], found["n"], found["hash"]) == (True, True, 20, "h20")
+    assert [entry["event"] for entry in journal(node.settings.journal)] == ["handover_closed"]
+
+
+def test_without_a_last_block_the_receipt_names_none(tmp_path):
+    node = Node(Chain(), member(tmp_path, "node-2"))
+    ending(node).ended(CALLED_OFF)
+    found = launch.receipt(node.settings)
+    assert (found["n"], found["hash"], "problem" in found) == (None, None, False)
+
+
+def test_a_member_that_went_back_without_its_newest_blocks_says_so(tmp_path):
+    node = Node(Chain(), member(tmp_path, "node-2", to="single"))
+    handover = ending(node)
+    handover.machine.behind = "its store is at block 17"
+    handover.ended(CALLED_OFF)
+    assert launch.receipt(node.settings)["problem"] == "its store is at block 17"
+
+
+@pytest.mark.parametrize(
+    ("earlier", "stays"), [({"final": True}, True), ({"final": False}, False), ({"final": True, "run": "old"}, False)]
+)
+def test_a_process_that_was_started_again_leaves_the_final_receipt_of_its_run(tmp_path, earlier, stays):
+    node = Node(Chain(), member(tmp_path, "node-2"))
+    with open(node.settings.receipt, "w", encoding="utf-8") as receipt:
+        json.dump({"run": node.settings.run, "reason": "of before", **earlier}, receipt)
+    ending(node).ended(CALLED_OFF)
+    assert launch.receipt(node.settings)["reason"] == ("of before" if stays else CALLED_OFF.reason)
+
+
+@pytest.mark.parametrize(
+    ("name", "goes_on", "named_by_operator", "opened"),
+    [
+        ("node-1", True, True, True),
+        ("node-1", False, True, False),
+        ("node-1", False, False, True),
+        ("node-2", False, True, True),
+    ],
+)
+def test_clients_stay_out_where_the_chain_does_not_go_on(tmp_path, name, goes_on, named_by_operator, opened):
+    """A transaction that is accepted then would be lost with the next stop of the node."""
+    changes = {"intake_ports": (9090,), "intake_required": named_by_operator, "health": 60 if goes_on else 0}
+    node = Node(Chain(block_time=0.05 if goes_on else 1000), member(tmp_path, name, **changes))
+    ending(node).ended(CALLED_OFF)
+    assert any(command.startswith("nft delete") for command in node.commands) is opened
+
+
+def test_only_parts_that_have_begun_and_ended_have_a_duration(tmp_path):
+    marks = {"freeze": 10.0, "block": 10.0, "frozen": 12.0, "paused": 11.0, "agreed": 12.25, "told": 14, "started": 13}
+    parts = ending(Node(Chain(), member(tmp_path)), marks={**marks, "asked": 11.0}).parts()
+    parts.pop("arm_s", None)  # it begins with the process
+    assert parts == {"wait_block_s": 0.0, "last_block_s": 2.0, "agree_s": 0.25}
+
+
+def test_a_process_that_cannot_write_ends_with_an_error_and_leaves_the_handover_to_its_next_start(tmp_path, capsys):
+    settings = member(tmp_path)
+    launch.start(settings, KEY, run=Node(Chain(), settings))
+    os.mkdir(os.path.join(settings.folder, "record.json"))
+    assert program.main([settings.folder]) == 1
+    assert "record.json" in capsys.readouterr().err
+    assert launch.under_way(settings.state).run == settings.run
