@@ -134,7 +134,9 @@ def power_on(host: Host, image: Path) -> None:
     if os.environ.get("LAB_PREPARED"):
         kept = image.parent / "compiled"
         kept.mkdir(exist_ok=True)
-        argv += [f"--bind={kept}:/var/cache/lab-python", f"--bind-ro={Path(__file__).parent / 'prepared'}:{PREPARED}"]
+        source = Path(__file__).parent / "prepared"
+        argv += [f"--bind={kept}:/var/cache/lab-python", f"--bind-ro={source}:{PREPARED}"]
+        argv += [f"--bind-ro={source / 'kept_code.pth'}:/usr/lib/python3/dist-packages/kept_code.pth"]
         argv += [f"--bind-ro={Path(ansible.__file__).parent}:{PREPARED}-packages/ansible"]
     env = {"PATH": PATH, "LC_ALL": "C", "SYSTEMD_NSPAWN_LOCK": "0"}
     processes.start(argv, record=host.record, log=host.console, env=env, cgroups=cgroups(host, create=True))

@@ -3,20 +3,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run Ansible's modules on a lab host in copies of one process, which has imported most of what they need.
 
-A module would spend most of its time on the start of Python and on these imports. What is left to import comes in a zip
-file, which Python would compile anew for each task; the compiled code is kept in a folder that all hosts share.
+A module would spend most of its time on the start of Python and on imports from the zip file in which it comes. This
+process imports the zip file of the collection's module ``combined`` once, and only a task that brings the very same
+file gets these imports.
 """
 
 from __future__ import annotations
 
 import _imp
 import atexit
+import base64
+import contextlib
 import ctypes
-import functools
 import gc
 import importlib
 import io
-import marshal
 import os
 import re
 import signal
@@ -24,49 +25,93 @@ import sys
 import threading
 import traceback
 import types
-import zipimport
+import zipfile
 from collections.abc import Callable
 
-# A folder of the lab machine, see lab/machine.py.
-CODE = "/var/cache/lab-python"
 # What the modules of this collection import beside Ansible's own code.
 _LIBRARY = """
     asyncio concurrent.futures contextlib ctypes errno fcntl fnmatch glob grp hmac http.client ipaddress itertools math
     mmap queue random resource secrets selectors socket ssl stat tarfile threading urllib.parse zipfile
 """
 _PIDFD_GETFD = 438
+_COMBINED = b"ansible_collections.evnode.sequencer_ha.plugins.modules.combined'"
+_ARCHIVE_BEGINS = re.compile(rb"(?:zip_data=|ZIPDATA = )'")
 
-_compile = zipimport._compile_source  # type: ignore[attr-defined]
+Modules = dict[str, types.ModuleType]
 
 
-@functools.lru_cache(maxsize=1)  # Python asks twice for each module: for its file, and to run it
-def compiled(path: str, source: bytes) -> types.CodeType:
-    """Return the code of a source file in a zip file, compiled by this process or by an earlier one."""
-    kept = f"{CODE}/{sys.implementation.cache_tag}-{len(source)}-{_imp.source_hash(0, source).hex()}"
-    code: types.CodeType
+def import_apart(path: str, names: list[str]) -> Modules:
+    """Import from a folder or a zip file, and return the modules of Ansible and of collections without keeping them."""
+    sys.path.insert(0, path)
     try:
-        with open(kept, "rb") as file:
-            code = marshal.loads(file.read())  # from a file it would take each number in a call of its own
-        _imp._fix_co_filename(code, path)  # type: ignore[attr-defined]
-        return code
-    except OSError:
-        code = _compile(path, source)
-    unfinished = f"{kept}.{os.urandom(8).hex()}"
+        for name in names:
+            importlib.import_module(name)
+    finally:
+        sys.path.remove(path)
+        theirs = [name for name in sys.modules if name.partition(".")[0] in ("ansible", "ansible_collections")]
+        modules = {name: sys.modules.pop(name) for name in theirs}
+    # The collector would write to every object in each copy, and have the kernel copy all their pages.
+    gc.freeze()
+    return modules
+
+
+class Imports:
+    """What this process has imported for the programs that Ansible sends."""
+
+    def __init__(self, folder: str, packages: str) -> None:
+        self._folder = folder
+        self._ansible = import_apart(packages, ["ansible.release", "ansible.module_utils.basic"])
+        self._archives: dict[str, Modules] = {}
+
+    def update(self) -> None:
+        """Import the zip files that copies of this process have left."""
+        for name in os.listdir(self._folder):
+            path = f"{self._folder}/{name}"
+            if name.endswith(".zip") and path not in self._archives:
+                self._archives[path] = {}
+                # A task then imports it by itself, and says what is wrong with it.
+                with contextlib.suppress(Exception):
+                    self._archives[path] = import_apart(path, _module_utils(path))
+
+    def of(self, program: bytes) -> Modules:
+        """Return the modules that a program would import as they are here; leave its zip file for ``update``."""
+        begins = _ARCHIVE_BEGINS.search(program)
+        if begins and _COMBINED in program:
+            archive = program[begins.end() : program.index(b"'", begins.end())]
+            path = f"{self._folder}/{_imp.source_hash(0, archive).hex()}.zip"
+            if self._archives.get(path):
+                return self._archives[path]
+            if not os.path.exists(path):
+                _write(path, base64.b64decode(archive))
+        version = self._ansible["ansible.release"].__version__
+        # Another ansible-core sends its own.
+        return self._ansible if re.search(rb"_ansible_version\W+" + re.escape(version.encode()), program) else {}
+
+
+def _module_utils(path: str) -> list[str]:
+    with zipfile.ZipFile(path) as archive:
+        files = [name for name in archive.namelist() if "/plugins/module_utils/" in name]
+    return [name.removesuffix(".py").removesuffix("/__init__").replace("/", ".") for name in files]
+
+
+def _write(path: str, data: bytes) -> None:
+    unfinished = f"{path}.{os.urandom(8).hex()}"
     with open(unfinished, "wb") as file:
-        marshal.dump(code, file)
-    os.rename(unfinished, kept)
-    return code
+        file.write(data)
+    os.rename(unfinished, path)
 
 
-def serve(folder: str) -> int:
+def serve(folder: str, imports: Imports) -> int:
     """Wait for clients. This returns the process id of one in a copy of this process, and sends it the exit code."""
-    os.mkdir(folder, 0o700)
     os.mkfifo(f"{folder}/requests", 0o600)
-    with open(f"{folder}/pid", "w", encoding="ascii") as file:
-        file.write(f"{os.getpid()}\n")
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     with open(f"{folder}/requests", "r+b", buffering=0) as requests:
-        client = next(int(line) for line in io.BufferedReader(requests) if os.fork() == 0)
+        _write(f"{folder}/pid", f"{os.getpid()}\n".encode())
+        for line in io.BufferedReader(requests):
+            client = int(line)
+            imports.update()
+            if os.fork() == 0:
+                break
     signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     os.setsid()
     worker = os.fork()
@@ -97,18 +142,12 @@ def take_over(client: int) -> None:
 
 def main(folder: str) -> None:
     """Serve, and become each program that is asked for."""
-    zipimport._compile_source = compiled  # type: ignore[attr-defined]
-    sys.path[0] = f"{os.path.dirname(__file__)}-packages"
-    for name in ("ansible.release", "ansible.module_utils.basic", *_LIBRARY.split()):
+    for name in _LIBRARY.split():
         importlib.import_module(name)
-    gc.freeze()
-    take_over(serve(folder))
+    imports = Imports(folder, f"{os.path.dirname(__file__)}-packages")
+    take_over(serve(folder, imports))
     program = sys.stdin.buffer.read()
-    version = sys.modules["ansible.release"].__version__
-    if not re.search(rb"_ansible_version\W+" + re.escape(version.encode()), program):
-        # Of another ansible-core, which sends its own.
-        for name in [name for name in sys.modules if name.partition(".")[0] == "ansible"]:
-            del sys.modules[name]
+    sys.modules.update(imports.of(program))
     sys.argv[:], sys.path[0] = [""], ""
     module = sys.modules["__main__"] = types.ModuleType("__main__")
     os._exit(ended(lambda: exec(compile(program, "<stdin>", "exec"), module.__dict__)))
