@@ -21,11 +21,13 @@ import testinfra
 
 from lab import chain, fleet, network, traffic
 from lab.settings import CHECKOUT, MOST_HOSTS, Settings, from_environment
-from lab.trial.play import Controller, program
+from lab.trial.play import Controller, kept_modules, program
 
 _NOTES: list[str] = []
 # Half of what a scenario does is to start modules on hosts.
 os.environ["LAB_PREPARED"] = "1"
+# For Testinfra and the jobs of AWX, which start Ansible by themselves.
+os.environ.update(kept_modules(program("ansible-playbook"), CHECKOUT / "collections"))
 
 
 @pytest.fixture(scope="module")

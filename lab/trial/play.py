@@ -124,8 +124,8 @@ def program(name: str, environment: str = "") -> Path:
     return other if environment and other.exists() else Path(sys.executable).parent / name
 
 
-def _modules(ansible: Path, collections: Path) -> Path:
-    """Where runs with this ansible-core and these collections share the archives in which modules are sent."""
+def kept_modules(ansible: Path, collections: Path) -> dict[str, str]:
+    """Variables with which runs of this ansible-core and these collections share the archives that modules come in."""
     sources = sorted((collections / "ansible_collections/evnode/sequencer_ha/plugins").rglob("*.py"))
     # The archives have code of ansible-core in them, and an update writes its programs anew.
     digest = hashlib.sha256(f"{ansible} {ansible.stat().st_mtime_ns}".encode())
@@ -133,7 +133,7 @@ def _modules(ansible: Path, collections: Path) -> Path:
         digest.update(path.read_bytes())
     folder = CHECKOUT / "build" / "modules" / digest.hexdigest()[:16]
     folder.mkdir(parents=True, exist_ok=True)
-    return folder
+    return {"ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parent / "callback"), "LAB_MODULES": str(folder)}
 
 
 class Controller:
@@ -171,10 +171,7 @@ class Controller:
             "TMPDIR": str(self.tmp),
         }
         if os.environ.get("LAB_PREPARED"):
-            self.environment["ANSIBLE_CALLBACK_PLUGINS"] = str(Path(__file__).parent / "callback")
-            self.environment["LAB_MODULES"] = str(
-                _modules(self._program, Path(self.environment["ANSIBLE_COLLECTIONS_PATH"]))
-            )
+            self.environment.update(kept_modules(self._program, Path(self.environment["ANSIBLE_COLLECTIONS_PATH"])))
         self._number = 0
 
     def _inventory(self, settings: Mapping[str, object]) -> Path:

@@ -8,10 +8,15 @@ A run makes each archive anew, which takes it half a second or more, because it 
 
 from __future__ import annotations
 
+import contextlib
 import os
 
 from ansible import constants
 from ansible.plugins.callback import CallbackBase
+
+# Not in the plugin's constructor: the command `ansible`, which Testinfra uses, only imports this file.
+with contextlib.suppress(FileExistsError):
+    os.symlink(os.environ["LAB_MODULES"], os.path.join(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache"))
 
 
 class CallbackModule(CallbackBase):
@@ -20,7 +25,3 @@ class CallbackModule(CallbackBase):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
     CALLBACK_NAME = "kept_modules"
-
-    def __init__(self) -> None:
-        super().__init__()
-        os.symlink(os.environ["LAB_MODULES"], os.path.join(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache"))
