@@ -47,6 +47,12 @@ systemctl enable boot-without-rules.service >/dev/null 2>&1
 systemctl mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer fstrim.timer \
     man-db.timer console-getty.service systemd-networkd.service systemd-resolved.service >/dev/null 2>&1
 
+# Only the host that a scenario gives containers starts an engine at its boot, see lab/trial/container.py.
+for unit in containerd.service docker.service docker.socket podman-auto-update.service podman-auto-update.timer \
+    podman-restart.service podman.service podman.socket; do
+    [ ! -e "/usr/lib/systemd/system/$unit" ] || systemctl disable "$unit" >/dev/null 2>&1
+done
+
 # They look for boot options, disks and old scripts that no host here has, at every reload of systemd too.
 install -d /etc/systemd/system-generators
 for generator in /usr/lib/systemd/system-generators/*; do

@@ -24,9 +24,7 @@ cat > /etc/systemd/system/docker.service.d/lab.conf <<'UNIT'
 [Service]
 ExecStartPre=/bin/sh -c 'for path in /sys/fs/cgroup /sys/fs/cgroup/*/; do mount -o remount,bind,rw $path; done; true'
 UNIT
-systemctl daemon-reload
-systemctl reset-failed docker
-systemctl restart docker
+systemctl enable --quiet --now containerd.service docker.socket docker.service
 mkdir --parents /root/image/usr/bin /root/image/tmp /root/image/bin /root/image/lib /root/image/lib64
 cp @binary@ /root/image/usr/bin/evnode
 [ ! -e @client@ ] || cp @client@ /root/image/usr/bin/geth
@@ -63,6 +61,7 @@ _PODMAN = """
 mkdir --parents /etc/containers /root/image/usr/bin
 printf '[storage]\\ndriver="vfs"\\nrunroot="/run/containers/storage"\\ngraphroot="/var/lib/containers/storage"\\n' \\
     > /etc/containers/storage.conf
+systemctl enable --quiet podman-restart.service podman.service podman.socket
 cp @binary@ /root/image/usr/bin/evnode
 tar --create --directory=/root/image . | podman import - sequencer:1
 """
