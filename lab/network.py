@@ -81,8 +81,14 @@ def create(lab: Settings) -> None:
         )
     _refuse_taken_subnet(lab)
     destroy(lab)
-    commands = [f"netns add {lab.switch_netns}", *(f"netns add {host.netns}" for host in lab.hosts)]
-    commands += [
+    run(["ip", "netns", "add", lab.switch_netns])
+    with inside(Path("/run/netns") / lab.switch_netns):
+        # Namespaces that are made from here get a small table of sockets each. To list its own, a host would otherwise
+        # walk through that of the lab machine, which is sized for all of its memory. Linux has this since 6.1.
+        with contextlib.suppress(OSError):
+            Path("/proc/sys/net/ipv4/tcp_child_ehash_entries").write_text("8192", encoding="ascii")
+        run(["ip", "-batch", "-"], stdin="".join(f"netns add {host.netns}\n" for host in lab.hosts))
+    commands = [
         f"-n {lab.switch_netns} link add switch type bridge forward_delay 0 stp_state 0",
         f"-n {lab.switch_netns} link set switch up",
         f"link add {lab.uplink} type veth peer name uplink netns {lab.switch_netns}",
