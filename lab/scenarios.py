@@ -28,19 +28,9 @@ from lab.shell import end_on_sigterm
 _EVM = ("adopt", "evm", "images")
 # Longest first, so that the last one to end is not one that was begun last.
 _LONGEST = (
-    "hosts",
-    "evm",
-    "ports",
-    "chaos",
-    "running",
-    "released",
-    "migrate",
-    "copy",
-    "setups",
-    "adopt",
-    "images",
-    "account",
-)
+    "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "copy", "migrate",
+    "gates", "addresses", "alternative", "account", "adopted", "refusals", "history", "script",
+)  # fmt: skip
 
 
 class Result(NamedTuple):

@@ -53,7 +53,8 @@ def migrate(lab: Settings, controller: Controller, name: str) -> tuple[float, fl
 def test_a_sequencer_that_hangs_is_not_said_to_produce(lab: Settings, controller: Controller, staged: Outcome) -> None:
     first, unit = lab.hosts[0], f"{lab.layout.unit}.service"
     made = history.blocks(lab, first, 1, history.height(lab, first) or 0)
-    with controller.start("hangs", ["--tags", "cutover,verify"]) as run:
+    # No block comes, however long the run waits for one.
+    with controller.start("hangs", ["--tags", "cutover,verify", "-e", "evnode_health_timeout=12"]) as run:
         begun = "Take the lock of this member"
         wait_for(begun, lambda: None if begun in run.tasks() or run.ended() else "not yet", timeout=300, interval=0.02)
         machine.execute(first, ["systemctl", "kill", "--signal=SIGSTOP", unit])
