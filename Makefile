@@ -38,9 +38,9 @@ tools: ## install the Debian packages that the lab machine lacks
 	.ci/tools
 
 .PHONY: venv
-venv: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready ## the virtual environments: ansible-core 2.19, 2.16 and, with Python 3.13, 2.22
+venv: $(VENV)/.release $(OLDEST)/.ready $(NEXT)/.ready ## the virtual environments: ansible-core 2.19, 2.16 and, with Python 3.13, 2.22
 
-# What a lab and a migration in it need; linters and tests need more.
+# What a lab and a migration in it need. `make test` needs `.ready`, and `make lint` needs `.release` too.
 $(VENV)/.lab: requirements.txt requirements-go.txt
 	.ci/tools lab
 	python=$$(.ci/find-python 3.11 3.12 3.13) || { echo "needs Python 3.11, 3.12 or 3.13" >&2; exit 1; }
@@ -50,8 +50,13 @@ $(VENV)/.lab: requirements.txt requirements-go.txt
 	touch $@
 
 $(VENV)/.ready: $(VENV)/.lab requirements-test.txt requirements-lint.txt
-	.ci/tools
-	$(BIN)/pip install --quiet -r requirements-test.txt -r requirements-lint.txt
+	.ci/tools test
+	# Most files of these packages are never imported.
+	$(BIN)/pip install --quiet --no-compile -r requirements-test.txt -r requirements-lint.txt
+	touch $@
+
+$(VENV)/.release: $(VENV)/.ready requirements-release.txt
+	$(BIN)/pip install --quiet --no-compile -r requirements-release.txt
 	touch $@
 
 # The oldest ansible-core under the oldest Python of a controller, the newest one, and the oldest Python of a member: each
@@ -123,7 +128,7 @@ TOGETHER := --jobs=2 --output-sync=target
 LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint-go lint-alerts
 
 .PHONY: lint
-lint: $(VENV)/.ready ## every linter
+lint: $(VENV)/.release ## every linter
 	$(NICE) $(MAKE) $(TOGETHER) $(LINTERS)
 
 # Without those that install programs of their own, or take longer than all others.
@@ -155,7 +160,7 @@ lint-ansible:
 .PHONY: lint-galaxy
 lint-galaxy: export GALAXY_IMPORTER_RUN_ANSIBLE_LINT := false
 lint-galaxy: export GALAXY_IMPORTER_RUN_ANSIBLE_DOC := false
-lint-galaxy:
+lint-galaxy: $(VENV)/.release
 	rm -rf build/galaxy
 	$(BIN)/ansible-galaxy collection build --output-path build/galaxy >/dev/null
 	cd build/galaxy
@@ -191,7 +196,6 @@ PYTEST := -m pytest -q -p no:cacheprovider
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*_in_systemd.py)
 
 .PHONY: unit
-unit: export PYTHONDONTWRITEBYTECODE := 1
 unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## unit tests under every Python and ansible-core at hand, and the model
 	$(NICE) $(MAKE) $(TOGETHER) $(UNITS)
 
@@ -256,29 +260,34 @@ conformance: standin ## the node's behaviour, of the stand-in or of EVNODE_BINAR
 
 .PHONY: scenarios
 scenarios: standin ## the Molecule scenarios in a lab; S="NAME ..." for some of them
+	.ci/tools
 	$(BIN)/python -m lab.scenarios $(S)
 
 # What notices most in the least time: a whole migration with its way back, and cutovers that are made to fail.
 QUICK_SCENARIOS := migrate gates
 
 .PHONY: test
-test: $(VENV)/.ready ## what notices most: linters, unit tests under one Python, the model, two scenarios
-	$(call together,quick-scenarios unit-systemd unit-members unit-others model quick-lint)
+test: ## what notices most: linters, unit tests under one Python, the model, two scenarios
+	.ci/tools test
+	$(call together,$(VENV)/.ready standin image,quick-scenarios unit-systemd unit-members unit-others model quick-lint)
 
 .PHONY: test-all
-test-all: $(VENV)/.ready ## everything: lint, unit tests, model, conformance, scenarios
-	$(call together,lint unit conformance-and-scenarios)
+test-all: ## everything: lint, unit tests, model, conformance, scenarios
+	.ci/tools
+	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)
 
-# What has real clocks in it waits much of the time, and the others leave it the CPU.
+# Make what the tests need (1), then run them (2). What has real clocks in it waits much of the time, and the others
+# leave it the CPU.
 define together
-	begin=$$(date +%s)
-	$(MAKE) --jobs=3 --output-sync=target NICE='nice -n 10' $(1) || { echo "make $@: FAILED"; exit 1; }
-	echo "make $@: passed in $$(($$(date +%s) - begin)) s"
+	$(MAKE) --jobs=3 --output-sync=target $(1) || { echo "make $@: FAILED before the first test"; exit 1; }
+	prepared=$$SECONDS
+	$(MAKE) --jobs=3 --output-sync=target NICE='nice -n 10' $(2) || { echo "make $@: FAILED"; exit 1; }
+	echo "make $@: passed in $$SECONDS s, $$prepared s of them to install and build"
 endef
 
 .PHONY: quick-scenarios
-quick-scenarios:
-	$(MAKE) --output-sync=none scenarios S="$(QUICK_SCENARIOS)"
+quick-scenarios: $(VENV)/.ready standin
+	$(BIN)/python -m lab.scenarios $(QUICK_SCENARIOS)
 
 .PHONY: defects
 defects: $(VENV)/.ready ## N small defects in the code that keeps one writer, and which of them no test notices; N=200 SEED=0
@@ -286,7 +295,7 @@ defects: $(VENV)/.ready ## N small defects in the code that keeps one writer, an
 
 .PHONY: conformance-and-scenarios
 conformance-and-scenarios:
-	$(MAKE) conformance try-geth image
+	$(MAKE) conformance try-geth
 	$(MAKE) --output-sync=none scenarios
 
 # Not in the lab that `make lab` and `make demo` leave up, because every run takes its lab down.

@@ -139,8 +139,9 @@
   without_unit: compose
   does: |
     cd /srv/chain
-    docker-compose up --detach --force-recreate
-    docker-compose down
+    # A shell that is the first process of its container ignores the signal, and Docker would wait for ten seconds.
+    docker-compose up --detach --force-recreate --timeout 1
+    docker-compose down --timeout 1
     docker-compose up --detach
   # Compose does not make those that depend on one that it cannot start, and the message of the undo says what to do.
   undo: |
