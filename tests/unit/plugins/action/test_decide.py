@@ -743,6 +743,15 @@ def test_after_a_failure_the_members_say_who_makes_blocks(first: dict[str, t.Any
     assert decided("producer", hosts, **chain)["sentence"].startswith(sentence)
 
 
+def test_nothing_is_said_of_the_chain_before_any_member_was_asked() -> None:
+    hosts = selves(node_1=PROFILE, node_2={}, node_3={})
+    chain = chain_of(hosts)
+    hosts["node-3"]["verification_now"] = {}
+    assert decided("producer", hosts, **chain)["sentence"] == ""
+    hosts["node-2"].update(now(7, 6, 0.5, mode="raft", leader=True))
+    assert decided("producer", hosts, **chain)["sentence"].startswith("node-2 makes blocks")
+
+
 def test_a_single_sequencer_beside_a_leader_is_not_named_as_the_producer() -> None:
     hosts = selves(node_1=PROFILE, node_2={}, node_3={})
     chain = chain_of(hosts)

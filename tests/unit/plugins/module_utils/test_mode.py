@@ -48,6 +48,16 @@ def test_switching_is_a_relative_link_that_may_be_foretold_and_taken_away(config
     assert mode.switch(config, "chain", "absent").changed is False
 
 
+def test_a_link_that_was_taken_away_does_not_come_back_after_a_power_cut(
+    config: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    link, on_disk = mode.link_path(config, "chain"), []
+    mode.switch(config, "chain", "raft")
+    monkeypatch.setattr(os, "fsync", lambda fd: on_disk.append((os.fstat(fd).st_ino, os.path.lexists(link))))
+    mode.switch(config, "chain", "absent")
+    assert (os.stat(os.path.dirname(link)).st_ino, False) in on_disk
+
+
 def test_a_mode_without_its_files_is_refused_and_the_old_one_stays(config: str) -> None:
     mode.switch(config, "chain", "single")
     os.unlink(os.path.join(config, "chain", "raft", "args.env"))

@@ -48,6 +48,19 @@ def store(tmp_path: Path) -> Path:
     return folder
 
 
+def test_a_link_in_the_store_makes_no_other_process_a_holder(store: Path) -> None:
+    """The chain's account could have root end any process that way."""
+    (store / "db" / "link").symlink_to(store.parent / "other")
+    with holding(store.parent / "other"):
+        assert open_files.holders([str(store)]) == []
+
+
+def test_who_has_looked_does_not_hold_the_store_afterwards(store: Path) -> None:
+    before = os.listdir("/proc/self/fd")
+    open_files.holders([str(store)])
+    assert os.listdir("/proc/self/fd") == before
+
+
 @pytest.mark.parametrize("name", ["", "db", "db/MANIFEST"])
 def test_a_process_that_has_the_store_open_is_found(store: Path, name: str) -> None:
     with holding(store / name) as pid:

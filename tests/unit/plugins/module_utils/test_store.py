@@ -99,6 +99,21 @@ def test_a_mode_can_be_opened_again(host: Host) -> None:
     assert sorted(host.store.open_modes()) == ["raft", "single"]
 
 
+def test_no_closed_mode_leads_to_the_store_for_a_moment(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    """An old node that starts just then would keep it open."""
+    host.store.link([])
+    (host.modes / "single" / "store").unlink()
+    switch_link, seen = _store.switch_link, set()
+
+    def switched(link: str, target: str) -> None:
+        switch_link(link, target)
+        seen.update(host.store.open_modes())
+
+    monkeypatch.setattr(_store, "switch_link", switched)
+    host.store.close()
+    assert seen == {"single"}
+
+
 def test_a_path_in_a_directory_that_there_is_not_yet_is_left_alone(tmp_path: Path) -> None:
     _store.provide(str(tmp_path / "later" / "data"), ME)
     assert os.listdir(tmp_path) == []

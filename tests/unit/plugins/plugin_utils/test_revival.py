@@ -66,6 +66,10 @@ def test_nothing_starts_beside_a_running_member_with_an_older_state() -> None:
     assert "node-3 has a Raft log that ends at entry 12" in found.reason
 
 
+def test_a_member_that_lags_in_a_running_quorum_keeps_no_other_one_stopped() -> None:
+    assert revival([stopped(), running(log=12), running(name="node-1")], MEMBERS) == Revival(("node-2",))
+
+
 @pytest.mark.parametrize(
     "alone", [running(mode="single"), running(mode="single", runs=False), running(mode="unmanaged")]
 )

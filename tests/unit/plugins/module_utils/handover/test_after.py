@@ -56,6 +56,19 @@ def test_a_member_names_the_hash_of_the_first_block_its_role_and_its_port(cluste
     assert (found["hash_next"], found["leader"], found["raft_port_open"]) == ("h21", False, False)
 
 
+def test_a_first_block_whose_header_is_late_has_no_hash_yet_and_is_judged_all_the_same(cluster):
+    node = cluster[1]
+    node.chain.go_on, node.height, node.hashes = lambda: None, 21, {20: "other"}
+    node.p2p_head = lambda: {"height": 20, "hash": "other"}
+    found = watch(node)
+    assert (found["hash_next"], found["healthy"]) == (None, False)
+
+
+def test_a_young_chain_has_the_times_of_all_its_blocks(cluster):
+    found = after.watch(machine(cluster[1].settings, cluster[1]), "committed", 3, "h3")
+    assert sorted(found["block_time_ns"]) == [1, 2, 3, 4]
+
+
 def test_a_node_that_has_the_next_block_and_is_no_member_has_not_joined(cluster):
     node = cluster[1]
     node.chain.go_on = lambda: None

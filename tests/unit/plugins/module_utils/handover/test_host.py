@@ -524,6 +524,14 @@ def test_the_last_joiner_serves_the_last_block_until_the_cluster_has_made_one(sc
     assert it.node.runs_as == "raft" and it.node.height > n
 
 
+def test_the_last_joiner_joins_too_where_the_cluster_makes_no_block_without_it(scene, monkeypatch):
+    monkeypatch.setattr(host, "CATCH_UP", 0.05)
+    it = scene("node-3", block_time=1000)
+    it.host.reach(20, "h20", GO_ON)
+    assert it.host.start(20, "h20") == Started()
+    assert (it.node.runs_as, it.node.height) == ("raft", 20)
+
+
 @pytest.mark.parametrize(("digest", "mode"), [("h20", "raft"), ("other", "follower")])
 def test_a_joiner_that_was_away_joins_only_with_the_last_block(scene, digest, mode):
     it = scene("node-2", block_time=1000, limits=Limits(agree=0.1))

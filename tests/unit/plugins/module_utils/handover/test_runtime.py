@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import dataclasses
 import os
 import socket
 import threading
@@ -18,7 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover impo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Limits
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import root_port
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import switch_link
-from tests.unit.plugins.module_utils.handover.made_up import KEY, PATIENCE_S, Fleet, Wire, free_port, until
+from tests.unit.plugins.module_utils.handover.made_up import KEY, LIMITS, PATIENCE_S, Fleet, Wire, free_port, until
 
 BEFORE = {"cluster": ["single", "follower", "follower"], "single": ["raft", "raft", "raft"]}
 AFTER = {"cluster": ["raft", "raft", "raft"], "single": ["single", "follower", "follower"]}
@@ -202,6 +203,23 @@ def test_a_coordinator_waits_for_the_members_that_it_has_stopped(tmp_path):
 
     assert outcomes(fleet.run(be_away, wire=wire)) == {"committed"}
     goes_on(fleet, AFTER["cluster"])
+
+
+def test_members_that_have_left_and_promised_nothing_go_back_without_their_coordinator(tmp_path):
+    """They are a quorum, and the chain would stand still for as long as node-1 is away."""
+    fleet, wire = Fleet(tmp_path, to="single", limits=dataclasses.replace(LIMITS, silence=0.1)), Wire()
+    go_on = fleet.hold("node-1", "pause")
+
+    async def cut_off():
+        await until(lambda: fleet.modes()[1:] == ["follower", "follower"])
+        wire.hang_up(cut=True)
+        await until(lambda: fleet.modes()[1:] == ["raft", "raft"])
+        wire.cut = False
+        go_on.set()
+
+    receipts = fleet.run(cut_off, wire=wire)
+    assert outcomes(receipts) == {"aborted"} and "no word of node-1" in receipts["node-2"]["reason"]
+    goes_on(fleet, BEFORE["single"])
 
 
 def test_both_sides_go_on_saying_that_they_live(tmp_path):
