@@ -186,10 +186,11 @@ func (n *process) run(ctx context.Context) (err error) {
 func (n *process) supervise() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	ended := make(chan error, 1)
-	go func() { ended <- n.run(ctx) }()
+	// Before the node runs: whoever has seen its RPC answer may stop it.
 	quit := make(chan os.Signal, 1)
 	signal.Notify(quit, os.Interrupt, syscall.SIGTERM)
+	ended := make(chan error, 1)
+	go func() { ended <- n.run(ctx) }()
 	select {
 	case err := <-ended:
 		return err
