@@ -45,6 +45,8 @@ def test_a_member_shows_the_first_block_on_top_of_the_last_one(cluster):
 def test_a_member_names_the_hash_of_the_first_block_its_role_and_its_port(cluster):
     node = cluster[1]
     node.chain.go_on = lambda: None
+    for other in cluster:
+        other.height = 20
     with socket.create_server(("127.0.0.1", 0)) as port:
         node.settings = dataclasses.replace(node.settings, raft_address=f"127.0.0.1:{port.getsockname()[1]}")
         node.height = 21
