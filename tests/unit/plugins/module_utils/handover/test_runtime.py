@@ -207,7 +207,7 @@ def test_a_coordinator_waits_for_the_members_that_it_has_stopped(tmp_path):
 
 def test_members_that_have_left_and_promised_nothing_go_back_without_their_coordinator(tmp_path):
     """They are a quorum, and the chain would stand still for as long as node-1 is away."""
-    fleet, wire = Fleet(tmp_path, to="single", limits=dataclasses.replace(LIMITS, silence=0.1)), Wire()
+    fleet, wire = Fleet(tmp_path, to="single", limits=dataclasses.replace(LIMITS, silence=1)), Wire()
     go_on = fleet.hold("node-1", "pause")
 
     async def cut_off():
