@@ -32,8 +32,8 @@ _OPERATOR_UID, _USERS_GID = 1000, 100
 PREPARED = "/usr/local/lib/lab-python"
 """Where a host finds `lab/prepared`, and Ansible's own package for it."""
 
-# Expects: image, upper, work, root, then the command of the machine.
-_MOUNT_AND_BOOT = 'mount -t overlay overlay -o "lowerdir=$1,upperdir=$2,workdir=$3" "$4" || exit 1; shift 4; exec "$@"'
+# Expects: the options of the overlay, root, then the command of the machine.
+_MOUNT_AND_BOOT = 'mount -t overlay overlay -o "$1" "$2" || exit 1; shift 2; exec "$@"'
 
 
 def cgroups(host: Host, create: bool = False) -> list[Path]:
@@ -123,7 +123,11 @@ def power_on(host: Host, image: Path) -> None:
     shutil.rmtree(host.folder / "work", ignore_errors=True)
     (host.folder / "work").mkdir()
     argv = ["unshare", "--mount", "--propagation", "private", "sh", "-c", _MOUNT_AND_BOOT, "machine"]
-    argv += [str(image), str(host.upper), str(host.folder / "work"), str(host.folder / "root")]
+    options = f"lowerdir={image},upperdir={host.upper},workdir={host.folder / 'work'}"
+    if os.environ.get("LAB_PREPARED"):
+        # No write waits for the disk. All labs share it, and preflight would refuse it while another one writes much.
+        options += ",volatile"
+    argv += [options, str(host.folder / "root")]
     argv += ["systemd-nspawn", "--boot", f"--directory={host.folder / 'root'}", f"--machine={host.machine}"]
     argv += [f"--hostname={host.name}", "--keep-unit", "--register=no", f"--network-namespace-path={host.netns_path}"]
     # A host closes ports with its own firewall; the network namespace is the machine's alone.
