@@ -285,9 +285,10 @@ define together
 	echo "make $@: passed in $$SECONDS s, $$prepared s of them to install and build"
 endef
 
+# Without prerequisites, so that it begins first. With `+` it prints as it goes.
 .PHONY: quick-scenarios
-quick-scenarios: $(VENV)/.ready standin
-	$(BIN)/python -m lab.scenarios $(QUICK_SCENARIOS)
+quick-scenarios:
+	+$(BIN)/python -m lab.scenarios $(QUICK_SCENARIOS)
 
 .PHONY: defects
 defects: $(VENV)/.ready ## N small defects in the code that keeps one writer, and which of them no test notices; N=200 SEED=0
