@@ -62,7 +62,6 @@ def install(unit: str, forwards: Mapping[str, str], *, run: Runner) -> None:
     sockets = [f"{_prefix(unit)}{address.rpartition(':')[2]}.socket" for address in forwards]
     if sockets:
         systemd.enable(*sockets, run=run)
-        systemd.daemon_reload(run=run)
         systemd.start(*sockets, run=run)
 
 

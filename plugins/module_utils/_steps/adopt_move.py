@@ -204,9 +204,8 @@ class Move:
 
     def _enable_unit(self) -> None:
         """Start the unit, and that of the client, at boot; systemd reads all its files for it, so not in the pause."""
-        systemd.enable(self.adoption.service, run=self.run)
-        if self.adoption.client:
-            systemd.enable(self.adoption.client.service, run=self.run)
+        client = self.adoption.client
+        systemd.enable(self.adoption.service, *([client.service] if client else []), run=self.run)
 
     def _open_for_containers(self) -> None:
         try:

@@ -80,7 +80,6 @@ def install(services: Sequence[Wanted], *, check: bool, run: Runner = _run) -> I
         systemd.enable(*late, run=run)
     _write({path: data for path, data in changed.items() if path not in units})
     if late:
-        systemd.daemon_reload(run=run)
         systemd.restart(*late, run=run)
     return Installed(changes, running)
 

@@ -276,7 +276,6 @@ def _install(port: RaftPort, rules: Rules, run: Runner) -> None:
     for path, text in _texts(port, rules).items():
         _files.write_atomic(path, text.encode(), mode=0o644)
     systemd.enable(f"{port.name}.service", port.timer, run=run)
-    systemd.daemon_reload(run=run)
     systemd.start(port.timer, run=run)
 
 

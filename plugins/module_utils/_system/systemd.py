@@ -91,8 +91,12 @@ def restart(*units: str, timeout: float = 90, run: Runner = _run) -> None:
 
 
 def enable(*units: str, run: Runner = _run) -> None:
-    """Start units at boot; systemd sees that it does at the next ``daemon_reload``."""
-    _verb(["systemctl", "enable", "--quiet", "--no-reload", "--", *units], ", ".join(units), 90, run)
+    """Start units at boot, and reload systemd.
+
+    The reload is not optional: from systemd 255 on, enabling any unit sets NeedDaemonReload on all units until the
+    next reload, and the handover refuses a node whose unit has that flag.
+    """
+    _verb(["systemctl", "enable", "--quiet", "--", *units], ", ".join(units), 90, run)
 
 
 def disable(*units: str, run: Runner = _run) -> None:

@@ -126,6 +126,9 @@ class Node:
             if self.commands[-1].startswith(start):
                 return Result(1, "", reason)
         about_the_node = argv[-1] == UNIT
+        if argv[1] in ("enable", "disable", "daemon-reload"):
+            # As in systemd 255 and later: enabling any unit marks all units as changed until the next reload.
+            self.loaded["NeedDaemonReload"] = "yes" if "--no-reload" in argv else "no"
         if argv[0] == "journalctl":
             return Result(0, "\n".join(self.log), "")
         if argv[:2] == ["systemctl", "show"]:

@@ -102,6 +102,12 @@ def test_a_handover_runs_now_and_after_a_boot_and_knows_the_mode_to_return_to(se
     assert os.stat(settings.folder).st_mode & 0o777 == 0o700
 
 
+def test_starting_a_handover_leaves_no_reload_pending(settings, node):
+    """The handover refuses a unit with NeedDaemonReload=yes, so a pending reload would abort every cutover."""
+    launch.start(settings, KEY, run=node)
+    assert node.loaded["NeedDaemonReload"] == "no"
+
+
 def test_a_rehearsal_finds_a_handover_and_leaves_it(settings, node):
     assert not launch.end(settings.state, run=node)
     launch.start(settings, KEY, run=node)
