@@ -172,7 +172,7 @@ lint-galaxy: $(VENV)/.release
 
 .PHONY: lint-shell
 lint-shell:
-	git ls-files -z --cached --others --exclude-standard -- .ci 'lab/*.sh' lab/prepared/python | xargs -0 shellcheck
+	git ls-files -z --cached --others --exclude-standard -- .ci 'lab/*.sh' | xargs -0 shellcheck
 
 .PHONY: lint-alerts
 lint-alerts:

@@ -239,7 +239,6 @@ def inventory(lab: Settings, only: Sequence[Host] | None = None) -> dict[str, An
             "ansible_ssh_private_key_file": str(lab.ssh_key),
             "ansible_ssh_common_args": " ".join(options),
             "ansible_control_path_dir": str(lab.run_dir / "cp"),
-            **({"ansible_python_interpreter": f"{machine.PREPARED}/python"} if os.environ.get("LAB_PREPARED") else {}),
             "evnode_service": lab.layout.unit,
             **lab.layout.inventory_vars,
         },

@@ -18,8 +18,6 @@ import uuid
 from collections.abc import Sequence
 from pathlib import Path
 
-import ansible
-
 from lab import processes
 from lab.errors import LabError
 from lab.settings import LOGIN_USER, Host
@@ -29,8 +27,6 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 # As lab/image/setup.sh makes them.
 _OPERATOR_UID, _USERS_GID = 1000, 100
-PREPARED = "/usr/local/lib/lab-python"
-"""Where a host finds `lab/prepared`, and Ansible's own package for it."""
 
 # Expects: the options of the overlay, root, then the command of the machine.
 _MOUNT_AND_BOOT = 'mount -t overlay overlay -o "$1" "$2" || exit 1; shift 2; exec "$@"'
@@ -124,7 +120,7 @@ def power_on(host: Host, image: Path) -> None:
     (host.folder / "work").mkdir()
     argv = ["unshare", "--mount", "--propagation", "private", "sh", "-c", _MOUNT_AND_BOOT, "machine"]
     options = f"lowerdir={image},upperdir={host.upper},workdir={host.folder / 'work'}"
-    if os.environ.get("LAB_PREPARED"):
+    if os.environ.get("LAB_VOLATILE"):
         # No write waits for the disk. All labs share it, and preflight would refuse it while another one writes much.
         options += ",volatile"
     argv += [options, str(host.folder / "root")]
@@ -132,16 +128,9 @@ def power_on(host: Host, image: Path) -> None:
     argv += [f"--hostname={host.name}", "--keep-unit", "--register=no", f"--network-namespace-path={host.netns_path}"]
     # A host closes ports with its own firewall; the network namespace is the machine's alone.
     argv += ["--capability=CAP_NET_ADMIN"]
-    # What a container engine on a host uses, and lab/prepared.
-    argv += ["--system-call-filter=@keyring bpf pidfd_getfd"]
+    # What a container engine on a host uses.
+    argv += ["--system-call-filter=@keyring bpf"]
     argv += ["--resolv-conf=off", "--timezone=off", "--link-journal=no"]
-    if os.environ.get("LAB_PREPARED"):
-        kept = image.parent / "compiled"
-        kept.mkdir(exist_ok=True)
-        source = Path(__file__).parent / "prepared"
-        argv += [f"--bind={kept}:/var/cache/lab-python", f"--bind-ro={source}:{PREPARED}"]
-        argv += [f"--bind-ro={source / 'kept_code.pth'}:/usr/lib/python3/dist-packages/kept_code.pth"]
-        argv += [f"--bind-ro={Path(ansible.__file__).parent}:{PREPARED}-packages/ansible"]
     env = {"PATH": PATH, "LC_ALL": "C", "SYSTEMD_NSPAWN_LOCK": "0"}
     processes.start(argv, record=host.record, log=host.console, env=env, cgroups=cgroups(host, create=True))
 

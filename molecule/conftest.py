@@ -21,13 +21,9 @@ import testinfra
 
 from lab import chain, fleet, network, traffic
 from lab.settings import CHECKOUT, MOST_HOSTS, Settings, from_environment
-from lab.trial.play import Controller, kept_modules, program
+from lab.trial.play import Controller, program
 
 _NOTES: list[str] = []
-# Half of what a scenario does is to start modules on hosts.
-os.environ["LAB_PREPARED"] = "1"
-# For Testinfra and the jobs of AWX, which start Ansible by themselves.
-os.environ.update(kept_modules(program("ansible-playbook"), CHECKOUT / "collections"))
 
 
 @pytest.fixture(scope="module")
@@ -37,6 +33,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     os.environ["LAB_HOSTS"] = str(getattr(request.module, "HOSTS", MOST_HOSTS))
     os.environ["LAB_EXECUTION"] = getattr(request.module, "EXECUTION", "")
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
+    os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
     settings = from_environment()
     with fleet.exclusive(settings):
         # Not restored from a saved one: a DA node would remember blocks that the chain is about to make again.

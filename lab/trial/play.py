@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import json
 import os
 import re
@@ -124,18 +123,6 @@ def program(name: str, environment: str = "") -> Path:
     return other if environment and other.exists() else Path(sys.executable).parent / name
 
 
-def kept_modules(ansible: Path, collections: Path) -> dict[str, str]:
-    """Variables with which runs of this ansible-core and these collections share the archives that modules come in."""
-    sources = sorted((collections / "ansible_collections/evnode/sequencer_ha/plugins").rglob("*.py"))
-    # The archives have code of ansible-core in them, and an update writes its programs anew.
-    digest = hashlib.sha256(f"{ansible} {ansible.stat().st_mtime_ns}".encode())
-    for path in sources:
-        digest.update(path.read_bytes())
-    folder = CHECKOUT / "build" / "modules" / digest.hexdigest()[:16]
-    folder.mkdir(parents=True, exist_ok=True)
-    return {"ANSIBLE_CALLBACK_PLUGINS": str(Path(__file__).parent / "callback"), "LAB_MODULES": str(folder)}
-
-
 class Controller:
     """The machine that a person runs playbooks on: a working directory, and folders that only its runs write to."""
 
@@ -170,8 +157,6 @@ class Controller:
             "EVNODE_REPORT_DIR": str(self.reports),
             "TMPDIR": str(self.tmp),
         }
-        if os.environ.get("LAB_PREPARED"):
-            self.environment.update(kept_modules(self._program, Path(self.environment["ANSIBLE_COLLECTIONS_PATH"])))
         self._number = 0
 
     def _inventory(self, settings: Mapping[str, object]) -> Path:

@@ -25,8 +25,8 @@ from lab.trial.disk import Untouched
 from lab.trial.play import Controller, Outcome
 
 HOSTS = 3
-# As users run it: modules are processes of their own, in which secrets would be seen.
-SETTINGS = {"ansible_python_interpreter": "/usr/bin/python3"}
+# One scenario pays for every fsync, as a production host does.
+VOLATILE = False
 # ev-node's own test application writes all of its state into every block, so more makes stores of gigabytes.
 RATE = 5.0
 # What the operator of this chain has set, beside what its node needs.
