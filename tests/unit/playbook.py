@@ -8,14 +8,11 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 CHECKOUT = Path(__file__).parents[2]
-# Ansible would pack each module anew for every run.
-_MODULES = tempfile.TemporaryDirectory(prefix="modules-")
 
 
 def run(folder: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
@@ -39,8 +36,6 @@ def _process(
         "ANSIBLE_CONFIG": str(CHECKOUT / "ansible.cfg"),
         "ANSIBLE_COLLECTIONS_PATH": str(CHECKOUT / "collections"),
         "ANSIBLE_HOME": str(folder / "home"),
-        "ANSIBLE_CALLBACK_PLUGINS": str(CHECKOUT / "lab" / "trial" / "callback"),
-        "LAB_MODULES": _MODULES.name,
         "EVNODE_REPORT_DIR": str(folder / "reports"),
         **environment,
     }
