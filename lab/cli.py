@@ -78,7 +78,7 @@ def _act(lab: Settings, options: argparse.Namespace) -> int:
         return 0 if all(host["on"] for host in found["hosts"]) else 1
     elif verb == "image":
         fleet.check_machine()
-        print(image.ensure(lab.cache))
+        print(image.ensure(lab.cache, lab.image))
     elif verb in ("power-cut", "shutdown"):
         fleet.each([lab.host(name) for name in options.host], getattr(machine, verb.replace("-", "_")))
     elif verb == "power-on":

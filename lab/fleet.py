@@ -75,6 +75,7 @@ def made(lab: Settings) -> dict[str, Any] | None:
 def _wanted(lab: Settings, root: Path) -> dict[str, Any]:
     return {
         "image": str(root),
+        "release": lab.image.release,
         "layout": lab.layout.name,
         "index": lab.index,
         "hosts": lab.size,
@@ -90,7 +91,7 @@ def up(lab: Settings) -> dict[str, float]:
     """
     check_machine()
     begin = time.monotonic()
-    root = image.ensure(lab.cache, lab.packages)
+    root = image.ensure(lab.cache, lab.image)
     times = {"image": time.monotonic() - begin}
     begin = time.monotonic()
     wanted = _wanted(lab, root)

@@ -10,11 +10,12 @@ import os
 import re
 import zlib
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
 from lab.errors import LabError
+from lab.image import DEFAULT_RELEASE, RELEASES, Spec
 from lab.layout import Layout, load
 
 CHECKOUT = Path(__file__).resolve().parent.parent
@@ -90,8 +91,7 @@ class Settings:
     checkout: Path
     cache: Path
     size: int = MOST_HOSTS
-    packages: tuple[str, ...] = ()
-    """Debian packages that this lab's hosts have besides those of every lab."""
+    image: Spec = field(default_factory=Spec)
 
     @property
     def state(self) -> Path:
@@ -193,6 +193,9 @@ def from_environment(environ: Mapping[str, str] = os.environ, checkout: Path = C
     size = environ.get("LAB_HOSTS") or str(exists.get("hosts", MOST_HOSTS))
     if size not in ("3", "5"):
         raise LabError(f"LAB_HOSTS={size!r}: expected 3 or 5")
+    release = environ.get("LAB_DEBIAN") or str(exists.get("release", DEFAULT_RELEASE))
+    if release not in RELEASES:
+        raise LabError(f"LAB_DEBIAN={release!r}: expected one of {', '.join(RELEASES)}")
     cache = environ.get("EVNODE_LAB_CACHE") or "~/.cache/evnode-lab"
     return Settings(
         name=name,
@@ -201,5 +204,5 @@ def from_environment(environ: Mapping[str, str] = os.environ, checkout: Path = C
         checkout=checkout,
         cache=Path(cache).expanduser().resolve(),
         size=int(size),
-        packages=tuple((environ.get("LAB_PACKAGES") or "").split()),
+        image=Spec(release, tuple((environ.get("LAB_PACKAGES") or "").split())),
     )

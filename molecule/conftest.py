@@ -4,8 +4,9 @@
 """What every scenario starts from: a fresh lab with a chain on node-1, and a controller to run playbooks on.
 
 A scenario's module may set `LAYOUT` to the name of a lab layout, `HOSTS` to another number of hosts than five,
-`EXECUTION` to an execution client, `PACKAGES` to further Debian packages of the hosts, `SETTINGS` to what the inventory
-sets for the group of the members, and `ANSIBLE` to another virtual environment whose ansible-core is to be used.
+`DEBIAN` to the release that the hosts run, `PACKAGES` to further Debian packages of the hosts, `VOLATILE` to False for
+hosts that wait for the disk, `EXECUTION` to an execution client, `SETTINGS` to what the inventory sets for the group of
+the members, and `ANSIBLE` to another virtual environment whose ansible-core is to be used.
 """
 
 from __future__ import annotations
@@ -19,11 +20,12 @@ from typing import Any
 import pytest
 import testinfra
 
-from lab import chain, fleet, network, traffic
+from lab import chain, fleet, image, network, traffic
 from lab.settings import CHECKOUT, MOST_HOSTS, Settings, from_environment
 from lab.trial.play import Controller, program
 
 _NOTES: list[str] = []
+_DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
 
 
 @pytest.fixture(scope="module")
@@ -32,6 +34,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     os.environ["LAB_LAYOUT"] = getattr(request.module, "LAYOUT", "default")
     os.environ["LAB_HOSTS"] = str(getattr(request.module, "HOSTS", MOST_HOSTS))
     os.environ["LAB_EXECUTION"] = getattr(request.module, "EXECUTION", "")
+    os.environ["LAB_DEBIAN"] = getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
     settings = from_environment()

@@ -11,15 +11,16 @@ import hashlib
 import os
 import shutil
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from lab.errors import LabError
 from lab.shell import run
 
-# Later systemd releases refuse the hybrid cgroup v1 hierarchy that some lab machines still have.
-SUITE = "bookworm"
+RELEASES = {"11": "bullseye", "12": "bookworm", "13": "trixie"}
+"""The Debian releases that hosts can run, and the names of their suites."""
+DEFAULT_RELEASE = "13"
 FORMAT = "2"
 
 _HERE = Path(__file__).resolve().parent
@@ -34,15 +35,27 @@ class Mirror:
     origin: str
 
 
-def packages(more: Sequence[str] = ()) -> list[str]:
-    """Names of the packages that the image holds beyond Debian's minimum; ``more`` are those of one scenario."""
-    return [*(_HERE / "packages.txt").read_text(encoding="utf-8").split(), *more]
+@dataclass(frozen=True)
+class Spec:
+    """What an image is built from."""
+
+    release: str = DEFAULT_RELEASE
+    extra_packages: tuple[str, ...] = ()
+
+    @property
+    def suite(self) -> str:
+        return RELEASES[self.release]
+
+    @property
+    def packages(self) -> list[str]:
+        """Names of the packages that the image holds beyond Debian's minimum."""
+        return [*(_HERE / "packages.txt").read_text(encoding="utf-8").split(), *self.extra_packages]
 
 
-def image_id(more: Sequence[str] = ()) -> str:
+def image_id(spec: Spec) -> str:
     """Twelve hex digits that change whenever the image has to be built again."""
     digest = hashlib.sha256()
-    for part in (FORMAT, SUITE, *packages(more), (_HERE / "setup.sh").read_text(encoding="utf-8")):
+    for part in (FORMAT, spec.suite, *spec.packages, (_HERE / "setup.sh").read_text(encoding="utf-8")):
         digest.update(part.encode() + b"\0")
     return digest.hexdigest()[:12]
 
@@ -57,10 +70,10 @@ def parse_targets(text: str) -> list[Mirror]:
     return mirrors
 
 
-def choose_mirror(mirrors: list[Mirror]) -> Mirror | None:
+def choose_mirror(mirrors: list[Mirror], suite: str) -> Mirror | None:
     """The source to build the image from: one that serves the suite, else any plain Debian release."""
     for mirror in mirrors:
-        if mirror.release == SUITE:
+        if mirror.release == suite:
             return mirror
     for mirror in mirrors:
         if mirror.origin == "Debian" and not mirror.release.endswith(("-security", "-updates", "-backports")):
@@ -68,16 +81,16 @@ def choose_mirror(mirrors: list[Mirror]) -> Mirror | None:
     return None
 
 
-def _mirror() -> str:
+def _mirror(suite: str) -> str:
     chosen = os.environ.get("EVNODE_LAB_MIRROR")
     if chosen:
         return chosen
     form = "$(SITE)\t$(RELEASE)\t$(COMPONENT)\t$(ORIGIN)"
     listed = run(["apt-get", "indextargets", "--format", form, "Created-By: Packages"])
-    mirror = choose_mirror(parse_targets(listed.stdout))
+    mirror = choose_mirror(parse_targets(listed.stdout), suite)
     if mirror is None:
         raise LabError(
-            f"no Debian {SUITE} source in the apt configuration of the lab machine; "
+            f"no Debian {suite} source in the apt configuration of the lab machine; "
             "set EVNODE_LAB_MIRROR to the address of a Debian mirror"
         )
     return mirror.site
@@ -100,34 +113,34 @@ def _locked(cache: Path) -> Iterator[None]:
         yield
 
 
-def path(cache: Path, more: Sequence[str] = ()) -> Path:
+def path(cache: Path, spec: Spec) -> Path:
     """Where the image of today's inputs is, or will be."""
-    return cache / f"image-{image_id(more)}"
+    return cache / f"image-{image_id(spec)}"
 
 
-def ensure(cache: Path, more: Sequence[str] = ()) -> Path:
-    """The image's root folder; built first when it is not in the cache. Takes half a minute then."""
-    target = path(cache, more)
+def ensure(cache: Path, spec: Spec) -> Path:
+    """The image's root folder; built first when it is not in the cache. Takes about a minute then."""
+    target = path(cache, spec)
     if target.is_dir():
         return target
     with _locked(cache):
         if not target.is_dir():
-            _build(cache, target, packages(more))
+            _build(cache, target, spec)
     return target
 
 
-def _build(cache: Path, target: Path, included: Sequence[str]) -> None:
+def _build(cache: Path, target: Path, spec: Spec) -> None:
     for left in cache.glob("building-*"):
         shutil.rmtree(left)
-    mirror = _mirror()
-    print(f"building the host image once ({SUITE} from {mirror}), half a minute", flush=True)
+    mirror = _mirror(spec.suite)
+    print(f"building the host image once ({spec.suite} from {mirror}), about a minute", flush=True)
     work = Path(tempfile.mkdtemp(prefix="building-", dir=cache))
     root = work / "root"
     try:
         run(
             [
-                "mmdebstrap", "--variant=minbase", "--components=main", f"--include={','.join(included)}",
-                "--dpkgopt=force-unsafe-io", SUITE, str(root), mirror,
+                "mmdebstrap", "--variant=minbase", "--components=main", f"--include={','.join(spec.packages)}",
+                "--dpkgopt=force-unsafe-io", spec.suite, str(root), mirror,
             ],
             timeout=1200,
             env=_environment(),

@@ -31,7 +31,8 @@ cat >/etc/systemd/system/boot-without-rules.service <<'UNIT'
 [Unit]
 Description=Forget the firewall rules of before this boot
 DefaultDependencies=no
-Before=network-pre.target
+ConditionPathExists=/usr/sbin/nft
+Before=network-pre.target ufw.service
 Wants=network-pre.target
 
 [Service]
@@ -48,14 +49,15 @@ systemctl mask apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2sc
     man-db.timer console-getty.service systemd-networkd.service systemd-resolved.service >/dev/null 2>&1
 
 # Only the host that a scenario gives containers starts an engine at its boot, see lab/trial/container.py.
+# Likewise, a scenario turns a firewall on where it wants one.
 for unit in containerd.service docker.service docker.socket podman-auto-update.service podman-auto-update.timer \
-    podman-restart.service podman.service podman.socket; do
-    [ ! -e "/usr/lib/systemd/system/$unit" ] || systemctl disable "$unit" >/dev/null 2>&1
+    podman-restart.service podman.service podman.socket firewalld.service; do
+    [ ! -e "/lib/systemd/system/$unit" ] || systemctl disable "$unit" >/dev/null 2>&1
 done
 
 # They look for boot options, disks and old scripts that no host here has, at every reload of systemd too.
 install -d /etc/systemd/system-generators
-for generator in /usr/lib/systemd/system-generators/*; do
+for generator in /lib/systemd/system-generators/*; do
     ln -s /dev/null "/etc/systemd/system-generators/${generator##*/}"
 done
 

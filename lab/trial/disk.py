@@ -124,7 +124,7 @@ class Untouched:
     def _look(self) -> dict[str, str]:
         home = self._lab.layout.home.lstrip("/")
         found = {}
-        lower = image.path(self._lab.cache)
+        lower = image.path(self._lab.cache, self._lab.image)
         for host in self._lab.hosts:
             # The watch service of a member records what it has seen of the running nodes.
             growing = [f"{home}/data", f"{home}/data.store", "var/lib/private/evnode-watch-*"]
