@@ -51,7 +51,7 @@ def _markdown(description: Any) -> str:
     return re.sub(r"\b[CVO]\((?:main:)?([^)]*)\)", r"`\1`", " ".join(text.split())).replace("|", r"\|")
 
 
-PAGES = {"verdicts.md": verdicts, "reference.md": settings}
+PAGES = {"reference/checks.md": verdicts, "reference/settings.md": settings}
 
 
 def main() -> None:

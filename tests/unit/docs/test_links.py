@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.requ
 
 CHECKOUT = Path(__file__).parents[3]
 PAGES = [CHECKOUT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", "awx/README.md", "lab/README.md")]
-PAGES += sorted((CHECKOUT / "docs").glob("*.md"))
+PAGES += sorted((CHECKOUT / "docs").rglob("*.md"))
 TEXTS = {page: page.read_text(encoding="utf-8") for page in PAGES}
 
 

@@ -13,7 +13,7 @@ import pytest
 ROOT = Path(__file__).parents[3]
 
 
-@pytest.mark.parametrize(("page", "name"), [("runbook.md", "the runbook"), ("verdicts.md", "docs/verdicts.md")])
+@pytest.mark.parametrize(("page", "name"), [("runbook.md", "the runbook"), ("reference/checks.md", "docs/verdicts.md")])
 def test_sections_that_messages_name_are_there(page: str, name: str) -> None:
     headings = re.findall(r"^#+ (.+)$", (ROOT / "docs" / page).read_text(encoding="utf-8"), re.MULTILINE)
     sources = [path.read_text(encoding="utf-8") for path in (ROOT / "plugins").rglob("*.py")]
