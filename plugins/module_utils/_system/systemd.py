@@ -136,6 +136,15 @@ class Transient(t.NamedTuple):
     properties: Mapping[str, str] = {}
 
 
+def _identity(unit: str) -> list[str]:
+    """Return the options that name a transient unit.
+
+    The default description is the command line. systemd logs it, and systemd 247 writes its line breaks into the unit
+    file unescaped.
+    """
+    return [f"--unit={unit}", f"--description=Temporary unit of evnode.sequencer_ha ({unit})"]
+
+
 def launch(transient: Transient, *, stdin: str | None = None, run: Runner = _run) -> str:
     """Start the unit and return once its program is executed; an earlier unit of that name is stopped first.
 
@@ -152,7 +161,7 @@ def launch(transient: Transient, *, stdin: str | None = None, run: Runner = _run
             "--quiet",
             "--collect",
             *([] if stdin is None else ["--pipe", "--wait"]),
-            f"--unit={transient.unit}",
+            *_identity(transient.unit),
             *transient_properties(settings),
             "--",
             *transient_command(transient.argv),
@@ -174,7 +183,7 @@ def later(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -
         [
             "systemd-run",
             "--quiet",
-            f"--unit={unit}",
+            *_identity(unit),
             f"--on-active={seconds}s",
             "--timer-property=AccuracySec=100ms",
             "--collect",

@@ -133,6 +133,15 @@ def test_launch_can_wait_for_what_the_program_writes(commands):
     assert {"--pipe", "--wait", "--property=RuntimeMaxSec=1000000"} < set(argv)
 
 
+def test_a_transient_unit_is_not_described_by_its_command_line(commands):
+    commands.answer(["systemctl"], "ActiveState=inactive\n")
+    commands.answer(["systemd-run"])
+    systemd.launch(systemd.Transient("p.service", ["/bin/sh", "-c", "true\ntrue"], 1), run=commands)
+    systemd.later("q", 1, ["/bin/sh", "-c", "true\ntrue"], run=commands)
+    options = [word for argv in commands.starting_with("systemd-run") for word in argv]
+    assert len([word for word in options if word.startswith("--description=") and "true" not in word]) == 2
+
+
 def test_launch_ends_what_a_killed_run_left(commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\n")
     commands.answer(["systemctl", "stop"])
