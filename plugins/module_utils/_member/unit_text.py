@@ -159,26 +159,30 @@ def _delay_command(plan: Member) -> list[str]:
     would sign that height again: another member has to be elected before it is back. So it waits until the guard has
     answered that one is, see ``early_start``, or for as long as the election may take. Only its first start is not
     delayed: systemd has counted no restart, and the handover has created the directory of the fence since the boot. If
-    any of this cannot be read, the start is delayed.
+    any of this cannot be read, the start is delayed. If no wait is possible, the start fails.
 
     The command has the rights of the service account, which may control the environment of its unit: by LD_PRELOAD, for
     example, that account would decide what a command of root does.
     """
     # Files of an earlier version have a comment, and no number of seconds.
     script = (
-        'delay=$(/usr/bin/cat "$4" 2>/dev/null); case $delay in 0) exit 0 ;; *[!0-9]*|"") '
-        f'/usr/bin/grep -qsF "$1" "$2"; test $? = 1 && exit 0; delay={ELECTED_S} ;; esac; '
-        'test -d "$3" && test "$(/usr/bin/systemctl show --property=NRestarts --value -- "$0")" = 0 && exit 0; '
+        # Not the PATH of the unit, which the operator may have narrowed. /bin is for hosts with a split /usr.
+        "export PATH=/usr/bin:/bin; "
+        'delay=$(cat "$4" 2>/dev/null); case $delay in 0) exit 0 ;; *[!0-9]*|"") '
+        f'grep -qsF "$1" "$2"; test $? = 1 && exit 0; delay={ELECTED_S} ;; esac; '
+        'test -d "$3" && test "$(systemctl show --property=NRestarts --value -- "$0")" = 0 && exit 0; '
         'echo "The node starts when another member leads, in $delay s at the latest."; '
-        # 124: time is up. After any other failure nobody has waited.
-        '/usr/bin/timeout "$delay" /bin/sh -c "$8" "$5" "$6" "$7"; '
-        'case $? in 0|124) ;; *) /usr/bin/sleep "$delay" ;; esac; /usr/bin/rm -f "$5"; exit 0'
+        # 124: timed out. After any other failure no time has passed yet.
+        'timeout "$delay" /bin/sh -c "$8" "$5" "$6" "$7"; '
+        'case $? in 0|124) ;; *) sleep "$delay" || '
+        '{ echo "Not starting the node: the start delay that prevents double-signing failed."; exit 1; } ;; esac; '
+        'rm -f "$5"; exit 0'
     )
     # The guard may not run yet after a boot. What it has answered to an earlier start does not count.
     asking = (
-        '/usr/bin/rm -f "$0" || exec /usr/bin/sleep infinity; answer=; '
+        'rm -f "$0" || exec sleep infinity; answer=; '
         'until test "$answer" = "$2"; do test -n "$answer" || echo "$1" 2>/dev/null >"$0"; '
-        'answer=; /usr/bin/sleep 0.25; read -r answer 2>/dev/null <"$0"; done; exit 0'
+        'answer=; sleep 0.25; read -r answer 2>/dev/null <"$0"; done; exit 0'
     )
     current = f"{plan.config_dir}/{plan.unit}/current"
     files = [f"{current}/evnode.yaml", os.path.dirname(fence_path(plan.unit)), f"{current}/{RESTART_DELAY}"]
@@ -243,7 +247,7 @@ def _exemptions(plan: Member, settings: Sequence[tuple[str, str]]) -> Settings:
     if "RestrictAddressFamilies" in restricted:
         lines.append(("RestrictAddressFamilies", "AF_UNIX"))
     if "NoExecPaths" in restricted:
-        lines.append(("ExecPaths", Words(["/usr/bin", "/usr/lib", "-/usr/lib64"])))
+        lines.append(("ExecPaths", Words(["/usr/bin", "/usr/lib", "-/usr/lib64", "-/bin", "-/lib", "-/lib64"])))
     return lines
 
 

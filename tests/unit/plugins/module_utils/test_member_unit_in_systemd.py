@@ -28,7 +28,7 @@ from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystem
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
-DELAYED = (CHAIN, "/bin/sh -c delay=")
+DELAYED = (CHAIN, "/bin/sh -c export PATH=")
 STARTED = (CHAIN, "/usr/bin/sleep 300")
 
 
@@ -170,7 +170,7 @@ def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(p
         assert "No such file" in private_systemd.run("cat", question)
     # Where it cannot ask, it waits for as long as an election may take.
     Sequencer(private_systemd, "mute", "InaccessiblePaths=/usr/bin/timeout", delay="601").start(after_a_handover=False)
-    private_systemd.wait(lambda: private_systemd.run("pgrep", "-fx", "/usr/bin/sleep 601") != "", "it waits")
+    private_systemd.wait(lambda: private_systemd.run("pgrep", "-fx", "sleep 601") != "", "it waits")
     # Without an answer it starts all the same, and leaves no question to which an answer would come too late.
     patient = Sequencer(private_systemd, "patient", delay="1")
     directory = guard_directory("patient")
@@ -178,6 +178,14 @@ def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(p
     patient.start(after_a_handover=False)
     patient.awaits(STARTED)
     assert private_systemd.run("ls", directory) == ""
+
+
+def test_the_node_is_not_started_if_the_start_delay_cannot_wait(private_systemd: PrivateSystemd) -> None:
+    unit = Sequencer(private_systemd, "hasty", "InaccessiblePaths=/usr/bin/timeout /usr/bin/sleep", delay="600")
+    private_systemd.boot()
+    unit.start(after_a_handover=False)
+    private_systemd.wait(lambda: private_systemd.show(unit.service, "NRestarts") not in ("", "0"), "the start failed")
+    assert private_systemd.show(unit.service, "ExecMainStartTimestampMonotonic") == "0"
 
 
 @pytest.mark.parametrize(
