@@ -12,12 +12,16 @@ from __future__ import annotations
 import os
 import typing as t
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.adopt_compose import (
+    DEFAULT_NAMES,
+    absolute_files,
+    is_default,
+)
+
 if t.TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
     from .._model.strays import Container
-
-_DEFAULT_NAMES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
 
 
 class Override(t.NamedTuple):
@@ -51,8 +55,8 @@ def override(moved: Mapping[str, Container], staying: Collection[str], neighbour
 
 def _path(container: Container) -> str:
     """Return the file that Compose reads after all others of the project."""
-    folder, files = container["compose_directory"] or "", container["compose_files"]
-    last = os.path.join(folder, files[-1]) if files else os.path.join(folder, _DEFAULT_NAMES[0])
+    folder = container["compose_directory"] or ""
+    files = absolute_files(folder, container["compose_files"])
+    last = files[-1] if files else os.path.join(folder, DEFAULT_NAMES[0])
     name, suffix = os.path.splitext(last)
-    is_default = len(files) == 1 and os.path.basename(last) in _DEFAULT_NAMES
-    return f"{name}.override{suffix}" if is_default else last
+    return f"{name}.override{suffix}" if is_default(folder, files) else last
