@@ -11,7 +11,7 @@ import os
 import typing as t
 
 from .._system import tree, trust
-from . import adopt_install
+from . import adopt_install, adopt_old
 from .adopt_record import AdoptError, OldClient, OldHelper
 
 if t.TYPE_CHECKING:
@@ -40,6 +40,11 @@ class ClientPlan(adopt_install.Moving):
 def check(plan: ClientPlan, folder: str, *, run: Runner) -> tuple[Origin, OldProcess]:
     """Refuse what would fail after the stop, or would stop the way back, and change nothing."""
     origin, old = adopt_install.check(plan, folder, run=run)
+    helpers = [adopt_install.check(helper, folder, run=run) for helper in plan.helpers]
+    if not adopt_install.loses_mount(origin, plan):
+        # Podman starts the client together with any container that shares its network.
+        for process in (old, *(helper_old for _origin, helper_old in helpers)):
+            adopt_old.refuse_start_at_boot(process, run=run)
     data = plan.home_before
     adopt_install.prove_user(plan.pid, data, "the execution client")
     weakness = trust.exposure(data, None, content=False) if data == plan.home else None
@@ -53,8 +58,7 @@ def check(plan: ClientPlan, folder: str, *, run: Runner) -> tuple[Origin, OldPro
     if trouble:
         raise AdoptError(f"Expected files and directories of an execution client in {data}, found {trouble}")
     adopt_install.assignments(origin, plan, (), run=run)
-    for helper in plan.helpers:
-        helper_origin, _old = adopt_install.check(helper, folder, run=run)
+    for helper, (helper_origin, _old) in zip(plan.helpers, helpers):
         adopt_install.assignments(helper_origin, helper, (), run=run)
     return origin, old
 

@@ -117,6 +117,12 @@ def check(moving: Moving, folder: str, *, run: Runner) -> tuple[Origin, OldProce
     return origin, old
 
 
+def loses_mount(origin: Origin, moving: Moving) -> bool:
+    """Tell whether the move takes the source of a mount away, so that the old container can no longer start."""
+    mounts = origin.container.mounts if origin.container and moving.home != moving.home_before else ()
+    return any(f"{mount.source}/".startswith(f"{moving.home_before}/") for mount in mounts)
+
+
 def prove_user(pid: int, folder: str, subject: str) -> None:
     """Prove that a process has files in a directory open, and no other one but those that it has started."""
     processes = open_files.holders([folder]) if os.path.realpath(folder) == folder else []

@@ -80,12 +80,36 @@ def _identified(pid: int) -> ProcessId:
 def hold(old: OldProcess, *, run: Runner) -> None:
     """Keep the container engine from starting the container by itself, now and at boot.
 
-    Podman has no command for that. It starts none that it was told to stop, and at boot none whose data is gone.
+    Podman before 5.1 cannot change a restart policy: see ``refuse_start_at_boot``.
     """
     if old.started_by:
         _systemctl("mask", old.started_by, run)
-    elif old.container and old.engine == "docker" and old.restart_policy not in ("", "no"):
+    elif _must_clear_policy(old, run):
         _engine(old, ["update", "--restart=no", old.container], run)
+
+
+def _must_clear_policy(old: OldProcess, run: Runner) -> bool:
+    """Tell whether the restart policy could start a stopped container, and the engine can change it."""
+    if not old.container or old.started_by:
+        return False
+    if old.engine == "docker":
+        return old.restart_policy not in ("", "no")
+    return old.restart_policy in ("always", "unless-stopped") and _podman_can_update_policy(run)
+
+
+def _podman_can_update_policy(run: Runner) -> bool:
+    return "--restart" in run(["podman", "update", "--help"], timeout=_ENGINE_S).stdout
+
+
+def refuse_start_at_boot(old: OldProcess, *, run: Runner) -> None:
+    """Raise AdoptError if ``hold`` cannot keep a container from starting at boot."""
+    starts_at_boot = old.engine == "podman" and old.restart_policy == "always" and not old.started_by
+    if starts_at_boot and not _podman_can_update_policy(run):
+        raise AdoptError(
+            f"podman-restart.service would start {old.name} at the next boot, where it would compete with the new "
+            "unit for data and ports. It has --restart=always, and Podman before 5.1 cannot change that. Recreate the "
+            "container with --restart=unless-stopped, or upgrade Podman, and run again"
+        )
 
 
 def _systemctl(verb: str, unit: str, run: Runner) -> None:
@@ -180,8 +204,9 @@ def restartable(old: OldProcess, home: str, *, run: Runner, away: str = "", heir
             return dataclasses.replace(old, container=str(container["Id"]))
     raise AdoptError(
         f"Expected {old.name} with {home} mounted, found none; create it again without starting it, for example with "
-        f"docker compose --profile moved up --no-start, and repeat the undo. If that fails at {home}, replace "
-        "the link there by an empty directory first, and do not start the container: it would begin a new chain"
+        "docker compose --profile moved up --no-start (plus the project's --file options), and repeat the undo. If "
+        f"that fails at {home}, replace the link there by an empty directory first, and do not start the container: "
+        "it would begin a new chain"
     )
 
 
@@ -197,7 +222,8 @@ def restartable_beside(old: OldProcess, client: OldProcess, *, run: Runner) -> O
             return dataclasses.replace(old, container=str(container["Id"]))
     raise AdoptError(
         f"Expected {old.name} in the network of {client.name}, found none; create both again without starting them, "
-        "with docker compose --profile moved up --no-start --force-recreate, and repeat the undo"
+        "with docker compose --profile moved up --no-start --force-recreate (plus the project's --file options), and "
+        "repeat the undo"
     )
 
 
@@ -234,6 +260,11 @@ def restart_again(old: OldProcess, *, run: Runner) -> None:
     """Let the container engine start the container by itself, as before ``hold``."""
     if old.container and not old.started_by and old.engine == "docker":
         _engine(old, ["update", f"--restart={old.restart_policy or 'no'}", old.container], run)
+    elif _must_clear_policy(old, run):
+        # The move may have failed at the update in ``hold``. Another one would keep the rollback from finishing.
+        query = ["inspect", "--type=container", "--format={{.HostConfig.RestartPolicy.Name}}", old.container]
+        if _engine(old, query, run).stdout.strip() != old.restart_policy:
+            _engine(old, ["update", f"--restart={old.restart_policy}", old.container], run)
 
 
 def start(old: OldProcess, store: str, command: Sequence[str], *, unit: str, run: Runner) -> None:

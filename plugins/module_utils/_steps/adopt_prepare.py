@@ -90,6 +90,8 @@ def check(plan: Plan, folder: str, *, run: Runner = _run) -> tuple[Origin, OldPr
     ``folder`` is that of the record.
     """
     origin, old = adopt_install.check(plan, folder, run=run)
+    if not adopt_install.loses_mount(origin, plan):
+        adopt_old.refuse_start_at_boot(old, run=run)
     _prove_store(plan)
     _prove_blocks(old, plan.interval_s, run)
     _prove_targets(plan)

@@ -98,6 +98,20 @@ def test_a_refusal_stops_no_node_and_leaves_no_copy_of_a_secret(
     assert os.listdir(folder) == []
 
 
+def test_a_node_that_podman_would_start_at_boot_is_refused(
+    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Its home is a part of a volume, so the container could still start, and would take the published ports."""
+    running, old = adopt_install.check(plan, folder, run=commands)
+    volume = origin.Mount(os.path.dirname(plan.home_before), "/data", None, True)
+    running = dataclasses.replace(running, container=origin.Container("beef", "podman", None, mounts=(volume,)))
+    old = dataclasses.replace(old, container="beef", engine="podman", restart_policy="always")
+    monkeypatch.setattr(adopt_install, "check", lambda *_arguments, **_options: (running, old))
+    commands.answer(["podman", "update", "--help"], rc=125)
+    with pytest.raises(AdoptError, match=r"podman-restart\.service would start"):
+        adopt_prepare.check(plan, folder, run=commands)
+
+
 def test_a_check_changes_nothing(plan: adopt_prepare.Plan, folder: str, commands: Commands, public_dir: Path) -> None:
     before = sorted(public_dir.rglob("*"))
     adopt_prepare.check(plan, folder, run=commands)
