@@ -255,6 +255,7 @@ def _client_steps(client: Client) -> list[str]:
         f"{client.unit}.service.",
         *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
         *([f"Let it listen at {', '.join(client.listeners)}."] if client.listeners else []),
+        *(f"Have the execution client write to {new} instead of {old}." for old, new in client.outputs.items()),
         *(
             f"Install container {helper.name}, which shares the client's network, as {helper.unit}.service, with the "
             "files of its image."

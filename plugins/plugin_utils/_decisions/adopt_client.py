@@ -34,6 +34,8 @@ if t.TYPE_CHECKING:
     from .._model.adoption import ClientFacts, HelperFacts
 
 _SECRET_VARIABLE = "CLIENT_SECRET"
+_LOG_DIRECTORY = "logs"  # below the data directory; geth and reth create it
+_SOCKET_FLAGS = ("ipcpath", "auth-ipc.path")
 _HOST_NAME = re.compile(r"[A-Za-z0-9_-][A-Za-z0-9_.-]*[A-Za-z_-][A-Za-z0-9_.-]*|[A-Za-z]")
 
 
@@ -69,6 +71,8 @@ class Client(t.NamedTuple):
     root: str
     """The directory with the libraries of its image; empty if it needs none."""
     files: Mapping[str, str]
+    outputs: Mapping[str, str]
+    """New paths of logs and sockets that were outside of the data directory, by their old paths."""
     environment_file: str
     variables: Mapping[str, str]
     unit_text: str
@@ -144,6 +148,7 @@ class _Planner:
         self._network = Network(network, self._origin["container"]) if network else None
         self._home = facts["data_on_host"] if facts["has_own_disk"] else f"/var/lib/{unit}/data"
         self._folder, self._files = f"/var/lib/{unit}/files", dict[str, str]()
+        self._outputs: dict[str, str] = {}
         self._ports: dict[int, tuple[str, int]] = {}
         self._http_port = 0
 
@@ -172,6 +177,7 @@ class _Planner:
             program=root + program,
             root=root,
             files=self._files,
+            outputs=self._outputs,
             environment_file=environment_file,
             variables=variables,
             unit_text=self._unit_text([program, *arguments], root, environment_file, helpers),
@@ -267,9 +273,14 @@ class _Planner:
             return _written(flag.name, self._home + path[len(data) :])
         if is_file:
             return _written(flag.name, self._copied(path))
-        if path.endswith(".ipc"):
-            return _written(flag.name, f"{self._home}/{os.path.basename(path)}")
-        raise ClientStaysError(f"--{flag.name} names {value}, which is not in its data directory {data}")
+        if flag.name == "log.file" and path.startswith(("/dev/", "/proc/")):
+            # A unit cannot open its standard output by a path, and geth logs to standard error in any case.
+            return flag._replace(arguments=[])
+        output = _output_path(flag.name, path)
+        if output is None:
+            raise ClientStaysError(f"--{flag.name} names {value}, which is not in its data directory {data}")
+        self._outputs[path] = f"{self._home}/{output}"
+        return _written(flag.name, self._outputs[path])
 
     def _copied(self, path: str) -> str:
         """Return the new path of a file that the client reads; copies have a directory of their own."""
@@ -339,6 +350,17 @@ class _Planner:
             },
             comments=["# The execution client, as it ran before it was moved into this unit. Change it as you like."],
         )
+
+
+def _output_path(flag: str, path: str) -> str | None:
+    """Return the place of a log or a socket, relative to the data directory. None for a path that may hold data."""
+    if flag == "log.file.directory":
+        return _LOG_DIRECTORY
+    if flag == "log.file":
+        return f"{_LOG_DIRECTORY}/{os.path.basename(path)}"
+    if flag in _SOCKET_FLAGS or path.endswith(".ipc"):
+        return os.path.basename(path)
+    return None
 
 
 def _written(name: str, value: str) -> Flag:

@@ -80,6 +80,45 @@ def test_data_on_a_disk_of_its_own_stays_there() -> None:
     assert "--ipcpath=/srv/reth/reth.ipc" in start_line(client)
 
 
+@pytest.mark.parametrize(
+    ("flag", "old", "new"),
+    [
+        ("log.file.directory", "/root/logs", "logs"),
+        ("log.file.directory", "/data/own-logs", "own-logs"),
+        ("log.file", "/var/log/geth", "logs/geth"),
+        ("ipcpath", "/run/reth.sock", "reth.sock"),
+        ("auth-ipc.path", "/tmp/engine", "engine"),
+    ],
+)
+def test_logs_and_sockets_move_into_the_data_directory(flag: str, old: str, new: str) -> None:
+    client = adopt_client.planned(facts(f"--{flag}", old), "ev-node")
+    assert f" --{flag}=/var/lib/ev-node-client/data/{new} " in start_line(client)
+
+
+def test_the_plan_reports_the_new_log_directory() -> None:
+    plan = _adopt.plan({**node_facts(), "client": facts("--log.file.directory", "/root/logs")}, TARGET, "adopted")
+    assert "Have the execution client write to /var/lib/ev-node-client/data/logs instead of /root/logs." in plan.steps
+
+
+def test_a_log_file_that_is_standard_output_is_dropped() -> None:
+    """In a unit, standard output is a socket, which cannot be opened by its path."""
+    assert "log.file" not in start_line(adopt_client.planned(facts("--log.file", "/dev/stdout"), "ev-node"))
+
+
+@pytest.mark.parametrize(
+    ("files", "expected"),
+    [
+        (("/srv/chain/compose.yaml",), "/srv/chain/compose.override.yaml"),
+        (("/srv/chain/sequencer.yml",), "/srv/chain/sequencer.yml"),
+        (("/etc/chain/compose.yaml",), "/etc/chain/compose.yaml"),
+        (("chain/sequencer.yml",), "/srv/chain/sequencer.yml"),
+    ],
+)
+def test_the_plan_names_a_file_that_compose_reads(files: tuple[str, ...], expected: str) -> None:
+    node = node_facts(compose_service="sequencer", compose_files=files, compose_directory="/srv/chain")
+    assert _adopt.plan(node, TARGET, "adopted").compose[0].endswith(f"add this to {expected}:")
+
+
 def test_on_the_hosts_network_it_listens_as_before() -> None:
     client = adopt_client.planned(facts(network=None), "ev-node")
     assert "--metrics 0.0.0.0:9001 --http --http.addr 0.0.0.0 --authrpc.addr=0.0.0.0" in start_line(client)
