@@ -6,6 +6,7 @@ requires_ansible: ">=2.16.0"
 action_groups:
   sequencer_ha:
     - adopt
+    - binary_export
     - combined
     - decide
     - follow_progress

@@ -34,7 +34,7 @@ PREPARING = [
         Place("single", task, TASK)
         for task in (
             "Create the account and the directories of the node",
-            "Install it",
+            "Install the file on the new members",
             "Make a node key, and install the unit",
             "Signer, passphrase, JWT, genesis and environment files: present",
             "Start the node as a full node",

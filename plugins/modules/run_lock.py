@@ -32,6 +32,12 @@ attributes:
     details:
       - It is never reported as a change, since it is gone when the run has ended.
 options:
+  state:
+    description: V(present) acquires the lock. V(absent) releases it if this run holds it, and does nothing otherwise.
+    type: str
+    choices: [present, absent]
+    default: present
+    version_added: 1.1.0
   unit:
     description: The node's systemd unit, without suffix.
     type: str
@@ -56,7 +62,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Keep other runs away
+- name: Acquire the run lock
   evnode.sequencer_ha.run_lock:
     unit: ev-node
     run: 20260101T000000Z

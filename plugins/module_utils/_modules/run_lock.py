@@ -32,6 +32,7 @@ def _moved(unit: str, mode: str) -> str:
 def main() -> None:
     module = Call(
         argument_spec={
+            "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
             "unit": {"type": "str", "required": True},
             "run": {"type": "str", "required": True},
             "mode": {"type": "str"},
@@ -53,6 +54,10 @@ def main() -> None:
     if module.check_mode:
         module.exit_json(**answer)
     try:
+        if params["state"] == "absent":
+            if os.path.exists(path):  # release() would create the directory
+                release(path, this_run)
+            module.exit_json(**answer)
         taken = take(path, this_run, over=params["take_over"])
         if taken.mine:
             clean_up(os.path.join(STATE_DIR, params["unit"]), params["unit"])

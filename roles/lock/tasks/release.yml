@@ -1,7 +1,8 @@
 ---
-# Not by a module, which takes ten times as long and says no more. The guard is that of whoever takes the lock.
-- name: Release the lock of this member
-  ansible.builtin.raw: >-
-    cd /run/evnode-ha/{{ evnode_unit }} 2>/dev/null && flock --timeout 30 lock.json.guard
-    sh -c 'grep -qs "{{ discovery_chain.run }}" lock.json && rm lock.json'; true
-  changed_when: false
+- name: Release the run lock
+  evnode.sequencer_ha.run_lock:
+    state: absent
+    unit: "{{ evnode_unit }}"
+    run: "{{ discovery_chain.run }}"
+  register: lock_released
+  ignore_errors: true # must not hide the result of the run; the next run takes over a stale lock

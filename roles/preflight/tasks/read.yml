@@ -42,9 +42,10 @@
   register: preflight_trips
   ignore_errors: true # so are connections that were not measured
 
-# Not by a module, which takes ten times as long and says no more.
-- name: Close the ports again
-  ansible.builtin.raw: systemctl stop evnode-probe.service 2>/dev/null || true
+# The systemd module fails for a transient unit that has already exited.
+- name: Close the probed ports
+  ansible.builtin.command: systemctl stop evnode-probe.service # noqa: command-instead-of-module
+  failed_when: false
   register: preflight_closed
   changed_when: false
   ignore_errors: true # they are closed after half a minute anyway

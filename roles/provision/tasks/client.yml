@@ -14,10 +14,10 @@
   ansible.builtin.include_tasks:
     file: program.yml
   vars:
-    provision_program: "{{ provision_copied.value }}"
-    provision_program_copy: "{{ provision_copied.key }}"
-    provision_program_reader: "{{ hostvars[evnode_sequencer_host].provision_client_source.source.user }}"
-    provision_lacks_program: "{{ provision_copied.key in provision_client.lacking | default([]) }}"
+    provision_source: "{{ provision_copied.value }}"
+    provision_dest: "{{ provision_copied.key }}"
+    provision_binary: "{{ provision_client_binary if provision_source == provision_dest else none }}"
+    provision_is_missing: "{{ provision_copied.key in provision_client.lacking | default([]) }}"
   loop: "{{ hostvars[evnode_sequencer_host].provision_client_source.copied | dict2items }}"
   loop_control:
     loop_var: provision_copied

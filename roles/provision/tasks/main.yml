@@ -11,31 +11,29 @@
     name: evnode.sequencer_ha.node_config
     tasks_from: live.yml
 
-- name: Copy the sequencer's program
+- name: Copy the sequencer's binary
   ansible.builtin.include_tasks:
     file: program.yml
   vars:
-    provision_program: "{{ evnode_node.binary }}"
-    provision_program_reader: "{{ evnode_node.user }}"
-    provision_lacks_program: "{{ not provision_account.has_program }}"
+    provision_source: "{{ evnode_node.binary }}"
+    provision_dest: "{{ evnode_node.binary }}"
+    provision_binary:
+      sha256: "{{ evnode_node.binary_sha256 }}"
+      unit: "{{ evnode_node.unit }}"
+      user: "{{ evnode_node.user }}"
+      group: "{{ evnode_node.group }}"
+    provision_is_missing: "{{ not provision_account.has_program }}"
   when: provision_copies
 
-# One that was moved out of a container may have brought some.
-- name: Look for libraries beside the program
-  ansible.builtin.stat:
-    path: "{{ evnode_node.binary | dirname }}/evnode-libs"
-  register: provision_libraries
-  when: evnode_is_sequencer and provision_copies
-
-- name: Copy the libraries of the program
+# A binary that was adopted from a container may have the libraries of its image next to it.
+- name: Copy the libraries of the binary
   ansible.builtin.include_tasks:
     file: program.yml
   vars:
-    provision_program: "{{ evnode_node.binary | dirname }}/evnode-libs"
-    provision_program_copy: "{{ provision_program }}.tar"
-    provision_program_reader: "{{ evnode_node.user }}"
-    provision_lacks_program: "{{ not provision_account.has_program }}"
-  when: provision_copies and hostvars[evnode_sequencer_host].provision_libraries.stat.exists
+    provision_source: "{{ evnode_node.binary | dirname }}/evnode-libs"
+    provision_dest: "{{ provision_source }}.tar"
+    provision_is_missing: "{{ not provision_account.has_program }}"
+  when: provision_copies and hostvars[evnode_sequencer_host].provision_export.libraries is not none
 
 - name: Make a node key, and install the unit
   evnode.sequencer_ha.member:

@@ -1,60 +1,84 @@
 ---
-# Through the controller, as any file: no host has to let another one in. A directory is copied as an archive, and may hold
-# secrets, which only root and the user of the connection can read meanwhile.
-- name: Copy a program of the sequencer
+# Copies provision_source from the sequencer to provision_dest on the new members that lack it (provision_is_missing).
+# provision_binary describes a binary; without it the source is a directory, which is copied as a tar archive.
+# The copy goes through the controller, so the hosts need no SSH access to each other. An archive may hold secrets: only
+# root and the SSH user can read the temporary files.
+- name: Copy a binary or a directory from the sequencer
   block:
-    # Those of a controller that was killed are removed; a younger one may be in use for another chain.
-    - name: Make a folder for it on the controller
-      ansible.builtin.set_fact:
-        provision_folder: "{{ lookup('ansible.builtin.pipe', provision_make_folder) }}"
-      vars:
-        provision_make_folder: >-
-          find "${TMPDIR:-/tmp}" -maxdepth 1 -name 'evnode-ha-program.*' -user "$(id -u)" -mmin +60 -exec rm -rf {} +;
-          mktemp -d "${TMPDIR:-/tmp}/evnode-ha-program.XXXXXX"
+    - name: Create a temporary directory on the controller
+      ansible.builtin.tempfile:
+        state: directory
+        prefix: evnode-ha-program.
+      delegate_to: localhost
       run_once: true
-    - name: Read which account fetches the program
-      ansible.builtin.raw: id -u
+      vars:
+        ansible_become: false
+      register: provision_directory
+      changed_when: false
+    - name: Read the ID of the SSH user
+      ansible.builtin.command: id -u
       vars:
         ansible_become: false
       register: provision_reader
       changed_when: false
       when: evnode_is_sequencer
-    # What only root or the program's account can read could be fetched only as one answer of a module, which takes minutes.
-    - name: Lay out a copy of what the program's account can read
-      ansible.builtin.raw: >-
-        copies=/var/tmp/evnode-ha-{{ evnode_unit | quote }}; rm -f "$copies".??????; copy=$(mktemp "$copies".XXXXXX) || exit;
-        if test -d {{ provision_program | quote }}; then set -- tar --create --directory={{ provision_program | quote }} .;
-        else set -- runuser -u {{ provision_program_reader | quote }} -- head --bytes=4G {{ provision_program | quote }}; fi;
-        timeout 300 "$@" >"$copy"
-        && chown {{ provision_reader.stdout | trim | int }} "$copy" && echo "$copy" || { rm -f "$copy"; exit 1; }
-      register: provision_copy
-      changed_when: false
+    - name: Export the file on the sequencer
+      evnode.sequencer_ha.binary_export:
+        unit: "{{ evnode_unit }}"
+        path: "{{ provision_source }}"
+        binary: "{{ provision_binary | default(omit, true) }}"
+        reader_uid: "{{ provision_reader.stdout }}"
+      timeout: 600
+      register: provision_export
       when: evnode_is_sequencer
-    - name: Fetch it
+    # With become, fetch would load the whole file into memory.
+    - name: Fetch the file to the controller
       ansible.builtin.fetch:
-        src: "{{ provision_copy.stdout | trim }}"
-        dest: "{{ provision_folder }}/program"
+        src: "{{ provision_export.export }}"
+        dest: "{{ provision_directory.path }}/program"
         flat: true
       vars:
         ansible_become: false
       changed_when: false
       when: evnode_is_sequencer
-    - name: Install it
+    - name: Install the file on the new members
       ansible.builtin.copy:
-        src: "{{ provision_folder }}/program"
-        dest: "{{ provision_program_copy | default(provision_program) }}"
+        src: "{{ provision_directory.path }}/program"
+        dest: "{{ provision_dest }}"
         owner: root
         group: root
-        mode: "{{ '0600' if provision_program_copy is defined and provision_program_copy != provision_program else '0755' }}"
-      when: evnode_joins and provision_lacks_program
+        mode: "{{ '0755' if provision_binary | default(none, true) is not none else '0600' }}"
+      when: evnode_joins and provision_is_missing
   always:
-    - name: Remove the copy on the sequencer
-      ansible.builtin.raw: rm -f {{ provision_copy.stdout | trim | quote }}
-      changed_when: false
-      when: evnode_is_sequencer and provision_copy.stdout | default('') | length > 0
-    - name: Remove the copy on the controller
-      ansible.builtin.raw: rm -rf {{ provision_folder | quote }}
+    # The controller comes first: this cleanup must not depend on a member that has become unreachable.
+    - name: Clean up the controller
       delegate_to: localhost
-      become: false
       run_once: true
-      changed_when: false
+      vars:
+        ansible_become: false
+      when: provision_directory.path is defined
+      block:
+        # A younger directory may belong to a run for another chain.
+        - name: Find temporary directories of killed runs
+          ansible.builtin.find:
+            paths: "{{ provision_directory.path | dirname }}"
+            patterns: evnode-ha-program.*
+            file_type: directory
+            age: 1h
+          register: provision_stale
+        - name: Remove the temporary directories on the controller
+          ansible.builtin.file:
+            path: "{{ provision_removed }}"
+            state: absent
+          loop: >-
+            {{ [provision_directory.path]
+               + provision_stale.files | default([]) | selectattr('uid', 'eq', provision_directory.uid | default(none))
+                 | map(attribute='path') | list if provision_directory.path is defined else [] }}
+          loop_control:
+            loop_var: provision_removed
+          changed_when: false
+    - name: Remove the export on the sequencer
+      evnode.sequencer_ha.binary_export:
+        state: absent
+        unit: "{{ evnode_unit }}"
+      when: evnode_is_sequencer

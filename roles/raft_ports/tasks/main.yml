@@ -19,7 +19,10 @@
       throttle: 1 # a wrong rule then costs one member
       when: inventory_hostname in raft_ports_compared.differ
   always:
-    - name: End these connections
-      ansible.builtin.raw: "systemctl stop {{ ('evnode-raft-calls-' ~ evnode_unit ~ '.service') | quote }} 2>/dev/null || true"
+    # The systemd module fails for a transient unit that has already exited.
+    - name: Stop the test connections
+      ansible.builtin.command: # noqa: command-instead-of-module
+        argv: [systemctl, stop, "evnode-raft-calls-{{ evnode_unit }}.service"]
+      failed_when: false
       changed_when: false
       when: not ansible_check_mode

@@ -12,16 +12,26 @@ import grp
 import hashlib
 import json
 import os
-import shutil
 from pathlib import Path
 
 import pytest
 
 from .runs import play, role
 
+NOISY_SUDO = """\
+#!/bin/sh
+echo 'sudo: unable to resolve host node-1: Name or service not known'
+while [ "$1" != /bin/sh ]; do shift; done
+exec "$@"
+"""
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="the program is read as the node's account")
-def test_copies_that_a_killed_run_has_left_are_removed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="the binary is read as the service account")
+@pytest.mark.parametrize("failing", [None, "export", "install"])
+def test_binary_is_copied_and_no_temporary_file_is_left(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, failing: str | None
+) -> None:
+    """Files of a killed run are removed too, and a sudo that prints warnings does no harm."""
     unit = f"chain-{os.getpid()}"
     temporary, on_sequencer = tmp_path / "tmp", Path(f"/var/tmp/evnode-ha-{unit}.abcdef")
     old, in_use = temporary / "evnode-ha-program.old", temporary / "evnode-ha-program.young"
@@ -30,9 +40,33 @@ def test_copies_that_a_killed_run_has_left_are_removed(tmp_path: Path, monkeypat
     os.utime(old, (0, 0))
     on_sequencer.touch()
     monkeypatch.setenv("TMPDIR", str(temporary))
-    program = {"provision_program": shutil.which("env"), "provision_program_reader": "nobody"}
-    variables = {"discovery_chain": {"sequencer": {}, "joining": []}, "evnode_service": unit}
-    play(tmp_path, [role("provision", "program", **program)], {"node-1": variables})
+    sudo = tmp_path / "sudo"
+    sudo.write_text(NOISY_SUDO)
+    sudo.chmod(0o755)
+    monkeypatch.setenv("ANSIBLE_BECOME_ALLOW_SAME_USER", "true")
+    source, dest = Path("/usr/bin/env"), tmp_path / ("missing/node" if failing == "install" else "node")
+    sha256 = hashlib.sha256(b"" if failing == "export" else source.read_bytes()).hexdigest()
+    copy = role(
+        "provision",
+        "program",
+        provision_source=str(source),
+        provision_dest=str(dest),
+        provision_binary={"sha256": sha256, "unit": "", "user": "daemon", "group": "daemon"},
+        provision_is_missing=True,
+    )
+    variables = {
+        "discovery_chain": {"sequencer": {}, "joining": ["node-2"]},
+        "evnode_service": unit,
+        "ansible_become": True,
+        "ansible_become_exe": str(sudo),
+    }
+    stage = {"block": [copy], "any_errors_fatal": True}
+    shown = play(tmp_path, [stage], {"node-1": variables, "node-2": variables}, code=2 if failing else 0)
+    if failing:
+        assert {"export": "was replaced during this run", "install": "does not exist"}[failing] in shown
+        assert not dest.exists()
+    else:
+        assert (dest.read_bytes(), dest.stat().st_mode & 0o777) == (source.read_bytes(), 0o755)
     assert os.listdir(temporary) == ["evnode-ha-program.young"]
     assert list(Path("/var/tmp").glob(f"evnode-ha-{unit}.*")) == []
 

@@ -57,3 +57,18 @@ def test_a_handover_keeps_others_out_until_it_has_ended_here_or_waits_for_a_lost
     os.remove(settings.receipt)
     os.utime(path, (0, 0))
     assert "failed" not in lock("single")
+
+
+def test_refused_run_of_the_same_name_does_not_release_the_lock(lock, run_module, tmp_path):
+    def call(controller, state):
+        arguments = {"unit": "ev-node", "run": "adopt-1", "controller": {"id": controller}, "state": state}
+        return run_module(run_lock, arguments)
+
+    assert "failed" not in call("first", "absent")
+    assert not (tmp_path / "RUNTIME_DIR").exists()
+    assert "failed" not in call("first", "present")
+    assert call("second", "present")["failed"]
+    assert "failed" not in call("second", "absent")
+    assert call("second", "present")["failed"]
+    assert "failed" not in call("first", "absent")
+    assert "failed" not in call("second", "present")

@@ -1,0 +1,126 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: binary_export
+short_description: Export a binary of the sequencer for the controller to fetch
+version_added: 1.1.0
+author: The evnode.sequencer_ha authors (@evnode)
+description:
+  - Copies a binary, or archives a directory, to a file in C(/var/tmp) that only root and the SSH user can read.
+    M(ansible.builtin.fetch) can then transfer it without C(become), and so without loading it into memory.
+  - A binary is read with the rights of its service account. A directory is refused unless only root can change it.
+extends_documentation_fragment:
+  - evnode.sequencer_ha._attributes
+attributes:
+  check_mode:
+    support: none
+  idempotent:
+    support: N/A
+    details:
+      - The export is temporary and is never reported as a change.
+options:
+  state:
+    description: V(present) replaces earlier exports for O(unit) by a new one. V(absent) removes them.
+    type: str
+    choices: [present, absent]
+    default: present
+  unit:
+    description: The node's systemd unit, without suffix. It is part of the name of the export.
+    type: str
+    required: true
+  path:
+    description: The binary or the directory. Required for O(state=present).
+    type: str
+  reader_uid:
+    description: User ID of the SSH user, who owns the export. Required for O(state=present).
+    type: int
+  binary:
+    description: Describes the binary at O(path). Without this option, O(path) is a directory.
+    type: dict
+    suboptions:
+      sha256:
+        description: Its expected SHA-256.
+        type: str
+        required: true
+      unit:
+        description: The systemd unit that runs it, without suffix.
+        type: str
+        required: true
+      user:
+        description: The user of that unit.
+        type: str
+        required: true
+      group:
+        description: The group of that unit.
+        type: str
+        required: true
+"""
+
+EXAMPLES = r"""
+- name: Export the libraries of the binary
+  evnode.sequencer_ha.binary_export:
+    unit: ev-node
+    path: /usr/local/lib/ev-node/evnode-libs
+    reader_uid: 1000
+  register: libraries
+"""
+
+RETURN = r"""
+export:
+  description: Path of the temporary file.
+  returned: if O(state=present)
+  type: str
+  sample: /var/tmp/evnode-ha-ev-node.k2j4x9ab
+libraries:
+  description: The directory of shared libraries next to the binary, or V(null) if there is none.
+  returned: if O(binary) is set
+  type: str
+"""
+
+import os
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._steps.binary_export import export_directory, export_file, remove_exports
+from ..module_utils._system import own_libraries
+from ..module_utils._system.errors import HaError
+from ..module_utils._system.service_account import service_account
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+            "unit": {"type": "str", "required": True},
+            "path": {"type": "str"},
+            "reader_uid": {"type": "int"},
+            "binary": {
+                "type": "dict",
+                "options": {name: {"type": "str", "required": True} for name in ("sha256", "unit", "user", "group")},
+            },
+        },
+        required_if=[("state", "present", ["path", "reader_uid"])],
+    )
+    params = module.params
+    path, binary, unit, reader_uid = params["path"], params["binary"], params["unit"], params["reader_uid"]
+    try:
+        if params["state"] == "absent":
+            remove_exports(unit)
+            module.exit_json(changed=False)
+        if binary is None:
+            module.exit_json(changed=False, export=export_directory(path, unit=unit, reader_uid=reader_uid))
+        export = export_file(path, service_account(binary), binary["sha256"], unit=unit, reader_uid=reader_uid)
+    except (HaError, OSError) as exc:
+        module.fail_json(msg=str(exc))
+    libraries = own_libraries.folder_of(path)
+    module.exit_json(changed=False, export=export, libraries=libraries if os.path.lexists(libraries) else None)
+
+
+if __name__ == "__main__":
+    main()
