@@ -34,6 +34,7 @@ options:
       - V(sealed), the cluster's membership is in the Raft log, written by the node in a network without any link while
         the one that runs goes on.
       - V(restored), a member whose mode link is gone has it again, and its node is not started.
+      - V(inspected) changes nothing. It warns if O(program) has an ev-node version outside the tested range.
       - V(joined), the node is a member that has caught up and grows with the chain. It is restarted where it is down or
         runs with something else than is configured, but not while another member is down or behind.
       - V(watched), a service of the host hands the leadership on where the member leads and makes no block.
@@ -62,6 +63,7 @@ options:
       - following
       - sealed
       - restored
+      - inspected
       - joined
       - watched
       - failing

@@ -145,6 +145,28 @@ def _switch_to_raft(member: Member, check: bool) -> _mode.Change:
     )
 
 
+def inspected(member: Member, check: bool) -> Done:
+    """Warn if the new binary has an untested ev-node version. The running node and its binary are not changed."""
+    from .._member import program
+    from .._node import version
+    from .._system.service_account import service_account
+
+    upgrade = None if check else program.upgrade(member)
+    if not upgrade or not upgrade.is_due:
+        return Done([])
+    upgrade.put_beside()
+    found = version.read(f"{upgrade.path}.next", member.profile["user"], service_account(member.profile)) or ""
+    if not version.is_newer(found) and not version.is_older(found):
+        return Done([])
+    comparison = "newer" if version.is_newer(found) else "older"
+    warning = (
+        f"The binary in evnode_program has version {found}, which is {comparison} than the tested {version.TESTED}. "
+        "The rolling restart continues. If a member does not catch up with it, that member gets its previous binary "
+        "back and the run stops."
+    )
+    return Done([], warnings=[warning])
+
+
 def joined(member: Member, check: bool) -> Done:
     """Run the node as a member, now and after a reboot, and wait until it is level with the others."""
     from .._member.readiness import require_ready
@@ -286,7 +308,7 @@ def absent(member: Member, check: bool) -> Done:
 STATES: dict[str, t.Callable[[Member, bool], Done]] = {
     step.__name__: step
     for step in (
-        *(prepared, installed, following, sealed, restored, joined, watched),
+        *(prepared, installed, following, sealed, restored, inspected, joined, watched),
         *(failing, relieved, reached, calling, closed, admitting, opened, left, unmanaged, absent),
     )
 }

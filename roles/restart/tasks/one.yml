@@ -18,6 +18,12 @@
     mode: "0700"
   timeout: 1800
   when: restart_upgrades and restart_from_url
+- name: Check the ev-node version of the new binary
+  evnode.sequencer_ha.member:
+    state: inspected
+    program: "{{ restart_copy }}"
+    program_sha256: "{{ restart_sha256 }}"
+  when: restart_upgrades
 - name: Have another member lead before this host boots
   evnode.sequencer_ha.member:
     state: relieved
