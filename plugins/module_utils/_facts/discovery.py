@@ -24,7 +24,7 @@ import time
 import typing as t
 
 from .._member import mode as _mode
-from .._node import block_log
+from .._node import block_log, version
 from .._node import flags as _node_flags
 from .._node.peer_id import peer_id_in
 from .._node.rpc import NodeClient, RpcError
@@ -50,7 +50,7 @@ from .._system.procfs import listening_at, stat_fields
 from .._system.service_account import service_account, with_groups
 from .._system.systemd import everything
 from .._system.wait import SYSTEM_CLOCK, wait_until
-from . import wrapper
+from . import default_home, wrapper
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -135,16 +135,25 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
         working_directory = node.working_directory
     binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
     arguments = argv[1:]
-
-    def home_of(args: list[str], variables: Mapping[str, str]) -> tuple[str, str]:
-        return _home(_node_flags.parse(args), overrides, binary, working_directory, variables.get("HOME", ""))
-
-    home, home_origin = home_of(arguments, command["environment"])
-    exposed_home = None
-    if home != home_of(by_root[1:], command["environment_by_root"])[0] and not _below(home, account["home"]):
-        exposed_home, home = home, ""
-    yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
     process = _process(node_pid or properties["MainPID"], host)
+    line, exposed_home, home_error = _node_flags.parse(arguments), None, None
+    home = overrides.get("home") or _home_flag(arguments, working_directory)
+    if home and not overrides.get("home"):
+        if home != _home_flag(by_root[1:], working_directory) and not _below(home, account["home"]):
+            exposed_home, home = home, ""
+    elif not home and managed_unit:
+        # The original command line has no --home. Keep the home that the cluster was made with.
+        home = default_home.from_member_arguments(config_dir, unit) or ""
+    if not line.home and node and _variable(node.pid, "HOME", host) != _unit_home(properties, command):
+        # Also with an override: in the mode single the unit starts this command line without the script.
+        home, home_error = "", "the node has a HOME variable that its unit does not set"
+    elif not home and not exposed_home:
+        is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(node_pid or line.flags)
+        chosen_by_root = not node or node.program_by_root or "binary" in overrides
+        home, home_error = _default_home(
+            binary if is_node else "", chosen_by_root, command, _account(properties), process, host
+        )
+    yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
     return {
         "unit": unit,
         "properties": {name: properties[name] for name in _PROPERTIES if name in properties},
@@ -187,7 +196,7 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
         "arguments": arguments,
         "arguments_by_root": by_root[1:],
         "home": home,
-        "home_origin": home_origin,
+        "home_error": home_error,
         "exposed_home": exposed_home,
         "files": _files_of(binary, home, f"{host.proc}/{process['pid']}/exe" if process else None, rights_of(account)),
         "yaml": _yaml(yaml_source or yaml_path, yaml_path, account),
@@ -224,8 +233,11 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str
     unit tells how long blocks take. A fact whose input is missing is null.
     """
     account = rights_of(request)
+    run = (host or Host()).run_as
+    settings = _settings(request, run) if request.get("settings") else None
     return {
-        "binary_settings": _settings(request, (host or Host()).run_as) if request.get("settings") else None,
+        "binary_settings": settings,
+        "binary_version": version.read(request["binary"], request["user"], account, run) if settings else None,
         "signer": _signer(request.get("signer_file"), account),
         "paths": {name: _access(path, account) for name, path in (request.get("paths") or {}).items() if path},
         "node": _ask(request),
@@ -490,7 +502,6 @@ def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
     if not raw:
         return None
     exe = read_link(f"{base}/exe") or ""
-    environment = dict(item.partition("=")[::2] for item in _text(f"{base}/environ").split("\0") if "=" in item)
     uid = _uid(_text(f"{base}/status"))
     return {
         "pid": pid,
@@ -500,7 +511,7 @@ def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
         "exe_deleted": exe.endswith(" (deleted)"),
         "uid": uid,
         "user": _user_of(uid),
-        "db_path": environment.get("DB_PATH"),
+        "db_path": _variable(pid, "DB_PATH", host),
         "confined": _confined(f"{base}/attr/current"),
         "started": _started(base),
     }
@@ -544,20 +555,55 @@ def _started(base: str) -> float | None:
         return None
 
 
-def _home(
-    line: _node_flags.CommandLine,
-    overrides: Mapping[str, str],
+def _home_flag(arguments: Sequence[str], working_directory: str) -> str:
+    home = _node_flags.parse(arguments).home
+    return os.path.normpath(os.path.join(working_directory, home)) if home else ""
+
+
+def _unit_home(properties: Mapping[str, t.Any], command: Mapping[str, t.Any]) -> str:
+    """Return the HOME that systemd gives to a unit's commands. Without ``User=`` it sets none by itself."""
+    is_set = properties["User"] or any(item.startswith("HOME=") for item in properties["Environment"])
+    return str(command["environment"]["HOME"]) if is_set else ""
+
+
+def _variable(pid: int, name: str, host: Host) -> str | None:
+    """Return an environment variable of a process."""
+    items = _text(f"{host.proc}/{pid}/environ").split("\0")
+    return next((item.partition("=")[2] for item in items if item.startswith(f"{name}=")), None)
+
+
+def _default_home(
     binary: str,
-    working_directory: str,
-    user_home: str,
-) -> tuple[str, str]:
-    if overrides.get("home"):
-        return overrides["home"], "override"
-    if line.home:
-        return os.path.normpath(os.path.join(working_directory, line.home)), "flag"
-    if not user_home or not binary:
-        return "", "unknown"
-    return os.path.join(user_home, f".{os.path.basename(binary)}"), "default"
+    chosen_by_root: bool,
+    command: Mapping[str, t.Any],
+    account: Mapping[str, t.Any],
+    process: Mapping[str, t.Any] | None,
+    host: Host,
+) -> tuple[str, str | None]:
+    """Return the home of a node without ``--home``, or an empty one and the reason why it is unknown.
+
+    If the account can change the binary or HOME, it can choose the result, which then has to be below its own home.
+    """
+    if not binary or wrapper.is_script(binary):
+        return "", "the unit does not start an ev-node binary"
+    if process and process["uid"] != account["uid"]:
+        # The other account may have chosen the binary, so the unit's account must not run it.
+        return "", f"the node does not run as {account['user']}"
+    user_home = command["environment"]["HOME"]
+    home = default_home.from_help(binary, account["user"], user_home, host.run_as)
+    if not home:
+        return "", f"'{binary} start --help' does not print a default for it"
+    is_trusted = (
+        chosen_by_root
+        and user_home == command["environment_by_root"]["HOME"]
+        and trust.exposure(binary, rights_of(account)) is None
+    )
+    if not is_trusted and not _below(home, account["home"]):
+        return "", (
+            f"the default {home} is outside the home of {account['user']}, who can choose it by changing the binary or "
+            "HOME"
+        )
+    return home, None
 
 
 def _yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) -> dict[str, t.Any]:

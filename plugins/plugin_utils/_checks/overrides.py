@@ -90,7 +90,9 @@ def _together(evidence: Evidence, override_values: Mapping[str, object]) -> Iter
             remedy = "correct evnode_config_overrides: every member gets these settings"
             yield CONFIG_OVERRIDE("all", "settings of a member", problem.found, remedy)
     listen = str(changed["p2p.listen_address"].value)
-    if evidence.sequencer and not _LISTENER.match(listen):
+    # An address without a valid port is already a problem of the sequencer.
+    has_port = (evidence.sequencer.get("ports") or {}).get("p2p") is not None
+    if evidence.sequencer and (has_port or "p2p.listen_address" in override_values) and not _LISTENER.match(listen):
         issue = CONFIG_OVERRIDE if "p2p.listen_address" in override_values else BAD_SETTING
         remedy = "write p2p.listen_address as /ip4/0.0.0.0/tcp/7676"
         yield issue("all", "a P2P address from which that of each member can be made", listen, remedy)

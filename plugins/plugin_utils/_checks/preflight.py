@@ -54,19 +54,40 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
 
 _CONSEQUENCES = {
     "binary-not-executable": {"signer-locked"},
+    "binary-missing": {"signer-locked"},
     "duplicate-address": {"address-not-on-host"},
     "exec-prefix": {"other-account"},
+    "execution-silent": {"chain-stalled"},
+    "host-unread": {"seed-source"},
+    "no-exec": {"binary-not-executable", "signer-locked"},
+    "no-sudo": {"no-network-namespace", "seed-source", "sequencer-unread"},
+    "no-systemd": {"sequencer-unread"},
+    "not-aggregator": {"signer-locked"},
     "other-chain": {"directory-refused"},
     "passphrase-file-missing": {"signer-locked"},
     "passphrase-file-unreadable": {"signer-locked"},
+    "path-outside-home": {"signer-locked", "store-elsewhere"},
+    "python-too-old": {"seed-source"},
     "raft-dir-not-empty": {"directory-refused"},
     "raft-port-range": {"network-unread", "no-route", "port-filtered"},
     "signer-missing": {"signer-locked"},
     "signer-not-proposer": {"signer-locked"},
     "slow-disk": {"distant-quorum"},
     "unknown-chain": {"directory-refused"},
+    "unreachable": {"seed-source"},
 }
 """By verdict, the verdicts that follow from it on the same member and are left out."""
+
+_NEED_SETTINGS = frozenset({"p2p-elsewhere", "signer-locked", "store-elsewhere"})
+"""Verdicts that compare the sequencer with its settings. They are left out if the settings could not be read."""
+
+_NEED_HOME = frozenset(
+    {
+        "directory-refused", "disk", "disk-full", "disk-small", "disk-speed", "few-inodes", "home", "home-in-use",
+        "network-file-system", "other-chain", "raft-dir-empty", "raft-dir-not-empty", "slow-disk", "unknown-chain",
+    }
+)  # fmt: skip
+"""Verdicts about paths in the node's home. They are left out on all members if the home is unknown."""
 
 
 def judge(evidence: Evidence) -> list[Verdict]:
@@ -74,7 +95,17 @@ def judge(evidence: Evidence) -> list[Verdict]:
     verdicts = list(producer.producer(evidence))
     checks = _CHECKS if verdicts else (*_CHECKS, *_SEQUENCER_CHECKS)
     verdicts += [verdict for check in checks for verdict in check(evidence)]
+    skipped = _without_input(evidence)
+    verdicts = [verdict for verdict in verdicts if verdict.id not in skipped]
     return worst_first(joined(named_pauses(_causes(verdicts), evidence)))
+
+
+def _without_input(evidence: Evidence) -> frozenset[str]:
+    """Return the ids of checks whose input is missing. The sequencer has a blocking problem that gives the reason."""
+    profile = evidence.sequencer
+    if profile.get("home") == "" or any(problem["id"] == "home_unknown" for problem in profile.get("problems") or []):
+        return _NEED_HOME | _NEED_SETTINGS
+    return _NEED_SETTINGS if profile.get("settings_known") is False else frozenset()
 
 
 def _causes(verdicts: Iterable[Verdict]) -> Iterator[Verdict]:

@@ -101,4 +101,5 @@ class Profile(t.TypedDict, total=False):
     cluster: int
     handed_over: bool
     restart: str
+    settings_known: bool
     problems: t.Sequence[Problem]

@@ -122,7 +122,7 @@ class NodeFiles(t.TypedDict, total=False):
 
 
 class Raw(t.TypedDict, total=False):
-    """The result of the first run."""
+    """The result of the first run. ``home_error``: why the default home of a node without ``--home`` is unknown."""
 
     unit: str
     properties: UnitProperties
@@ -139,7 +139,7 @@ class Raw(t.TypedDict, total=False):
     arguments: t.Sequence[str]
     arguments_by_root: t.Sequence[str]
     home: str
-    home_origin: str
+    home_error: str | None
     exposed_home: str | None
     files: NodeFiles
     yaml: YamlFile
@@ -173,6 +173,7 @@ class Probed(NodeFiles, total=False):
     """The result of the second run, with the files of the first one."""
 
     binary_settings: t.Mapping[str, str] | None
+    binary_version: str | None
     signer: SignerFile
     paths: t.Mapping[str, Access]
     node: NodeAnswer

@@ -10,14 +10,14 @@ import os
 import re
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags, version
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
 
 from .._model.verdicts import BLOCK, RULES, WARN, rule
 from .member_files import RAFT_SETTINGS
-from .unfit import BAD_SETTING, unfit
+from .unfit import BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
@@ -44,19 +44,36 @@ def rule_of(problem: Problem) -> Rule:
 
 
 def judge(reading: Reading, probed: Probed, proposer: str | None) -> None:
-    """Add the sequencer's problems to ``reading``. ``probed``: the result of the probe."""
+    """Add the sequencer's problems to ``reading``. ``probed``: the result of the probe.
+
+    One cause gives one problem: a check is skipped if its input is missing for a reason that is already reported.
+    """
     if _home(reading) or _program(reading, probed) or _framework(reading, probed):
         return
-    # These checks use the unit's command line, which is the node's only if the unit starts the node itself.
     _unit(reading, probed)
+    # The other checks use the unit's command line, which has to be that of a node.
+    if reading.raw["properties"]["LoadState"] == "not-found" or not reading.is_node:
+        return
+    paths = probed.get("paths") or {}
     _wrapper(reading)
-    _files(reading, probed)
-    _environment_files(reading, probed.get("paths") or {})
+    _binary(reading, probed)
+    _environment_files(reading, paths)
+    if _lacks_variables(reading, probed):
+        reading.flags_known = False
+        return
     _text(reading)
+    has_home = _has_home(reading, probed)
+    if has_home:
+        _files(reading, probed)
+    else:
+        reading.yaml_known = False
     _settings(reading, probed)
     _chain(reading, probed.get("node") or {})
-    _signer(reading, probed.get("signer") or {}, proposer, probed)
-    _open_secrets(reading, probed.get("paths") or {})
+    # A full node needs no signer, and ``not-aggregator`` is reported for it.
+    is_full_node = reading.is_alone and reading.knows("node.aggregator") and not reading.is_on("node.aggregator")
+    if has_home and not is_full_node:
+        _signer(reading, probed.get("signer") or {}, proposer, probed)
+    _open_secrets(reading, paths)
 
 
 UNIT_MISSING = rule("unit-missing", BLOCK)("""
@@ -238,19 +255,31 @@ YAML_NEWER = rule("yaml-newer", WARN)("""
     Remedy: nothing to do if its settings are those that the cluster is to have: members get what it says now""")
 
 
+def _arguments_differ(reading: Reading) -> bool:
+    process, declared = reading.raw.get("process"), reading.raw["unit_settings"]
+    if not process or reading.raw["managed"]:
+        return False
+    return [*declared["exec_start"][1:], declared["db_path"]] != [*process["argv"][1:], process["db_path"]]
+
+
+def _lacks_variables(reading: Reading, probed: Probed) -> bool:
+    """Tell whether the command line is unknown, because it needs an environment file that is missing or unreadable."""
+    paths = probed.get("paths") or {}
+    is_unread = any(file["unread"] for file in reading.raw["unit_settings"]["exposed_files"]) or any(
+        not optional and (paths.get(path) or {}).get("present") is False
+        for optional, path in reading.environment_files()
+    )
+    return is_unread and (not reading.raw.get("process") or _arguments_differ(reading))
+
+
 def _process(reading: Reading, process: ProcessFacts, probed: Probed) -> None:
-    raw, unit, declared = reading.raw, reading.raw["unit"], reading.raw["unit_settings"]
-    if process["exe_deleted"] or (
-        probed.get("running_sha256") and probed.get("running_sha256") != probed.get("binary_sha256")
-    ):
+    raw, unit = reading.raw, reading.raw["unit"]
+    running, installed = probed.get("running_sha256"), probed.get("binary_sha256")
+    if installed and (process["exe_deleted"] or (running and running != installed)):
         reading.add_problem(BINARY_REPLACED, f"the running node is not the program that {raw['binary']} holds now")
     if raw["managed"]:
         return
-    expected_args, running_args = (
-        [*declared["exec_start"][1:], declared["db_path"]],
-        [*process["argv"][1:], process["db_path"]],
-    )
-    if expected_args != running_args and not any(file["unread"] for file in declared["exposed_files"]):
+    if _arguments_differ(reading) and not _lacks_variables(reading, probed):
         reading.add_problem(
             UNIT_CHANGED, f"{unit}.service would start the node with other arguments than it runs with now"
         )
@@ -270,10 +299,13 @@ def _process(reading: Reading, process: ProcessFacts, probed: Probed) -> None:
 
 
 HOME_UNKNOWN = rule("home-unknown", BLOCK)("""
-    Configuration, keys and store are in the node's home. Evidence: no `--home`, and no genesis in the default home.""")
+    Configuration, keys and block store are in the node's home, so the checks that need them are skipped. Without
+    `--home`, ev-node uses `$HOME/.<application>`, with a name that is compiled into the binary.
+    Evidence: `evnode_overrides`, `--home`, or the default that `<binary> start --help` prints; and whether the service
+    account can read a genesis, a node key or an `evnode.yaml` there.""")
 YAML_MISSING = rule("yaml-missing", WARN)("""
     This is right only where flags hold all settings. Evidence: `config/evnode.yaml` in the home.
-    Remedy: nothing to do if flags say it all; else put home into evnode_overrides""")
+    Remedy: nothing to do if the command line has all settings; otherwise restore the file""")
 YAML_BROKEN = rule("yaml-broken", BLOCK)("""
     The node ignores a broken file silently. Or the node reads it and the collection does not, because it uses aliases,
     is larger than 256 KiB, is more than 32 levels deep or has more than 10,000 keys and values. Evidence: the file,
@@ -283,40 +315,109 @@ YAML_UNREADABLE = rule("yaml-unreadable", BLOCK)("""
     the service account. Remedy: make the file readable for the account of the service and restart the sequencer""")
 GENESIS_MISSING = rule("genesis-missing", BLOCK)("""
     The genesis tells whether a joiner belongs to the same chain. Evidence: `config/genesis.json` in the home, read with
-    the rights of the service account. Remedy: put home into evnode_overrides""")
+    the rights of the service account. Remedy: restore the file, and make it readable for the service account""")
 NODE_KEY_MISSING = rule("node-key-missing", BLOCK)("""
-    The peer id is derived from this key. Evidence: `config/node_key.json`. Remedy: put home into evnode_overrides""")
+    The peer id is derived from this key. Evidence: `config/node_key.json`.
+    Remedy: restore the file, and make it readable for the service account""")
 BINARY_MISSING = rule("binary-missing", BLOCK)("""
     Members get a copy of the sequencer's program, and there is none at this path.
-    Evidence: the program that the unit names. Remedy: put binary into evnode_overrides""")
+    Evidence: the program that the unit names.
+    Remedy: restore the binary at this path, or correct binary in evnode_overrides if it is set""")
 BINARY_NOT_EXECUTABLE = rule("binary-not-executable", BLOCK)("""
     The service account may not run the program, so the node could not be started again. Evidence: access with the
     rights of the account. Remedy: give the account the right to run it, and to enter every directory above it""")
-BINARY_WITHOUT_RAFT = rule("binary-without-raft", BLOCK)("""
+BINARY_WITHOUT_RAFT = rule("binary-without-raft", BLOCK)(f"""
     The program ignores unknown Raft settings, and would not start as a member. Evidence: the program's help.
-    Remedy: upgrade the single sequencer first, in a step of its own (ev-node 1.1.1 or later), then migrate""")
+    Remedy: upgrade the single sequencer first, in a step of its own (ev-node {version.OLDEST_TESTED} or later), then
+    migrate""")
+VERSION_UNTESTED = rule("version-untested", WARN)(f"""
+    The collection is tested with {version.TESTED}, and flags, RPC and Raft behaviour change between versions.
+    Evidence: the ev-node module in the binary's Go build information, or the output of `<binary> version`. There is no
+    warning if neither has a version.""")
+
+
+def _binary(reading: Reading, probed: Probed) -> None:
+    raw = reading.raw
+    if probed.get("binary_sha256") is None:
+        reading.add_problem(BINARY_MISSING, f"{raw['binary'] or 'the program'} does not exist")
+    elif probed.get("binary_executable") is False:
+        reading.add_problem(
+            BINARY_NOT_EXECUTABLE,
+            f"{raw['account']['user']} may not run {raw['binary']}, so the node could not be started again",
+        )
+    settings, found = probed.get("binary_settings"), probed.get("binary_version") or ""
+    missing = [] if settings is None else sorted(set(RAFT_SETTINGS) - set(settings))
+    if missing:
+        reading.add_problem(BINARY_WITHOUT_RAFT, f"the help of {raw['binary']} knows no {', '.join(missing)}")
+    elif version.is_newer(found):
+        reading.add_problem(
+            VERSION_UNTESTED,
+            f"{raw['binary']} has version {found}, which is newer than the tested {version.TESTED}",
+            "check for a newer release of this collection, or try migration and rollback on a test chain first",
+        )
+    elif version.is_older(found):
+        reading.add_problem(
+            VERSION_UNTESTED,
+            f"{raw['binary']} has version {found}, which is older than the tested {version.TESTED}",
+            "upgrade the single sequencer first, unless this is the version of your application and not of ev-node",
+        )
+
+
+def _has_home(reading: Reading, probed: Probed) -> bool:
+    """Return whether the node's home was found. If not, report that, unless another problem is the reason."""
+    raw, user = reading.raw, reading.raw["account"]["user"]
+    add_flag = "add --home with the directory that the node uses now to its command line, and restart the sequencer"
+    if not raw["home"]:
+        # The default home is read from the binary, which has to be able to run as the unit's account.
+        causes = [BINARY_MISSING, BINARY_NOT_EXECUTABLE, OTHER_ACCOUNT]
+        if reading.is_alone:  # preflight does not report a stopped cluster member
+            causes.append(UNIT_INACTIVE)
+        if not any(rule_of(problem) in causes for problem in reading.problems):
+            override = "" if raw["wrapper"] else "set home in evnode_overrides (no restart), or "
+            reading.add_problem(
+                HOME_UNKNOWN, f"the command line has no --home, and {raw['home_error']}", override + add_flag
+            )
+        return False
+    if probed.get("genesis") or probed.get("peer_id") or raw["yaml"].get("readable"):
+        return True
+    if reading.overrides.get("home"):
+        source, remedy = "home in evnode_overrides", "correct home in evnode_overrides"
+    elif reading.line.home:
+        source, remedy = "--home", "restore that directory, or correct --home in the unit"
+    else:
+        source, remedy = "the binary's default home", "set home in evnode_overrides to the directory that the node uses"
+    reading.add_problem(
+        HOME_UNKNOWN,
+        f"{source} is {raw['home']}, and {user} can read no genesis, node key or evnode.yaml in {raw['home']}/config",
+        f"{remedy}; if the files are there, make them readable for {user}",
+    )
+    return False
 
 
 def _files(reading: Reading, probed: Probed) -> None:
     raw = reading.raw
     source = raw["yaml"]
-    if not raw["home"]:
+    # A running node has opened its signer. If none is at the default path, the node read the path from the file.
+    needs_yaml = (
+        raw.get("process")
+        and reading.settings["signer.signer_path"].origin == "default"
+        and "signer_path" not in reading.overrides
+        and reading.value("signer.signer_type") == "file"
+        and not (probed.get("signer") or {}).get("present")
+    )
+    if not source["present"] and needs_yaml:
         reading.add_problem(
-            HOME_UNKNOWN, "the command line has no --home and the account has no home", "put home into evnode_overrides"
+            YAML_UNREADABLE,
+            f"{source['path']} does not exist, and the node could not start again with its command line alone",
+            "restore the file; the node needs no restart",
         )
-        return
-    if raw["home_origin"] == "default" and not probed.get("genesis"):
-        reading.add_problem(
-            HOME_UNKNOWN,
-            f"the command line has no --home, and {raw['home']} holds no genesis",
-            "put --home into the unit, or home into evnode_overrides",
-        )
-    if not source["present"]:
+        reading.yaml_known = False
+    elif not source["present"]:
         reading.add_problem(YAML_MISSING, f"{source['path']} does not exist")
     for finding, remedy in reading.refused_paths():
         reading.add_problem(PATH_OUTSIDE_HOME, finding, remedy)
     confirmed, store = reading.overrides.get("db_path"), reading.named_path("db_path")[0]
-    if confirmed and os.path.normpath(confirmed) != store:
+    if confirmed and reading.knows("db_path") and os.path.normpath(confirmed) != store:
         reading.add_problem(
             BAD_SETTING,
             f"evnode_overrides names db_path {confirmed}, and the node's store is {store}",
@@ -336,17 +437,6 @@ def _files(reading: Reading, probed: Probed) -> None:
         reading.add_problem(
             NODE_KEY_MISSING, f"{raw['home']}/config/node_key.json does not exist, or holds no node key"
         )
-    if probed.get("binary_sha256") is None:
-        reading.add_problem(BINARY_MISSING, f"{raw['binary'] or 'the program'} does not exist")
-    elif probed.get("binary_executable") is False:
-        reading.add_problem(
-            BINARY_NOT_EXECUTABLE,
-            f"{raw['account']['user']} may not run {raw['binary']}, so the node could not be started again",
-        )
-    settings = probed.get("binary_settings")
-    missing = [] if settings is None else sorted(set(RAFT_SETTINGS) - set(settings))
-    if missing:
-        reading.add_problem(BINARY_WITHOUT_RAFT, f"the help of {raw['binary']} knows no {', '.join(missing)}")
 
 
 ENVIRONMENT_FILE_UNREAD = rule("environment-file-unread", BLOCK)("""
@@ -424,9 +514,11 @@ def _settings(reading: Reading, probed: Probed) -> None:
             else "use the flag's form that names a file, if it has one",
         )
     node_namespace = ((probed.get("node") or {}).get("namespaces") or {}).get("header")
+    required = {DA_ADDRESS_MISSING: "da.address", NAMESPACE_MISSING: "da.namespace"}
     for unfit_setting in unfit(reading.settings, node_namespace):
-        reading.add_problem(*unfit_setting)
-    if not reading.is_on("node.aggregator") and reading.is_alone:
+        if unfit_setting.rule not in required or reading.knows(required[unfit_setting.rule]):
+            reading.add_problem(*unfit_setting)
+    if not reading.is_on("node.aggregator") and reading.is_alone and reading.knows("node.aggregator"):
         reading.add_problem(NOT_AGGREGATOR, "node.aggregator is off: this node makes no blocks")
     if reading.is_on("raft.enable") and reading.is_alone:
         reading.add_problem(RAFT_ALREADY_ON, "raft.enable is on")
@@ -453,14 +545,17 @@ def _chain(reading: Reading, node: NodeAnswer) -> None:
         return
     height, age, interval = node.get("height"), node.get("age_s"), node.get("interval_s")
     if height is None:
-        reading.add_problem(RPC_SILENT, f"the node runs and does not answer: {node.get('reason')}")
+        if reading.overrides.get("rpc_address") or reading.port("rpc.address") is not None:
+            reading.add_problem(RPC_SILENT, f"the node runs and does not answer: {node.get('reason')}")
+        return
+    block_time = reading.seconds("node.block_time")
+    if block_time is None or not reading.knows("node.block_time", "node.lazy_mode"):
         return
     if age is None or age > reading.stale_s():
         reading.add_problem(
             CHAIN_STALLED, f"block {height} is the newest and {'has no time' if age is None else f'{age:.0f} s old'}"
         )
-    block_time = reading.seconds("node.block_time")
-    if interval and block_time and interval > block_time * _LATE and not reading.is_on("node.lazy_mode"):
+    elif interval and block_time and interval > block_time * _LATE and not reading.is_on("node.lazy_mode"):
         reading.add_problem(BLOCK_TIME_MISSED, f"a block every {interval:g} s with a block time of {block_time:g} s")
 
 
@@ -483,12 +578,12 @@ JWT_FILE_UNREADABLE = rule("jwt-file-unreadable", BLOCK)("""
 
 def _signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: Probed) -> None:
     kind = reading.value("signer.signer_type")
-    if kind != "file":
+    if kind != "file" or not reading.knows("signer.signer_path"):
         return
-    path = reading.signer_file
+    path = reading.signer_file  # None if it is refused as ``path-outside-home``
     if path and not signer.get("present"):
         reading.add_problem(SIGNER_MISSING, f"{path} does not exist")
-    elif proposer and signer.get("address") != proposer:
+    elif path and proposer and signer.get("address") != proposer:
         reading.add_problem(
             SIGNER_NOT_PROPOSER,
             f"the key in {path} has the address {signer.get('address')}, the chain's proposer is {proposer}",

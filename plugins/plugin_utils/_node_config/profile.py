@@ -60,12 +60,20 @@ class Reading:
         self.line = flags.parse(self.arguments)
         # Parsed without values from files that the service account can write.
         self.line_by_root = flags.parse(raw["arguments_by_root"])
+        # False if the node's flags are invalid, or need variables that cannot be read.
+        self.flags_known = True
+        # False if the running node may have settings from an evnode.yaml that cannot be read here.
+        self.yaml_known = raw.get("home") != "" and raw["yaml"].get("readable") is not False
         self.settings = self._settings()
 
     def add_problem(self, rule: Rule, finding: str, remedy: str = "") -> None:
         problem: Problem = {"id": rule.id.replace("-", "_"), "found": finding, "remedy": remedy or rule.remedy}
         if problem not in self.problems:  # several checks read the same setting
             self.problems.append(problem)
+
+    def knows(self, *keys: str) -> bool:
+        """Tell whether these settings are the node's, and not defaults that stand in for input that cannot be read."""
+        return self.flags_known and (self.yaml_known or all(key in self.line.flags for key in keys))
 
     def _settings(self) -> dict[str, _effective.Setting]:
         file: dict[str, object] = {}
@@ -75,10 +83,12 @@ class Reading:
                 file = _node_yaml.flatten(_node_yaml.load(self.base))
             except _node_yaml.NodeYamlError as exc:
                 self.add_problem(YAML_BROKEN, f"{source['content_path']}: {exc.consequence}: {exc.message}")
+                self.yaml_known = False
         try:
             settings = _effective.effective(self.line.flags, file)
         except _effective.SettingError as exc:
             self.add_problem(BAD_FLAG, exc.message, "correct the command line of the unit")
+            self.flags_known = False
             settings = _effective.effective({}, file)
         started_with = self.raw["unit_settings"].get("db_path")
         if started_with and settings["db_path"].origin != "flag":
@@ -220,6 +230,7 @@ class Reading:
             "cluster": raw["cluster"],
             "handed_over": raw["handed_over"],
             "restart": raw["restart"],
+            "settings_known": self.yaml_known and self.flags_known,
             "problems": self.problems,
         }
 
@@ -297,6 +308,11 @@ class Reading:
         for finding, remedy in self.refused_paths():
             # Members get these values in files of root, which later runs trust.
             raise HaError(f"{finding}; {remedy}")
+        if not self.raw["home"]:
+            raise HaError(
+                f"the home of {self.raw['unit']}.service is unknown: its command line has no --home, and "
+                f"{self.raw['home_error']}. Run --tags preflight for the remedy"
+            )
         if self.unnamed_program:
             finding, remedy = self.unnamed_program
             raise HaError(f"{self.raw['unit']}.service {finding}; {remedy}")
@@ -364,6 +380,8 @@ class Reading:
             if source == "evnode.yaml":
                 yield f"{raw['yaml']['path']} names {name} {path}, {where}, and {user} can write that file", confirm
                 continue
+            if not raw["unit_settings"]["exposed_files"]:
+                yield f"only the running node's command line has {name} {path}, {where}, and {user} can set it", confirm
             for file in raw["unit_settings"]["exposed_files"]:
                 is_file = file["exposed_path"] == file["path"]
                 yield (
@@ -443,15 +461,17 @@ class Reading:
             return None
 
     def _ports(self) -> dict[str, int | None]:
-        ports: dict[str, int | None] = {}
-        for name, key in (("p2p", "p2p.listen_address"), ("rpc", "rpc.address"), ("raft", "raft.raft_addr")):
-            address = str(self.value(key) or "")
-            try:
-                ports[name] = _effective.port_of(address, key) if address else None
-            except _effective.SettingError as exc:
-                ports[name] = None
-                self.add_problem(BAD_SETTING, exc.message, "correct the setting")
-        return ports
+        keys = {"p2p": "p2p.listen_address", "rpc": "rpc.address", "raft": "raft.raft_addr"}
+        return {name: self.port(key) for name, key in keys.items()}
+
+    def port(self, key: str) -> int | None:
+        """Return the port of an address setting; None if the setting is empty, invalid or unknown."""
+        address = str(self.value(key) or "") if self.knows(key) else ""
+        try:
+            return _effective.port_of(address, key) if address else None
+        except _effective.SettingError as exc:
+            self.add_problem(BAD_SETTING, exc.message, "correct the setting")
+            return None
 
     def _shown_settings(self) -> dict[str, SettingFacts]:
         values = flags.mask_settings({key: setting.value for key, setting in self.settings.items()})

@@ -163,7 +163,7 @@ def test_what_the_unit_waits_for_is_what_its_files_say(fake: FakeHost) -> None:
 def test_where_the_home_is(fake: FakeHost) -> None:
     fake.unit("/opt/evm", "start", Environment=["HOME=/var/lib/u", "DB_PATH=store"], WorkingDirectory="-/srv")
     raw = fake.read()
-    assert (raw["home"], raw["home_origin"]) == ("/var/lib/u/.evm", "default"), "by the name of the program"
+    assert raw["home"] == "", "the file name of the binary is no evidence"
     assert raw["unit_settings"]["db_path"] == "store"
     fake.unit("/opt/evm", "start", "--home", "home")
     assert fake.read()["home"] == "/srv/home"
@@ -345,7 +345,7 @@ def program(tmp_path: Path) -> Program:
 
 def test_the_programs_help_tells_the_nodes_account_its_settings_in_an_empty_home(program: Program) -> None:
     program.probe()
-    assert program.asked == [("start --help", USER, True)]
+    assert program.asked == [("start --help", USER, True), ("version", USER, True)]
     expected = {"raft.enable": "bool", "raft.snap_count": "uint", "p2p.peers": "string"}
     assert program.probe()["binary_settings"] == expected
     for unknown, code in (("unknown command", 1), ("a program that hides its flags", 0)):

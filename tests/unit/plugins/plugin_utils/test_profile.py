@@ -89,7 +89,7 @@ class Case:
             "restart": "",
             "binary": "/opt/node",
             "home": "/srv/n",
-            "home_origin": "flag",
+            "home_error": None,
             "exposed_home": None,
             "can_follow": True,
             "files": {},
