@@ -80,6 +80,8 @@ def install(services: Sequence[Wanted], *, check: bool, run: Runner = _run) -> I
         systemd.enable(*late, run=run)
     _write({path: data for path, data in changed.items() if path not in units})
     if late:
+        # What a path unit runs is a unit file too, and was written after the reload in ``enable``.
+        systemd.daemon_reload(run=run)
         systemd.restart(*late, run=run)
     return Installed(changes, running)
 
