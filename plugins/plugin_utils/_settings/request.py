@@ -38,6 +38,8 @@ VERBS = frozenset({"adopt", "status", "lead", "restart", "drill", "rollback", "r
 """Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | VERBS | {"prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
+# Molecule passes these to --skip-tags in every run.
+_MOLECULE = frozenset({"molecule-notest", "notest", "molecule-idempotence-notest"})
 _LIKE = 0.7
 _UNIT = re.compile(r"[A-Za-z0-9:_.@\\-]*")
 _COLLECTION = Path(__file__).resolve().parents[3]
@@ -62,7 +64,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     requested_tags, skipped = inventory.given_tags, inventory.skipped_tags
     # A playbook that imports this one may have put its own tag on all tasks.
     inherited = inventory.task_tags - _TAGS - _SPECIAL
-    _refuse_unknown((requested_tags | skipped) - _TAGS - _SPECIAL - inherited)
+    _refuse_unknown((requested_tags | (skipped - _MOLECULE)) - _TAGS - _SPECIAL - inherited)
     verbs = sorted(VERBS & requested_tags - skipped)
     if len(verbs) > 1:
         named = " and ".join(verbs)

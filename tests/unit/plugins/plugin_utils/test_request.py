@@ -47,6 +47,10 @@ def test_tags_that_are_not_there_and_two_verbs_are_refused(tags: list[str], skip
         requested(*tags, skip=skip)
 
 
+def test_the_tags_that_molecule_skips_are_accepted() -> None:
+    assert requested(skip=["molecule-notest", "notest", "molecule-idempotence-notest"]) == {"all"}
+
+
 def test_an_untested_ansible_moves_no_chain_and_keeps_nobody_from_looking(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "ANSIBLE", "2.14.18")
     for tags in ([], ["plan"], ["cutover"]):
