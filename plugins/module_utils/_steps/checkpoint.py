@@ -25,7 +25,7 @@ from .._member import half_copy
 from .._member.member import Client
 from .._system import as_account, disk, systemd
 from .._system.errors import HaError
-from .._system.files import write_atomic
+from .._system.files import read_bytes, remove_files, write_atomic
 from .._system.packed import pack
 from .._system.process import run as _run
 from . import pause
@@ -61,25 +61,36 @@ def take(
     write_atomic(program, pack("_steps.checkpoint"), mode=0o600)
     # "-": if the process has ended the pause itself, this unit does not exist any more.
     way_back = f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
-    service, argv = half_copy.checkpoint_service(unit), [sys.executable, "-I", program]
+    task_file, result_file = f"{program}.task", f"{program}.result"
+    service, argv = half_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
     transient = systemd.Transient(service, argv, _COPY_S + limit + _START_S, {"ExecStopPost": way_back})
     # Not in the command line: the client's URL may hold a password.
-    task = json.dumps([stores, since, limit, client])
-    outcome = json.loads(systemd.launch(transient, stdin=task, run=run))
+    write_atomic(task_file, json.dumps([stores, since, limit, client]).encode(), mode=0o600)
+    remove_files([result_file])
+    try:
+        systemd.launch(transient, wait=True, run=run)
+        result = read_bytes(result_file)
+    except systemd.UnitError as exc:
+        raise StoreError(f"{exc.message}. Last log lines: {systemd.last_words(service, run=run)}") from exc
+    finally:
+        remove_files([task_file, result_file])
+    outcome = json.loads(result) if result else f"{service} was stopped before the checkpoint was complete. Run again."
     if isinstance(outcome, str):
         raise StoreError(outcome)
     return float(outcome)
 
 
-def main(_arguments: Sequence[str]) -> None:
-    """Make the checkpoint that standard input describes, and print how long the node was stopped, or what failed."""
-    stores, since, limit, client = json.load(sys.stdin)
+def main(arguments: Sequence[str]) -> None:
+    """Make the checkpoint that a task file describes, and write the downtime or the error to a result file."""
+    task_file, result_file = arguments
+    stores, since, limit, client = json.loads(read_bytes(task_file) or b"")
+    remove_files([task_file])
     outcome: float | str
     try:
         outcome = make([Directory(*store) for store in stores], since, limit, Client(*client) if client else None)
     except (HaError, OSError) as exc:
         outcome = str(exc)
-    sys.stdout.write(json.dumps(outcome))
+    write_atomic(result_file, json.dumps(outcome).encode(), mode=0o600)
 
 
 def make(

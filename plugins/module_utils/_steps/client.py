@@ -422,12 +422,12 @@ def _call(source: Source, arguments: Sequence[str], run_as: UserRunner, timeout:
     if source.root:
         program = source.program[len(source.root) :]
         try:
-            said = program_root.call(
+            program_root.call(
                 source.root, [program, *arguments], source.user, writable=source.directories, limit=timeout, run=_run
             )
         except HaError as exc:
             return Outcome(1, exc.message)
-        return Outcome(0, "", said)
+        return Outcome(0, "")
     with passing_home(source.user) as home:
         return run_as([source.program, *arguments], source.user, home=home, timeout=timeout)
 

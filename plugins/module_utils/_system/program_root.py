@@ -263,11 +263,17 @@ def settings(
 
 def call(
     root: str, argv: Sequence[str], user: str, *, writable: Sequence[str] = (), limit: float = 60, run: Runner
-) -> str:
-    """Run a program once in its root directory, and return what it printed."""
+) -> None:
+    """Run a program once in its root directory. If it fails, raise ProgramRootError with its last output."""
     properties = {
         name: value if isinstance(value, str) else value.written() for name, value in settings(root, writable, ())
     }
     properties = {name: value for name, value in properties.items() if value}
-    transient = systemd.Transient(f"evnode-call-{os.getpid()}", argv, limit, {"User": user, **properties})
-    return systemd.launch(transient, stdin="", run=run)
+    # The output goes to the journal, which limits its size. The random name keeps it apart from that of earlier calls.
+    name = f"evnode-call-{os.urandom(6).hex()}"
+    transient = systemd.Transient(name, argv, limit, {"User": user, "SyslogIdentifier": name, **properties})
+    try:
+        systemd.launch(transient, wait=True, run=run)
+    except systemd.UnitError as exc:
+        output = systemd.program_output(name, run=run)
+        raise ProgramRootError(f"{argv[0]} failed: {systemd.essence(output) if output else exc.message}") from exc

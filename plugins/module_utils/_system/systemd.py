@@ -120,6 +120,13 @@ def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
     return done.stdout.splitlines() if done.rc == 0 else []
 
 
+def program_output(identifier: str, *, run: Runner = _run) -> list[str]:
+    """Return the last lines logged under a ``SyslogIdentifier=``, which leaves out systemd's own messages."""
+    run(["journalctl", "--sync"])  # the program may have exited before journald has read its output
+    done = run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--lines=100", f"--identifier={identifier}"])
+    return done.stdout.splitlines() if done.rc == 0 else []
+
+
 def _verb(argv: Sequence[str], subject: str, timeout: float, run: Runner, accepted: Sequence[int] = (0,)) -> None:
     done = run(argv, timeout=timeout)
     if done.rc not in accepted:
@@ -145,11 +152,12 @@ def _identity(unit: str) -> list[str]:
     return [f"--unit={unit}", f"--description=Temporary unit of evnode.sequencer_ha ({unit})"]
 
 
-def launch(transient: Transient, *, stdin: str | None = None, run: Runner = _run) -> str:
+def launch(transient: Transient, *, wait: bool = False, run: Runner = _run) -> None:
     """Start the unit and return once its program is executed; an earlier unit of that name is stopped first.
 
-    With ``stdin`` the program reads that text, and this returns at its end with what it has written. It goes on if this
-    process ends.
+    With ``wait``, return when the program has exited, and raise UnitError if it failed. It continues if this process
+    dies. Pass its input and output through files: ``systemd-run --pipe`` sends descriptors to PID 1, and the SELinux
+    policy of RHEL does not let PID 1 receive them.
     """
     if active_state(transient.unit, run=run) not in ("inactive", "failed"):
         stop(transient.unit, run=run)
@@ -160,18 +168,16 @@ def launch(transient: Transient, *, stdin: str | None = None, run: Runner = _run
             "systemd-run",
             "--quiet",
             "--collect",
-            *([] if stdin is None else ["--pipe", "--wait"]),
+            *(["--wait"] if wait else []),
             *_identity(transient.unit),
             *transient_properties(settings),
             "--",
             *transient_command(transient.argv),
         ],
-        timeout=60 if stdin is None else transient.limit + 60,
-        stdin=stdin,
+        timeout=transient.limit + 60 if wait else 60,
     )
     if done.rc != 0:
         raise UnitError(f"systemd-run of {transient.unit} failed: {done.stderr.strip() or f'exit code {done.rc}'}")
-    return done.stdout
 
 
 def later(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -> None:

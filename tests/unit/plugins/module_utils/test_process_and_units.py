@@ -124,13 +124,14 @@ def test_launch_bounds_the_unit_and_keeps_dollars(commands):
     assert not commands.starting_with("systemctl", "stop")
 
 
-def test_launch_can_wait_for_what_the_program_writes(commands):
+def test_launch_waits_without_passing_descriptors_to_systemd(commands):
     commands.answer(["systemctl"], "ActiveState=inactive\n")
-    commands.answer(["systemd-run"], "done\n")
+    commands.answer(["systemd-run"])
     transient = systemd.Transient("p.service", ["/bin/cat"], 10**6)
-    assert systemd.launch(transient, stdin="task", run=commands) == "done\n"
+    systemd.launch(transient, wait=True, run=commands)
     (argv,) = commands.starting_with("systemd-run")
-    assert {"--pipe", "--wait", "--property=RuntimeMaxSec=1000000"} < set(argv)
+    assert {"--wait", "--property=RuntimeMaxSec=1000000"} < set(argv)
+    assert not {"--pipe", "--pty"} & set(argv)
 
 
 def test_a_transient_unit_is_not_described_by_its_command_line(commands):

@@ -18,6 +18,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import program_root
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
+from tests.unit.plugins.conftest import Commands
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 ACCOUNT = Account(12345, 12345)
@@ -130,3 +131,13 @@ def test_a_unit_has_the_paths_that_the_program_uses() -> None:
     assert written["BindPaths"].written() == "/srv/data"  # type: ignore[union-attr]
     assert "/srv/files -/etc/hosts" in written["BindReadOnlyPaths"].written()  # type: ignore[union-attr]
     assert program_root.settings("", ["/srv/data"], []) == []
+
+
+def test_failed_call_reports_the_output_of_the_program(commands: Commands) -> None:
+    commands.answer(["systemctl"], "ActiveState=inactive\n")
+    commands.answer(["systemd-run"], rc=1)
+    commands.answer(["journalctl"], "starting\nFatal: invalid genesis file\n")
+    with pytest.raises(program_root.ProgramRootError, match="/geth failed: Fatal: invalid genesis file"):
+        program_root.call("/image", ["/geth", "init"], "geth", run=commands)
+    identifier = commands.asked[-1][-1].removeprefix("--identifier=")
+    assert f"--property=SyslogIdentifier={identifier}" in commands.starting_with("systemd-run")[0]

@@ -297,7 +297,8 @@ def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) 
     def run(argv: t.Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
         if argv[0] == "systemd-run":
             started.extend(argv[argv.index("--") + 1 :])
-            return run_command(started, stdin=stdin)
+            assert stdin is None and os.stat(started[-2]).st_mode & 0o777 == 0o600
+            return run_command(started)
         return Result(0, "ActiveState=inactive\n", "")
 
     (tmp_path / "run").mkdir()
@@ -307,6 +308,7 @@ def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) 
     with pytest.raises(StoreError, match="Expected the user no-such-user on this host, found none"):
         checkpoint.take([store], 60, client=client, folder=str(tmp_path / "run"), run=run)
     assert started and not any("password" in word for word in started)
+    assert sorted(os.listdir(tmp_path / "run")) == ["checkpoint", "send"]
 
 
 @pytest.mark.parametrize(
