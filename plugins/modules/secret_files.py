@@ -81,6 +81,11 @@ options:
             group of the file. Directories above it are created as C(root) with C(0755).
           - Without it a missing directory is an error.
         type: str
+      environment_file:
+        description: Whether systemd reads the file. With SELinux, it then gets a label that systemd may read.
+        type: bool
+        default: false
+        version_added: 1.1.0
       keep_time:
         description: Whether the modification time of an existing file stays as it is.
         type: bool

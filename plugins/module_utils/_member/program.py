@@ -15,7 +15,7 @@ import mmap
 import os
 import typing as t
 
-from .._system import trust
+from .._system import selinux, trust
 from .._system.as_account import Account, as_account
 from .._system.errors import HaError
 from .._system.files import fsync_dir, open_plain, remove_files, sha256_file, write_atomic
@@ -49,10 +49,11 @@ class Upgrade(t.NamedTuple):
     is_due: bool = True
 
     def put_beside(self) -> None:
-        """Write the new program to the directory of the running one."""
+        """Write the new binary next to the running one, with the same SELinux label."""
         with _content(self.source) as content:
             # The forked child inherits the mapping, so the account needs no right to read the source.
             self._do(lambda: write_atomic(self.path + _NEXT, content, mode=0o755))
+        self._do(lambda: selinux.copy_label(self.path, self.path + _NEXT))
 
     def swap(self) -> None:
         """Put the new program in place by one rename, and keep the old one beside it."""
@@ -131,6 +132,7 @@ def _swap(path: str, sha256: str) -> None:
     except PermissionError:  # fs.protected_hardlinks: the program is not the account's own
         with _content(path) as content:
             write_atomic(before, content, mode=0o755)
+        selinux.copy_label(path, before)
     os.rename(path + _NEXT, path)
     fsync_dir(os.path.dirname(path))
 

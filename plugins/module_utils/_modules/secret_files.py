@@ -22,6 +22,7 @@ from .._member.secret_files import (
     take_away_unfinished,
 )
 from .._member.store import provide
+from .._system import selinux
 from .._system.as_account import (
     account,
     as_account,
@@ -51,6 +52,7 @@ def main() -> None:
                     "owner": {"type": "str"},
                     "group": {"type": "str"},
                     "parents_mode": {"type": "str"},
+                    "environment_file": {"type": "bool", "default": False},
                     "keep_time": {"type": "bool", "default": False},
                 },
             },
@@ -80,6 +82,10 @@ def main() -> None:
             owned = secret if rights.uid == os.geteuid() else secret._replace(owner=rights)
             work = put if adding else take_away if request["signs"] else take_away_unfinished
             done = Change(*as_account(rights, functools.partial(work, owned, check=check)))
+            if adding and request["environment_file"] and selinux.is_enabled():
+                relabel = functools.partial(selinux.ensure_label, secret.path, selinux.READ, check=check)
+                if as_account(rights, relabel):
+                    done = Change(True, done.before, f"{done.after}, SELinux type {selinux.READ.new_type}")
             files.append({"path": secret.path, "changed": done.changed})
             if done.changed:
                 headers = {"before_header": secret.path, "after_header": secret.path}

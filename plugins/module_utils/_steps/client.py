@@ -26,7 +26,7 @@ from .._node.client_flags import flags_of
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.own_address import with_address
 from .._system import as_account as _rights
-from .._system import paths, program_root, systemd, unit_writer
+from .._system import paths, program_root, selinux, systemd, unit_writer
 from .._system.as_account import Account, Refusal, account, as_account
 from .._system.as_user import Outcome, passing_home
 from .._system.as_user import run_as as run_as_user
@@ -293,6 +293,9 @@ def install(
     changes = [f"write {path}" for path in _write_files(source, target, check=check)]
     state = systemd.show(client.service, ["ActiveState", "UnitFileState", "NeedDaemonReload"], run=run)
     is_active = state.get("ActiveState") == "active"
+    changes += selinux.label_binary(source.program, _owner(source), check=check)
+    for root in source.trees:
+        changes += selinux.label_binaries(root, check=check)
     if check:
         return changes + ([] if is_active else [f"start {client.service}"])
     if any(f"{path}/".startswith(f"{source.directories[0]}/") for path in unfinished(target.state)):

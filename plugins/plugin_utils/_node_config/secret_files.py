@@ -27,6 +27,7 @@ class SecretFile(t.TypedDict, total=False):
     group: str
     mode: str
     parents_mode: str
+    environment_file: bool
 
 
 def sources(profile: Profile) -> list[str]:
@@ -61,7 +62,7 @@ def secret_files(profile: Profile) -> list[SecretFile]:
         {"path": profile.get("genesis_path") or "", "signs": False, "if_held": "replace", **service_owned},
     ]
     files += [
-        {"path": path, "signs": False, "if_held": "keep", **root_owned}
+        {"path": path, "signs": False, "if_held": "keep", "environment_file": True, **root_owned}
         for path in _paths(profile.get("member_environment_files"))
     ]
     return [file for file in files if file["path"]]
