@@ -81,7 +81,7 @@ def installed(member: Member, check: bool) -> Done:
     results: dict[str, t.Any] = {}
     if member.role == "joiner":
         key, results["peer_id"] = _node_key(member, check)
-        changes += key
+        changes += [*key, *_label_binary(member, check)]
     warnings = list(outcome.warnings)
     if member.role == "sequencer" or _mode.current(member.config_dir, member.unit) == "raft":
         linked = link_store(member, check=check)
@@ -363,6 +363,20 @@ def _node_key(member: Member, check: bool) -> tuple[list[str], str | None]:
             f"({installed_sha256}): it was replaced during this run. Run again"
         )
     return ["make a node key"], create(node)
+
+
+def _label_binary(member: Member, check: bool) -> list[str]:
+    """Let systemd execute the node's binary, and its own dynamic loader if it has one, under SELinux."""
+    from .._system import own_libraries, selinux
+    from .._system.service_account import service_account
+    from .._system.trust import exposure
+
+    if not selinux.is_enabled():
+        return []
+    binary = str(member.profile["binary"])
+    changes = selinux.label_binary(binary, service_account(member.profile, may_be_missing=check), check=check)
+    libraries = own_libraries.folder_of(binary)
+    return changes + (selinux.label_binaries(libraries, check=check) if exposure(libraries, None) is None else [])
 
 
 def _checksum(program: str, account: Account) -> str | None:
