@@ -139,8 +139,14 @@ def up(lab: Settings) -> int:
 
     A chain that already produces stays as it is. LabError, with the unit's last words, when no blocks appear.
     """
-    program = binary(lab)
+    binary(lab)  # fail before the hosts are booted
     fleet.up(lab)
+    return start(lab)
+
+
+def start(lab: Settings) -> int:
+    """Do what `up` does on hosts that are already up."""
+    program = binary(lab)
     start_da(lab)
     host = lab.hosts[0]
     if not (machine.root(host) / "etc/systemd/system" / f"{lab.layout.unit}.service").exists():
