@@ -328,6 +328,11 @@ changes: standin ## N changes of the members of one cluster; N=10 [EVNODE_BINARY
 preflight-matrix: standin ## faults planted one at a time, and exactly what preflight says of each; S="WORDS ..." for some
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),matrix,$(LAB_NAME)) $(BIN)/python -m lab.matrix $(S)
 
+.PHONY: vm
+vm: standin ## cutover, power cut and rollback with one member in a virtual machine (SELinux, XFS); needs an idle machine
+	.ci/tools vm
+	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),vm,$(LAB_NAME)) $(BIN)/python -m lab.vm
+
 .PHONY: clean
 clean: ## remove what was built; the lab is taken down, the cached host image stays
 	if [ -x $(BIN)/python ]; then $(LAB) down; fi
