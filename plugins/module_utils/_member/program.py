@@ -55,6 +55,17 @@ class Upgrade(t.NamedTuple):
             self._do(lambda: write_atomic(self.path + _NEXT, content, mode=0o755))
         self._do(lambda: selinux.copy_label(self.path, self.path + _NEXT))
 
+    @contextlib.contextmanager
+    def staged(self) -> Iterator[str]:
+        """Yield a temporary copy of the new binary that the service account can run; on an error, ``clean``."""
+        try:
+            self.put_beside()
+            yield self.path + _NEXT
+        except Exception:
+            self.clean()
+            raise
+        self._do(lambda: remove_files([self.path + _NEXT]))
+
     def swap(self) -> None:
         """Put the new program in place by one rename, and keep the old one beside it."""
         self._do(lambda: _swap(self.path, self.sha256))

@@ -154,8 +154,8 @@ def inspected(member: Member, check: bool) -> Done:
     upgrade = None if check else program.upgrade(member)
     if not upgrade or not upgrade.is_due:
         return Done([])
-    upgrade.put_beside()
-    found = version.read(f"{upgrade.path}.next", member.profile["user"], service_account(member.profile)) or ""
+    with upgrade.staged() as binary:
+        found = version.read(binary, member.profile["user"], service_account(member.profile)) or ""
     if not version.is_newer(found) and not version.is_older(found):
         return Done([])
     comparison = "newer" if version.is_newer(found) else "older"

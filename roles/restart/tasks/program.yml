@@ -33,3 +33,8 @@
   check_mode: true
   changed_when: false
   when: restart_upgrades
+- name: Report that check mode skips the version check
+  ansible.builtin.debug:
+    msg: The ev-node version of the new binary is not checked with --check. A real run checks it before the first restart.
+  run_once: true
+  when: ansible_check_mode

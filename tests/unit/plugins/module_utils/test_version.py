@@ -80,3 +80,4 @@ def test_restart_warns_about_an_untested_binary(public_dir: Path, stamp: str, wa
     done = inspected(member, False)
     assert [f"{stamp}, which is {warning}" in text for text in done.warnings] == [True] * bool(warning)
     assert not done.changes and new.exists() and "exit 1" in old.read_text()
+    assert list(old.parent.iterdir()) == [old]
