@@ -112,6 +112,14 @@
   does: mv /usr/bin/ssh /root
   arguments: [-e, evnode_seed=copy]
   finds: {tool-missing: node-3}
+- fault: no tar and no xargs on the source of a copy
+  does: mv /usr/bin/tar /usr/bin/xargs /root
+  arguments: [-e, evnode_seed=copy]
+  finds: {tool-missing: node-1}
+- fault: no ip, findmnt and ss
+  'on': node-3
+  does: mv /usr/bin/ip /usr/bin/findmnt /usr/bin/ss /root
+  finds: {tool-missing: node-3}
 - fault: a full disk
   'on': node-5
   does: mkdir -p @home@ && mount -t tmpfs -o size=8m tmpfs @home@

@@ -43,6 +43,14 @@ options:
     type: list
     elements: int
     default: []
+  copy_ports:
+    description:
+      - TCP ports from which new members will copy the block store of this host. They are opened like O(open_ports).
+        V(0) stands for an unused port, and C(copy_ports) in RV(host) lists the actual ones.
+    type: list
+    elements: int
+    default: []
+    version_added: 1.1.0
   open_ports:
     description:
       - TCP ports to open at O(address), for half a minute or until C(evnode-probe.service) is stopped. So

@@ -16,7 +16,6 @@ import os
 import platform
 import re
 import secrets
-import shutil
 import socket
 import types
 import typing as t
@@ -29,7 +28,7 @@ from .._member.store import location
 from .._node.execution import facts
 from .._node.peer_id import peer_id_in
 from .._node.rpc import bare_hex
-from .._system import as_account, disk, open_files
+from .._system import as_account, disk, open_files, tools
 from .._system.errors import HaError
 from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
@@ -39,7 +38,7 @@ from .._system.procfs import having_open, listening_sockets
 from .._system.service_account import service_account
 from .._system.systemd import show
 from . import client_unit as _client_unit
-from . import strays
+from . import kernel, strays
 from .wrapper import node_process
 
 if t.TYPE_CHECKING:
@@ -50,9 +49,6 @@ if t.TYPE_CHECKING:
 _HOME = ("home_chain_id", "home_genesis_sha256", "home_has_blocks", "store_bytes", "checkpoint_bytes", "peer_id")
 # Files that were modified within so many seconds change all the time, and are copied while the node stands still.
 _CHANGING_S = 60
-_TOOLS = (
-    "systemctl", "systemd-run", "journalctl", "ip", "ping", "nft", "ssh", "sshd", "runuser", "useradd", "groupadd",
-)  # fmt: skip
 _UNITS = "/etc/systemd/system"
 _MAX_CLOCK_ERROR_US = 16_000_000
 # Debian and Ubuntu create this file when an upgrade needs a reboot (update-notifier-common).
@@ -111,19 +107,22 @@ def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict
             unread.append(exc)
             return None
 
+    # A missing tool is reported once, by its own check. The facts that depend on it are unknown.
+    installed = {tool: tools.find(tool) for tool in tools.PACKAGES}
+    on_disk = [path for path in (request.db_path, request.raft_dir) if path and installed["findmnt"]]
     addresses = local_addresses(run)
     sockets = listening_sockets(proc)
     listening = {str(port): port in sockets for port in request.ports}
     host: dict[str, t.Any] = {
         "addresses": addresses,
-        "has_address": None if not request.address else has_address(request.address, addresses),
+        "has_address": has_address(request.address, addresses) if request.address and addresses else None,
         "python": platform.python_version(),
         "root": os.geteuid() == 0,
         "systemd_version": systemd_version(run),
         "listening": listening,
         "listeners": owners({port: sockets[port] for port in request.ports if port in sockets}, proc),
         "free_bytes": disk.free_bytes(request.db_path) if request.db_path else None,
-        "fstypes": {path: disk.file_system(path, run) for path in (request.db_path, request.raft_dir) if path},
+        "fstypes": {path: disk.file_system(path, run) for path in on_disk},
         "free_inodes": disk.free_inodes(request.db_path) if request.db_path else None,
         "read_only": [path for path in _written(request) if disk.mounted_with(path, os.ST_RDONLY)],
         "no_exec": disk.mounted_with(request.binary, os.ST_NOEXEC) if request.binary else None,
@@ -133,7 +132,11 @@ def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict
         "sync_ms": look_into(request.raft_dir, disk.slowest_sync_ms),
         "selinux": selinux(),
         "upgrades": upgrades(run),
-        "tools": {tool: shutil.which(tool, path="/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin") for tool in _TOOLS},
+        "tools": installed,
+        "distribution_family": tools.distribution_family(),
+        "kernel": {
+            "rename_exchange": look_into(request.db_path and _existing_parent(request.db_path), kernel.can_exchange),
+        },
         "hostname": socket.gethostname(),
     }
     host.update(_unit(request, run))
@@ -176,6 +179,12 @@ def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict
     contents = {path: read(path, read_bytes) for path in request.environment_files}
     host["environment_files"] = {path: None if data is None else _mark(key, data) for path, data in contents.items()}
     return host
+
+
+def _existing_parent(path: str) -> str:
+    """Return the nearest directory above ``path`` that exists."""
+    parent = os.path.dirname(os.path.abspath(path))
+    return parent if os.path.isdir(parent) else _existing_parent(parent)
 
 
 def _said(run: Runner, *argv: str) -> str:

@@ -17,6 +17,7 @@ both paths lead to the store, and a call continues where another one was interru
 from __future__ import annotations
 
 import ctypes
+import errno
 import os
 import typing as t
 
@@ -32,10 +33,31 @@ _SUFFIX = ".store"
 _ENTRY = "store"
 _NOWHERE = "/dev/null/only-the-configuration-of-the-cluster-finds-the-store"
 _AT_FDCWD, _RENAME_EXCHANGE = -100, 2
+EXCHANGE_UNSUPPORTED = (errno.EINVAL, errno.ENOSYS, errno.EOPNOTSUPP)
+"""The errors of ``exchange`` if the file system, the kernel or the C library has no RENAME_EXCHANGE."""
 
 
 class StoreError(HaError):
-    """Store and link could not be exchanged."""
+    """The store link cannot be installed or removed: ``reason`` is the cause, ``remedy`` what the operator can do."""
+
+    def __init__(self, reason: str, remedy: str) -> None:
+        super().__init__(f"{reason}; {remedy}")
+        self.reason, self.remedy = reason, remedy
+
+
+def exchange_remedy(directory: str) -> str:
+    """Return what to do if a directory's file system has no RENAME_EXCHANGE."""
+    return f"upgrade to OpenZFS 2.2 or later if {directory} is on ZFS, or move it to ext4, XFS or Btrfs"
+
+
+def _store_error(action: str, directory: str, exc: OSError) -> StoreError:
+    if exc.errno in EXCHANGE_UNSUPPORTED:
+        return StoreError(
+            f"the file system of {directory} does not support RENAME_EXCHANGE", exchange_remedy(directory)
+        )
+    is_denied = exc.errno in (errno.EACCES, errno.EPERM)
+    remedy = f"let the node's account write to {directory}" if is_denied else f"fix this error in {directory}"
+    return StoreError(f"cannot {action}: {exc.strerror}", remedy)
 
 
 def member_path(db_path: str) -> str:
@@ -66,7 +88,7 @@ def provide(db_path: str, owner: Account) -> None:
     try:
         as_account(owner, make)
     except OSError as exc:
-        raise StoreError(f"{member_path(db_path)} cannot be created: {exc.strerror}") from exc
+        raise _store_error(f"create {member_path(db_path)}", os.path.dirname(db_path), exc) from exc
 
 
 class Store(t.NamedTuple):
@@ -116,7 +138,11 @@ class Store(t.NamedTuple):
     def _take_place(self) -> None:
         self._remove_spare()
         os.symlink(self._target, self._spare)
-        exchange(self.db_path, self._spare)
+        try:
+            exchange(self.db_path, self._spare)
+        except OSError:
+            self._remove_spare()
+            raise
 
     def _finish_first_half(self) -> None:
         if not self._is_spare_left():
@@ -166,17 +192,14 @@ class Store(t.NamedTuple):
         try:
             as_account(self.owner, work)
         except OSError as exc:
-            raise StoreError(
-                f"Expected to exchange {self.db_path} and a link beside it, found: {exc.strerror}; let the node's "
-                f"account write to {os.path.dirname(self.db_path)}, and run again"
-            ) from exc
+            raise _store_error(f"exchange {self.db_path} with a symlink", os.path.dirname(self.db_path), exc) from exc
 
 
 def exchange(first: str, second: str) -> None:
     """Exchange what is at two paths, by one rename that is on disk afterwards; OSError where that is impossible."""
     rename = getattr(ctypes.CDLL(None, use_errno=True), "renameat2", None)
     if rename is None:
-        raise OSError(0, "the C library of this host has no renameat2")
+        raise OSError(errno.ENOSYS, "the C library of this host has no renameat2")
     if rename(_AT_FDCWD, os.fsencode(first), _AT_FDCWD, os.fsencode(second), _RENAME_EXCHANGE) != 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), first)
     fsync_dir(os.path.dirname(first))

@@ -9,11 +9,13 @@ from __future__ import annotations
 import base64
 import contextlib
 import json
+import socket
 import sys
 import time
 import typing as t
 
 from .._facts.host import Wanted, collect
+from .._facts.kernel import can_destroy_sockets
 from .._facts.port import close, listen
 from .._node.flags import execution_url
 from .._node.kms import Key, access
@@ -37,6 +39,13 @@ def _open(address: str, ports: list[int]) -> list[int]:
             listen(address, free, _LIFETIME, python=sys.executable)
         return free
     return []
+
+
+def _unused_port() -> int:
+    """Return a port from the range in which the copy picks one if evnode_copy_port is 0."""
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
 
 
 def _wanted(params: dict[str, t.Any]) -> Wanted:
@@ -88,6 +97,7 @@ def main() -> None:
             "role": {"type": "str", "choices": ["sequencer", "joiner"]},
             "ports": {"type": "list", "elements": "int", "default": []},
             "open_ports": {"type": "list", "elements": "int", "default": []},
+            "copy_ports": {"type": "list", "elements": "int", "default": []},
             "client_unit": {"type": "str"},
             "signer": {"type": "bool", "default": False},
             "arguments": {"type": "str", "no_log": True},
@@ -103,7 +113,8 @@ def main() -> None:
         with contextlib.suppress(HaError):
             close()
         host, node = collect(_wanted(module.params)), module.params["profile"]
-        if module.params["role"]:
+        host["kernel"]["socket_destroy"] = can_destroy_sockets()
+        if module.params["role"] and host["tools"]["ip"]:
             host["isolation_problem"] = _isolation_problem()
         if module.params["role"] == "sequencer" and node.get("rpc_address"):
             with contextlib.suppress(RpcError):  # preflight has a verdict for a node that does not answer
@@ -112,7 +123,9 @@ def main() -> None:
             host.update(_prove(node))
         if (node.get("signer") or {}).get("kms"):
             host["kms"] = access(Key(**node["signer"]["kms"]), node["user"])
-        host["opened"] = [] if module.check_mode else _open(module.params["address"], module.params["open_ports"])
+        host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]
+        ports = list(dict.fromkeys([*module.params["open_ports"], *host["copy_ports"]]))
+        host["opened"] = [] if module.check_mode else _open(module.params["address"], ports)
     except HaError as exc:
         module.fail_json(msg=exc.message)
     # Together with the controller's times they bound the clock difference, however long the module took.

@@ -57,6 +57,7 @@ class Options(t.TypedDict, total=False):
     settings: Mapping[str, str] | None
     numbers: Mapping[str, float]
     intake_ports: Sequence[int]
+    close_raft_ports: bool
     forks: int
     execution_service: str
     clients: Clients

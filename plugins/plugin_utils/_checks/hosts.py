@@ -14,6 +14,8 @@ from itertools import combinations
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
 from .._node_config.timings import TimingError, duration_ms
 from .evidence import failure, raft_timings, size
+from .kernel import missing_features
+from .tools import missing_tools
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -88,7 +90,8 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
         if host.get("isolation_problem"):
             expected = "the right to make a network namespace, in which the membership is written into the Raft log"
             yield NO_NETWORK_NAMESPACE(name, expected, str(host["isolation_problem"]))
-        yield from _tools(evidence, name, host)
+        yield from missing_tools(evidence, name)
+        yield from missing_features(evidence, name)
         yield from _memory(evidence, name, host, origin)
         yield from _system(name, host, origin)
         for path, kind in (host.get("fstypes") or {}).items():
@@ -174,30 +177,6 @@ def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]
     inodes = host.get("free_inodes")
     if inodes is not None and inodes < _LEAST_INODES:
         yield FEW_INODES(name, f"{_LEAST_INODES} files more at {evidence.sequencer.get('db_path')}", f"{inodes} more")
-
-
-TOOL_MISSING = rule("tool-missing", BLOCK, WARN)("""
-    `block` where the run needs the program: `systemctl`, `systemd-run`, `journalctl`, `ip`, `runuser`, `useradd` and
-    `groupadd` always, `ssh` and `sshd` with `evnode_seed: copy`, `nft` with `evnode_intake_ports`. `warn` for `ping`,
-    without which packet sizes are not checked, and for the last three in other runs.
-    Evidence: the usual program directories.""")
-
-
-def _tools(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]:
-    copies = evidence.options.get("seed", "follow") != "follow"
-    servers = [evidence.seed_source] if evidence.seed_source else evidence.sequencers
-    for tool, path in sorted((host.get("tools") or {}).items()):
-        severity, use = BLOCK, "the members are run by it"
-        if tool == "ping":
-            severity, use = WARN, "it tells whether full packets arrive"
-        elif tool == "nft":
-            severity, use = BLOCK if evidence.options.get("intake_ports") else WARN, "it closes ports to clients"
-        elif tool in ("ssh", "sshd"):
-            severity, use = BLOCK if copies else WARN, "a copy from host to host uses it"
-            if (tool == "sshd") != (name in servers):
-                continue
-        if path is None:
-            yield TOOL_MISSING(name, f"the program {tool}", "none", f"install it: {use}", severity=severity)
 
 
 MEMORY_FULL = rule("memory-full", BLOCK)("""

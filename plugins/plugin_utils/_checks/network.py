@@ -107,8 +107,9 @@ PORT_REACHED = rule("port-reached", OK)("The first host reaches the port of the 
 PORT_FILTERED = rule("port-filtered", BLOCK)("""
     A firewall drops or refuses the connection, so a member could not take part.
     Evidence: a TCP connection from each member to the Raft ports and the P2P port of each other one, from a source port
-    that only root can use, as in a handover. Where no node uses the port, preflight listens there for a moment. A Raft
-    port at which a member listens, and which refuses the connection, counts as closed.""")
+    that only root can use, as in a handover. With `evnode_seed: copy`, new members also try `evnode_copy_port` of the
+    source. If no node uses the port, preflight listens there for a moment. A Raft port at which a member listens, and
+    which refuses the connection, counts as closed.""")
 
 
 def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
@@ -132,6 +133,40 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
         sources = ", ".join(names)
         remedy = f"open TCP {_ports(ports)} from {sources} to {target} in the firewalls between them"
         yield PORT_FILTERED(f"{sources} -> {target}", f"a way to {_ports(ports)}", reasons, remedy)
+    yield from _random_copy_port(evidence)
+
+
+COPY_PORT_FILTERED = rule("copy-port-filtered", BLOCK)("""
+    With the default `evnode_copy_port: 0`, the source of a copy listens on a random port, which a firewall such as ufw
+    or firewalld blocks. Evidence: a TCP connection from each new member to an unused port of the source, on which
+    preflight listens for a moment. A fixed `evnode_copy_port` is checked by `port-filtered`.""")
+
+
+def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
+    source = evidence.seed_source
+    blocked = [
+        name
+        for name, answers in evidence.ports.items()
+        if any(_is_random_copy_port(evidence, answer) and not _is_reached(evidence, answer) for answer in answers or [])
+    ]
+    if blocked and source in _targets(evidence):
+        joiners = ", ".join(blocked)
+        ports = "that TCP port and the next one" if evidence.options.get("execution_service") else "that TCP port"
+        yield COPY_PORT_FILTERED(
+            f"{joiners} -> {source}",
+            "a connection to a random port for the copy of the block store (evnode_copy_port is 0)",
+            "that a firewall blocks it",
+            f"set evnode_copy_port to an unused port, and open {ports} from {joiners} to {source} in the firewalls "
+            "between them; or set evnode_seed: follow",
+        )
+
+
+def _is_copy_port(evidence: Evidence, answer: PortAnswer) -> bool:
+    return answer.get("port") in (evidence.answering.get(str(answer.get("peer")), {}).get("copy_ports") or [])
+
+
+def _is_random_copy_port(evidence: Evidence, answer: PortAnswer) -> bool:
+    return _is_copy_port(evidence, answer) and not (evidence.options.get("numbers") or {}).get("evnode_copy_port")
 
 
 def _ports(listed: str) -> str:
@@ -152,7 +187,7 @@ def _targets(evidence: Evidence) -> set[str]:
 def _is_reached(evidence: Evidence, answer: PortAnswer) -> bool:
     """Tell whether a connection arrived. A refusal shows that too, but not where something listens on the port."""
     if answer.get("state") != "refused":
-        return answer.get("state") == "open"
+        return answer.get("state") in ("open", "silent")
     host = evidence.answering.get(str(answer.get("peer")), {})
     by_member = host.get("mode") == "raft" and (host.get("listening") or {}).get(str(answer.get("port")))
     # In check mode nothing listens for the probe, and the rules that keep other hosts away stay in place.
@@ -166,6 +201,8 @@ def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]
     closed: dict[tuple[str, str], list[PortAnswer]] = {}
     for name, answers in evidence.ports.items():
         for answer in answers or []:
+            if _is_random_copy_port(evidence, answer):
+                continue  # opening that port would not help
             if answer.get("peer") in targets and not _is_reached(evidence, answer):
                 closed.setdefault((name, str(answer["peer"])), []).append(answer)
     return closed

@@ -91,6 +91,7 @@ def preflight(inventory: Inventory) -> Preflight:
                 "settings": (inventory.registered("host", inventory.sequencer) or {}).get("settings"),
                 "numbers": {name: inventory.setting(name) for name, rules in RULES.items() if rules.limits},
                 "intake_ports": inventory.setting("evnode_intake_ports"),
+                "close_raft_ports": inventory.setting("evnode_close_raft_ports"),
                 "forks": int(inventory.variable("ansible_forks") or 0),
                 "execution_service": client_unit(inventory),
                 "clients": new_clients,

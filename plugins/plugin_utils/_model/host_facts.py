@@ -38,6 +38,13 @@ class Memory(t.TypedDict, total=False):
     node: int
 
 
+class KernelFeatures(t.TypedDict, total=False):
+    """Whether ``ss --kill`` works, and RENAME_EXCHANGE next to the block store. None if the probe could not tell."""
+
+    socket_destroy: bool | None
+    rename_exchange: bool | None
+
+
 class KmsAccess(t.TypedDict, total=False):
     """Whether the public key could be read from the KMS, as which user, and by which command."""
 
@@ -86,12 +93,15 @@ class HostFacts(Beside, total=False):
     upgrades: t.Sequence[str]
     reboot_pending: bool
     tools: t.Mapping[str, str | None]
+    distribution_family: str | None
+    kernel: KernelFeatures
     isolation_problem: str
     clock: Clock
     memory: Memory
     listening: t.Mapping[str, bool]
     listeners: t.Mapping[str, str]
     opened: t.Sequence[int]
+    copy_ports: t.Sequence[int]
     free_bytes: int
     free_inodes: int
     fstypes: t.Mapping[str, str | None]

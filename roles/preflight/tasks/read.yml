@@ -20,6 +20,7 @@
       {{ [] if discovery_chain.state != 'single' else
          preflight_raft_ports | reject('in', (evnode_node.ports | default({})).values() | list) | list
          if evnode_is_sequencer else preflight_raft_ports + preflight_node_ports }}
+    copy_ports: "{{ preflight_copy_ports }}"
     client_unit: "{{ evnode_client_unit if evnode_copies and evnode_execution_rpc | length > 0 else '' }}"
     signer: "{{ evnode_is_sequencer and (evnode_node.signer | default({})).type | default('') == 'file' and evnode_node.passphrase_file is not none }}"
   timeout: 300
@@ -33,7 +34,7 @@
     interval: 0.015
     port: "{{ evnode_cluster.port }}"
     ports: "{{ preflight_raft_ports + preflight_node_ports }}"
-    endpoints: "{{ discovery_chain.endpoints }}"
+    endpoints: "{{ discovery_chain.endpoints + preflight_copy_endpoints }}"
     from_controller:
       name: "{{ inventory_hostname }}"
       address: "{{ evnode_me.address }}"

@@ -31,7 +31,7 @@ from tests.unit.plugins.module_utils.test_discovery import FakeHost
 # The modules host_info and node_status_info add these, and Ansible the last three.
 ADDED = {
     "isolation_problem", "running_peer_id", "signer_address", "signer_problem", "kms", "opened", "chain_id",
-    "failed", "unreachable", "msg",
+    "copy_ports", "failed", "unreachable", "msg",
 }  # fmt: skip
 
 

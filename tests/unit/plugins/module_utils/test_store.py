@@ -188,6 +188,6 @@ def test_a_file_system_that_cannot_exchange_is_named_and_nothing_is_lost(
         raise OSError(22, "Invalid argument")
 
     monkeypatch.setattr(_store, "exchange", refuse)
-    with pytest.raises(StoreError, match="Invalid argument"):
+    with pytest.raises(StoreError, match="does not support RENAME_EXCHANGE; upgrade to OpenZFS"):
         host.store.link([])
     assert host.finds(host.data) and not host.data.is_symlink()

@@ -749,14 +749,59 @@ def test_a_setting_that_the_overrides_correct_for_all_members(world, name, overr
     assert found(world) == set()
 
 
-def test_copying_needs_ssh_from_the_joiners_to_the_sequencer(world):
-    world["hosts"]["node-1"]["tools"].update(ssh=None, sshd=None)
-    world["hosts"]["node-2"]["tools"].update(ssh=None, sshd=None)
-    assert {severity for identity, severity, _member in found(world) if identity == "tool-missing"} == {"warn"}
+def missing_tools(world: World) -> dict[tuple[str, str], str]:
+    return {(v.member, v.severity): v.remedy for v in judge(Evidence(**world)) if v.id == "tool-missing"}
+
+
+def test_tools_for_a_copy_are_needed_only_on_the_hosts_that_copy(world):
+    for name, family in (("node-1", "debian"), ("node-2", "rhel")):
+        world["hosts"][name].update(distribution_family=family)
+        world["hosts"][name]["tools"].update(ssh=None, sshd=None, tar=None, xargs=None)
+    assert found(world) == set()
     world["options"]["seed"] = "copy"
-    assert found(world) == {("tool-missing", "block", "node-1"), ("tool-missing", "block", "node-2")}
-    texts = {(v.member, v.expected) for v in judge(Evidence(**world)) if v.id == "tool-missing"}
-    assert texts == {("node-1", "the program sshd"), ("node-2", "the program ssh")}
+    assert missing_tools(world) == {
+        ("node-1", "block"): "run as root on the host: apt install findutils openssh-server tar",
+        ("node-2", "block"): "run as root on the host: dnf install openssh-clients",
+    }
+    world["options"]["joining"] = ["node-2"]
+    world["hosts"]["node-2"]["mode"] = "follower"
+    assert missing_tools(world) == {}
+
+
+@pytest.mark.parametrize(
+    ("options", "packages"),
+    [
+        ({}, {"warn": "iputils-ping nftables"}),
+        ({"close_raft_ports": False}, {"warn": "iputils-ping"}),
+        ({"intake_ports": [8545]}, {"block": "nftables", "warn": "iputils-ping"}),
+    ],
+)
+def test_the_severity_of_a_missing_nft_depends_on_its_use(world, options, packages):
+    world["hosts"]["node-3"].update(distribution_family="debian", tools={"nft": None, "ping": None})
+    world["options"].update(options)
+    assert {
+        severity: remedy.partition("install ")[2] for (_name, severity), remedy in missing_tools(world).items()
+    } == packages
+
+
+@pytest.mark.parametrize(
+    ("feature", "check"), [("socket_destroy", "no-socket-destroy"), ("rename_exchange", "no-rename-exchange")]
+)
+def test_a_missing_kernel_feature_is_a_warning(world, feature, check):
+    for name, works in (("node-1", True), ("node-2", None), ("node-3", False)):
+        world["hosts"][name]["kernel"] = {feature: works}
+    assert found(world) == {(check, "warn", "node-3")}
+
+
+@pytest.mark.parametrize(
+    ("setting", "state", "check"),
+    [(0, "open", None), (0, "filtered", "copy-port-filtered"), (40000, "filtered", "port-filtered")],
+)
+def test_the_copy_port_has_to_pass_the_firewall(world, setting, state, check):
+    world["options"].update(seed="copy", numbers={"evnode_copy_port": setting})
+    world["hosts"]["node-1"]["copy_ports"] = [40000]
+    world["ports"]["node-2"].append({"peer": "node-1", "port": 40000, "state": state, "reason": "no answer"})
+    assert found(world) == ({(check, "block", "node-2 -> node-1")} if check else set())
 
 
 @pytest.mark.parametrize(

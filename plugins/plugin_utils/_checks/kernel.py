@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check the optional kernel features that protections of a member rely on."""
+
+from __future__ import annotations
+
+import posixpath
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import exchange_remedy
+
+from .._model.verdicts import WARN, Verdict, rule
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from .evidence import Evidence
+
+NO_SOCKET_DESTROY = rule("no-socket-destroy", WARN)("""
+    A member closes its connections to a dead leader with `ss --kill`, which silently does nothing if the kernel was
+    built without `CONFIG_INET_DIAG_DESTROY`. A failover can then take 8 s longer.
+    Evidence: `ss --kill` on a loopback connection that preflight opens itself.
+    Remedy: boot a kernel with CONFIG_INET_DIAG_DESTROY, or accept that a failover can take 8 s longer""")
+NO_RENAME_EXCHANGE = rule("no-rename-exchange", WARN)("""
+    The store link keeps an old configuration from opening the block store and double-signing. It is installed with
+    `renameat2(RENAME_EXCHANGE)`, which OpenZFS supports only from 2.2 on. Without it the member runs without this
+    protection. Evidence: an exchange of two temporary symlinks next to the block store.""")
+
+
+def missing_features(evidence: Evidence, name: str) -> Iterator[Verdict]:
+    """Report the features that a host is known to lack."""
+    features = evidence.hosts[name].get("kernel") or {}
+    if features.get("socket_destroy") is False:
+        yield NO_SOCKET_DESTROY(name, "ss --kill to close a test connection", "that it stayed open")
+    if features.get("rename_exchange") is False:
+        directory = posixpath.dirname(str(evidence.sequencer.get("db_path")))
+        yield NO_RENAME_EXCHANGE(
+            name,
+            f"RENAME_EXCHANGE in {directory}, which the store link needs",
+            "no support, so an old configuration could still open the block store and double-sign",
+            exchange_remedy(directory),
+        )
