@@ -228,3 +228,21 @@
         stage_role: raft_ports
         stage_tasks: "{{ 'main' if evnode_close_raft_ports | bool else 'open' }}"
         stage_left: The cluster runs, and other hosts may still reach its Raft ports. Mend what is named above, and run the same command again.
+
+- name: Check the protections of each member
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  tags: [finalize]
+  tasks:
+    - name: "Skip: no cluster runs yet"
+      ansible.builtin.meta: end_play
+      when: discovery_chain.state != 'cluster' and (ansible_check_mode or discovery_chain.state == 'single' and raft_bootstrap_outcome is not defined)
+    - name: Report missing protections
+      ansible.builtin.import_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: verification
+        stage_tasks: protections
+        stage_left: The protections of the members could not be checked. Fix the error above, and run the same command again.

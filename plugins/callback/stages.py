@@ -152,9 +152,11 @@ class CallbackModule(CallbackBase):
         if not failures:
             rehearsal = " It was a rehearsal: nothing was changed." if self._changed != "changed" else ""
             self._print(f"Done after {took}.{rehearsal}", C.COLOR_OK)
+            self._print(self._stages.missing_protections, C.COLOR_WARN)
             self._print(summary or self._stages.producing, C.COLOR_HIGHLIGHT)
             return
         self._print(f"FAILED after {took}. With -v the same command shows every task.", C.COLOR_ERROR)
+        self._print(self._stages.missing_protections, C.COLOR_WARN)
         if self._stages.producing not in failures:
             self._print(self._stages.producing, C.COLOR_HIGHLIGHT)
         if self._stages.tells_of_chain:

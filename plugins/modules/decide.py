@@ -30,6 +30,7 @@ options:
         may lead.
       - V(verify), whether the chain went on as one.
       - V(producer), who makes blocks after a failure.
+      - V(protections), which protections are not in effect on which member.
       - V(rollback), whether there is a way back.
       - V(outage), which stopped members may start while another host is off.
       - V(status), who does what, a line for each member.
@@ -47,6 +48,7 @@ options:
       - plan
       - preflight
       - producer
+      - protections
       - replace
       - request
       - rollback

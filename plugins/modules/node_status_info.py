@@ -55,6 +55,11 @@ options:
     type: bool
     default: true
     version_added: 1.1.0
+  protections:
+    description: On a cluster member, check the Raft firewall, the store link and the closing of dead connections.
+    type: bool
+    default: false
+    version_added: 1.1.0
   grow_by:
     description:
       - Blocks by which the chain has to grow before RV(status) is taken, from the height at the first look. A node that
@@ -120,6 +125,8 @@ status:
       V(process), C(user), and C(may_sign), whether that account can reach the signer. The first three that may make
       blocks have C(origin), how they were started, with C(kind), C(process), C(ancestors), C(unit), C(container), and
       others.
+    - With O(protections), C(missing_protections) lists those that are not in effect, each with C(protection), which is
+      V(raft-firewall), V(store-link) or V(dead-connections), C(reason) and C(remedy).
     - C(execution) has C(height) and C(hash) of the execution client's newest block, C(hashes) of the heights asked for,
       and C(syncing), whether it fetches blocks from peers instead of being driven by its node.
   returned: always

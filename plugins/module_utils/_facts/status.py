@@ -23,7 +23,7 @@ from .._system.process import run as _run
 from .._system.procfs import listening_at
 from .._system.systemd import show
 from .._system.wait import SYSTEM_CLOCK, wait_until
-from . import dead_end, strays
+from . import dead_end, protections, strays
 from .discovery import start_arguments
 from .wrapper import node_process
 
@@ -63,6 +63,8 @@ class Questions(t.NamedTuple):
     """How many blocks at most to compare with the parent hash in the next one, beside those of the watch service."""
     ask_raft: bool = True
     """Whether to ask for the node's part in a cluster."""
+    protections: bool = False
+    """Whether to look for missing protections, if the host is a cluster member."""
     only_the_node: bool = False
     timeout: float = 2.0
     """Seconds for one answer of the node."""
@@ -174,6 +176,8 @@ def collect(
             reasons["start"] = reason
         part("mode unit_active unit_since_s", lambda: _unit(str(questions.unit), run or _run))
         part("strays", lambda: {"strays": strays.find(str(questions.unit), run=run or _run)})
+        if questions.protections and status["mode"] == "raft":
+            status["missing_protections"] = protections.find_missing(questions.unit, run=run or _run)
     if not questions.only_the_node:
         part("execution", lambda: {"execution": _execution(questions, heights, total, run or _run)})
     if questions.raft_address is not None:
@@ -314,5 +318,5 @@ def _execution(questions: Questions, heights: Sequence[int], total: float, run: 
 _FIELDS = (
     "height", "chain_id", "next_proposer", "head_hash", "headers", "namespaces", "leader", "node_id", "raft",
     "p2p_head", "peer_id", "p2p_address", "mode", "unit_active", "unit_since_s", "strays", "execution", "raft_index",
-    "history",
+    "history", "missing_protections",
 )  # fmt: skip

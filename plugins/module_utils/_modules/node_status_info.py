@@ -29,6 +29,7 @@ def main() -> None:
             "newest": {"type": "int", "default": 0},
             "compare": {"type": "int", "default": 0},
             "ask_raft": {"type": "bool", "default": True},
+            "protections": {"type": "bool", "default": False},
             "endpoints": {"type": "list", "elements": "dict", "default": []},
             "grow_by": {"type": "int", "default": 0},
             "grow_timeout": {"type": "float", "default": 60.0},
@@ -48,6 +49,7 @@ def main() -> None:
             newest=newest,
             compare=module.params["compare"],
             ask_raft=module.params["ask_raft"],
+            protections=module.params["protections"],
             **connection,
         )
         silent = hanging(module.params["endpoints"])

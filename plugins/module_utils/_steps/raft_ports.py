@@ -17,12 +17,13 @@ import socket
 import sys
 import typing as t
 
+from .._facts.protections import nft_problem, raft_rules_path, raft_table
 from .._member.mode import current, link_path
 from .._node.raft_probe import RaftProbeError, ask
 from .._system import files as _files
 from .._system import systemd, unit_writer
 from .._system.errors import HaError
-from .._system.intake import delete_table, load_rules, opening, replacing, table_name
+from .._system.intake import delete_table, load_rules, opening, replacing
 from .._system.paths import CONFIG_DIR, MARK, UNITS
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, tcp_sockets
@@ -73,7 +74,7 @@ class RaftPort(t.NamedTuple):
 
     @property
     def table(self) -> str:
-        return table_name("evnode_raft_", self.unit)
+        return raft_table(self.unit)
 
     @property
     def name(self) -> str:
@@ -86,7 +87,7 @@ class RaftPort(t.NamedTuple):
 
     @property
     def rules_path(self) -> str:
-        return os.path.join(self.config_dir, self.unit, "raft-port.nft")
+        return raft_rules_path(self.unit, self.config_dir)
 
     @property
     def paths(self) -> list[str]:
@@ -225,11 +226,15 @@ def close(
     rules = Rules(number, peers)
     if before == rules:
         return Closed()
+    if problem := nft_problem(run):
+        # Outdated rules would lock new members out as soon as nft works again.
+        removed = open_port(port, check=check, run=run) if before else []
+        return Closed(removed, _still_open(me, *problem))
     unknown = ", ".join(peer.name for peer in peers if not peer.sources)
     if unknown:
         return Closed(
             open_port(port, check=check, run=run),
-            _still_open(me, f"nobody knows the address from which {unknown} connects"),
+            _still_open(me, f"the source address of {unknown} is unknown"),
         )
     changes = [f"let only {', '.join(peer.name for peer in peers)} reach port {number}"]
     if check:
@@ -335,11 +340,10 @@ def _missing(number: int, peers: Sequence[Peer], earlier: set[tuple[t.Any, int]]
     return ", ".join(wait_until(missing, lambda names: not names, timeout=ARRIVAL_S, interval=0.05, clock=clock).last)
 
 
-def _still_open(me: Peer, reason: str) -> str:
+def _still_open(me: Peer, reason: str, remedy: str = "run the same command again when all members are up") -> str:
     return (
-        f"The Raft port {me.port} of {me.name} is open to every host, because {reason}. Run the same "
-        "command again when all members are up; or close it in a firewall of your own, and set "
-        "evnode_close_raft_ports: false"
+        f"The Raft port {me.port} of {me.name} is open to every host, because {reason}. To fix it, {remedy}; or "
+        "restrict the port in your own firewall and set evnode_close_raft_ports: false"
     )
 
 

@@ -6,15 +6,17 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import typing as t
 
+from .._facts.protections import RERUN, Problem, store_link_problem_path
 from .._member import mode as _mode
 from .._member.apart import data_in_home
 from .._member.store import Store, StoreError, member_path, provide
 from .._system import systemd
-from .._system.files import FileError, open_plain, read_bytes
+from .._system.files import FileError, make_dirs, open_plain, read_bytes, remove_files, write_atomic
 from .._system.process import run as _run
 from .._system.service_account import service_account
 
@@ -39,37 +41,65 @@ class Linked(t.NamedTuple):
 def link_store(member: Member, *, check: bool = False, run: Runner = _run) -> Linked:
     """Let only the configuration of the cluster find this member's store, see ``_member.store``.
 
-    Where that is impossible the member runs all the same, and the warning says why.
+    If that is impossible the member runs without the link. The reason is returned as a warning, and recorded for
+    ``status``.
     """
+    changes, problem = _link(member, check, run)
+    if not check:
+        _record(member, problem)
+    if problem is None:
+        return Linked(changes, [])
+    warning = (
+        f"{member.name} has no store link, so an old configuration of {member.service} could open the block store: "
+        f"{problem.reason}. To fix it, {problem.remedy}"
+    )
+    return Linked(changes, [warning])
+
+
+def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem | None]:
     store, path = _store(member), str(member.profile["db_path"])
-    needed_by = next((argv for argv in _start_commands(member, run) if uses(argv, path)), [])
-    command_obstacle = f"{' '.join(needed_by)}, which runs at each start, uses {path}" if needed_by else ""
+    problem = _start_command_problem(member, run)
     # The member would not start any more.
-    open_in = _mode.MODES if needed_by else _opened_by_the_old_path(member, run)
+    open_in = _mode.MODES if problem else _opened_by_the_old_path(member, run)
     if store.is_linked():
         expected = [name for name in _mode.MODES if name == "single" or name in open_in]
         has_to_close = [name for name in store.open_modes() if name not in expected]
-        if (has_to_close or needed_by) and not check:
+        if (has_to_close or problem) and not check:
             store.close(open_in)
-        return Linked(
-            [f"close {path} to old configurations"] if has_to_close else [], _warnings(member, command_obstacle)
-        )
-    obstacle = command_obstacle or store.obstacle() or ("" if check else _application_obstacle(member))
-    if not obstacle:
-        if check:
-            return Linked([f"let only the configuration of the cluster find {path}"], [])
+        return [f"close {path} to old configurations"] if has_to_close else [], problem
+    if not problem and store.obstacle():
+        problem = Problem(store.obstacle(), f"mount the volume at {os.path.dirname(path)} instead, then {RERUN}")
+    problem = problem or (None if check else _application_problem(member))
+    if problem:
+        return [], problem
+    if not check:
         try:
             provide(path, store.owner)
             store.link(open_in)
-            return Linked([f"let only the configuration of the cluster find {path}"], [])
         except StoreError as exc:
-            obstacle = exc.message
-    return Linked([], _warnings(member, obstacle))
+            return [], Problem(exc.reason, f"{exc.remedy}, then {RERUN}")
+    return [f"let only the configuration of the cluster find {path}"], None
 
 
-def _warnings(member: Member, obstacle: str) -> list[str]:
-    found = f"On {member.name} an old configuration of {member.service} would still find the store: {obstacle}"
-    return [found] if obstacle else []
+def _record(member: Member, problem: Problem | None) -> None:
+    path = store_link_problem_path(member.unit, member.state_dir)
+    if problem is None:
+        remove_files([path])
+    else:
+        make_dirs(os.path.dirname(path), mode=0o700)
+        write_atomic(path, json.dumps(problem._asdict()).encode(), mode=0o600)
+
+
+def _start_command_problem(member: Member, run: Runner) -> Problem | None:
+    path = str(member.profile["db_path"])
+    argv = next((argv for argv in _start_commands(member, run) if uses(argv, path)), None)
+    if argv is None:
+        return None
+    # Without its arguments, which may hold secrets.
+    return Problem(
+        f"{argv[0]}, which {member.service} runs at each start, uses {path}",
+        f"remove that command from the unit, or prefix it with '-' so that it may fail, then {RERUN}",
+    )
 
 
 def _start_commands(member: Member, run: Runner) -> list[list[str]]:
@@ -100,6 +130,8 @@ def _script(path: str) -> bytes:
 def unlink_store(member: Member, *, check: bool = False) -> list[str]:
     """Put the store back to where the operator's configuration has it."""
     store = _store(member)
+    if not check:
+        _record(member, None)
     if not (os.path.islink(store.own) or store.is_linked()):
         return []
     if not check:
@@ -121,12 +153,15 @@ def _opened_by_the_old_path(member: Member, run: Runner) -> list[str]:
     return [mode] if arguments and not any(argument.endswith(own) for argument in arguments) else []
 
 
-def _application_obstacle(member: Member) -> str:
-    """Return why the link would keep the application from its own data; empty if it would not."""
+def _application_problem(member: Member) -> Problem | None:
+    """Return why the link would keep the application from its own data, or None if it would not."""
     home, store = str(member.profile["home"]), f"{member.profile['db_path']}/"
     owner = service_account(member.profile)
     for name in data_in_home(member, owner):
         path = f"{os.path.join(home, name)}/"
         if path.startswith(store) or store.startswith(path):
-            return f"the application keeps data in {path.rstrip('/')}, whatever path the store has"
-    return ""
+            return Problem(
+                f"the application keeps its own data in {path.rstrip('/')}, regardless of db_path",
+                f"configure the application to keep that data outside {member.profile['db_path']}, if it can",
+            )
+    return None

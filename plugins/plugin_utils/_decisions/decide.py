@@ -30,6 +30,7 @@ from . import plan as _plan
 from . import raft_ports as _raft_ports
 from . import running as _running
 from . import status_table as _status_table
+from .protections import protections
 from .rehearsal import restart_steps, rollback_steps
 from .revival import Report, revival
 
@@ -495,6 +496,7 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "plan": plan,
     "preflight": preflight,
     "producer": producer,
+    "protections": protections,
     "raft_ports": _raft_ports.raft_ports,
     "replace": _running.replace,
     "request": _request.request,

@@ -10,7 +10,7 @@ import typing as t
 
 from .chain import ChainFacts, StatusRow
 from .host_facts import RoundTrips
-from .status import Receipt
+from .status import ProtectionProblem, Receipt
 
 Statistics = t.Mapping[str, object]
 """Values for ``set_stats``; AWX hands them to later jobs."""
@@ -86,6 +86,19 @@ class Asked(t.TypedDict):
     producing: str
 
 
+class MissingProtection(ProtectionProblem):
+    """A protection that a member lacks. ``risk``: what can happen without it."""
+
+    member: str
+    risk: str
+
+
+class Protections(t.TypedDict, total=False):
+    missing_protections: t.Sequence[MissingProtection]
+    lines: t.Sequence[str]
+    stats: Statistics
+
+
 class Producer(t.TypedDict):
     sentence: str
     producing: str
@@ -151,4 +164,5 @@ class Decisions(t.TypedDict, total=False):
     back: HandoverEnd
     verify: Verified
     status: Asked
+    protections: Protections
     drill: Drilled

@@ -48,6 +48,14 @@ class Namespaces(t.TypedDict, total=False):
     data: str | None
 
 
+class ProtectionProblem(t.TypedDict):
+    """Why a protection is not in effect. ``protection``: ``raft-firewall``, ``store-link`` or ``dead-connections``."""
+
+    protection: str
+    reason: str
+    remedy: str
+
+
 class Status(Beside, total=False):
     """A member's node, client and unit. ``reasons`` says, by key, why a value is missing, and with ``start``, why the
     node can never start again."""
@@ -70,6 +78,7 @@ class Status(Beside, total=False):
     unit_since_s: float
     execution: ClientStatus
     history: History
+    missing_protections: t.Sequence[ProtectionProblem]
     reasons: t.Mapping[str, str]
     unreachable: bool
     failed: bool

@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from .._model.chain import ChainFacts
-    from .._model.results import Decisions, Fault, HandoverEnd
+    from .._model.results import Decisions, Fault, HandoverEnd, MissingProtection
     from .stages import Stages
 
 
@@ -66,6 +66,7 @@ class Report(t.TypedDict):
     program: Mapping[str, str | None]
     well: bool
     failures: Sequence[str]
+    missing_protections: Sequence[MissingProtection]
     handovers: Sequence[HandoverReport]
     members: Sequence[MemberReport]
     asked_last: bool
@@ -145,6 +146,7 @@ def report(decisions: Decisions, stages: Stages, ended: str, commands: Commands 
         },
         "well": not has_failed,
         "failures": failures,
+        "missing_protections": (decisions.get("protections") or {}).get("missing_protections") or [],
         "handovers": handovers,
         "members": _members(chain, asked_last),
         "asked_last": bool(asked_last),

@@ -3,6 +3,7 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     compare: 20 # beyond what the watch service has compared
+    protections: true
   timeout: 300
   register: verification_status
 
@@ -17,6 +18,10 @@
   ansible.builtin.debug:
     msg: "{{ verification_members.lines }}"
   run_once: true
+
+- name: Report missing protections
+  ansible.builtin.import_tasks:
+    file: missing_protections.yml
 
 - name: Check that the chain goes on
   ansible.builtin.assert:

@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps import raft_ports
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.raft_ports import Peer, RaftPort, Rules
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import ProcessError, Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as run_command
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.systemd import isolated_network
 
@@ -46,7 +46,7 @@ class Host:
     def __init__(self, folder, arriving):
         self.folder, self.arriving, self.refuses = folder, arriving, set()
         self.commands, self.tables, self.enabled, self.timers = [], {}, set(), set()
-        self.source_port = 40000
+        self.source_port, self.has_nft = 40000, True
         (folder / "proc" / "net").mkdir(parents=True)
         (folder / "etc" / "ev-node").mkdir(parents=True)
         (folder / "units").mkdir()
@@ -64,6 +64,10 @@ class Host:
 
     def __call__(self, argv, *, timeout=60, stdin=None):
         self.commands.append(argv)
+        if argv[0] == "nft" and not self.has_nft:
+            raise ProcessError("nft was not found")
+        if argv == ["nft", "list", "tables"]:
+            return Result(0, "", "")
         if argv[:2] == ["nft", "-f"]:
             self.tables[self.port.table] = stdin
         elif argv[0] == "nft":
@@ -121,7 +125,7 @@ def test_a_port_is_closed_once_and_opened_without_a_trace(host):
         ),
         pytest.param(
             ["10.0.0.102", "10.0.0.3"], (), {"node-3": ()},
-            "nobody knows the address from which node-3 connects", id="address-unknown",
+            "the source address of node-3 is unknown", id="address-unknown",
         ),
     ],
 )  # fmt: skip
@@ -132,6 +136,17 @@ def test_a_port_stays_open_where_the_rules_could_keep_a_member_away(host, arrivi
     changes, warning = host.close(peers)
     assert list(changes) == [] and reason in warning
     assert host.left() == []
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_without_nft_nothing_changes_and_the_warning_names_the_package(host, monkeypatch, check):
+    host.has_nft = False
+    monkeypatch.setattr(shutil, "which", lambda *_arguments, **_options: None)
+    changes, warning = host.close(check=check)
+    assert list(changes) == [] and host.left() == []
+    assert "install nftables" in warning and "when all members are up" not in warning
+    host.has_nft = True
+    assert host.close().changes
 
 
 def test_a_port_is_opened_again_where_the_member_falls_behind(host, monkeypatch):

@@ -1,0 +1,113 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Find the protections that are not in effect on a cluster member, each with its reason and remedy."""
+
+from __future__ import annotations
+
+import json
+import os
+import typing as t
+
+from .._member.store import Store, operators_path
+from .._system import tools
+from .._system.as_account import Account
+from .._system.files import read_bytes, read_link
+from .._system.intake import table_name
+from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.process import ProcessError
+from .._system.process import run as _run
+from .kernel import can_destroy_sockets
+
+if t.TYPE_CHECKING:
+    from .._system.process import Runner
+
+RERUN = "run the playbook without tags"
+
+
+class Problem(t.NamedTuple):
+    """Why a protection is not in effect, and what the operator can do about it."""
+
+    reason: str
+    remedy: str
+
+
+def find_missing(
+    unit: str, *, run: Runner = _run, config_dir: str = CONFIG_DIR, state_dir: str = STATE_DIR
+) -> list[dict[str, str]]:
+    """Return ``protection``, ``reason`` and ``remedy`` for each protection that this member lacks."""
+    problems = {
+        "raft-firewall": nft_problem(run) or _raft_rules_problem(unit, config_dir, run),
+        "store-link": _store_link_problem(unit, config_dir, state_dir),
+        "dead-connections": _socket_destroy_problem(run),
+    }
+    return [{"protection": name, **problem._asdict()} for name, problem in problems.items() if problem]
+
+
+def nft_problem(run: Runner = _run) -> Problem | None:
+    """Return why this host cannot use nftables, or None if it can."""
+    try:
+        done = run(["nft", "list", "tables"])
+    except ProcessError as exc:
+        if tools.find("nft"):
+            return Problem(exc.message, f"repair nft, then {RERUN}")
+        return Problem("nft is not installed", f"{_install('nft')}, then {RERUN}")
+    if done.rc != 0:
+        error = done.stderr.strip().partition("\n")[0]
+        return Problem(
+            f"nft cannot list tables ({error})", f"boot a kernel with nftables (CONFIG_NF_TABLES), then {RERUN}"
+        )
+    return None
+
+
+def raft_table(unit: str) -> str:
+    """Return the name of the nftables table that protects a member's Raft port."""
+    return table_name("evnode_raft_", unit)
+
+
+def raft_rules_path(unit: str, config_dir: str = CONFIG_DIR) -> str:
+    return os.path.join(config_dir, unit, "raft-port.nft")
+
+
+def store_link_problem_path(unit: str, state_dir: str = STATE_DIR) -> str:
+    """Return the file in which the last attempt to install the store link has recorded its ``Problem``."""
+    return os.path.join(state_dir, unit, "store-link-problem.json")
+
+
+def _raft_rules_problem(unit: str, config_dir: str, run: Runner) -> Problem | None:
+    if not os.path.exists(raft_rules_path(unit, config_dir)):
+        return Problem("the rules are not installed", f"{RERUN} while all members are up, and read its warnings")
+    if "reject" not in run(["nft", "list", "table", "inet", raft_table(unit)]).stdout:
+        timer = f"evnode-raft-port-{unit}.timer"
+        return Problem("the rules are not loaded", f"check that {timer} is active, which reloads them within 30 s")
+    return None
+
+
+def _store_link_problem(unit: str, config_dir: str, state_dir: str) -> Problem | None:
+    modes = os.path.join(config_dir, unit)
+    # In the mode single the link always leads to the store, so its path is known without the sequencer's profile.
+    path = read_link(os.path.join(modes, "single", "store"))
+    store = Store(operators_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
+    is_linked = store is not None and store.is_linked()
+    if store and is_linked and "raft" not in store.open_modes():
+        return None
+    if recorded := read_bytes(store_link_problem_path(unit, state_dir)):
+        return Problem(**json.loads(recorded))
+    if is_linked:
+        return Problem(
+            "the node was started with the old path of the block store", "run the playbook with --tags restart"
+        )
+    return Problem("the link is not installed", RERUN)
+
+
+def _socket_destroy_problem(run: Runner) -> Problem | None:
+    if not tools.find("ss"):
+        return Problem("ss is not installed", _install("ss"))
+    if can_destroy_sockets(run) is False:
+        return Problem("ss --kill has no effect", "boot a kernel with CONFIG_INET_DIAG_DESTROY")
+    return None
+
+
+def _install(tool: str) -> str:
+    return f"run '{tools.install_command([tool], tools.distribution_family())}' on the host"
