@@ -17,7 +17,7 @@
   finds: {several-sequencers: "node-1, node-2"}
 - fault: a joiner that is the sequencer too
   groups: {evnode_sequencer: [node-1], evnode_joiners: [node-1, node-2, node-3, node-4, node-5]}
-  finds: {host-in-both-groups: node-1, unit-name-taken: node-1, home-in-use: node-1}
+  finds: {host-in-both-groups: node-1}
 - fault: two members
   groups: {evnode_sequencer: [node-1], evnode_joiners: [node-2]}
   finds: {too-few-members: all}
@@ -441,7 +441,16 @@
   finds: {store-elsewhere: node-1}
 - fault: an evnode.yaml that the node cannot read
   does: chown root @home@/config/evnode.yaml && chmod 600 @home@/config/evnode.yaml
-  finds: {yaml-unreadable: node-1, "*": node-1}
+  finds: {yaml-unreadable: node-1}
+- fault: a deleted evnode.yaml
+  does: mv @home@/config/evnode.yaml /root
+  finds: {yaml-unreadable: node-1}
+- fault: a wrong home in the overrides
+  arguments: [-e, '{"evnode_overrides": {"home": "@user_home@/.wrong"}}']
+  finds: {home-unknown: node-1}
+- fault: a deleted binary
+  does: rm @binary@
+  finds: {binary-missing: node-1}
 - fault: no genesis
   does: mv @home@/config/genesis.json /root
   finds: {genesis-missing: node-1}

@@ -58,6 +58,7 @@ _CONSEQUENCES = {
     "duplicate-address": {"address-not-on-host"},
     "exec-prefix": {"other-account"},
     "execution-silent": {"chain-stalled"},
+    "host-in-both-groups": {"home-in-use", "unit-name-taken"},
     "host-unread": {"seed-source"},
     "no-exec": {"binary-not-executable", "signer-locked"},
     "no-sudo": {"no-network-namespace", "seed-source", "sequencer-unread"},

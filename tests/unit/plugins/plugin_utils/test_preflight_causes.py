@@ -26,11 +26,13 @@ class Chain(Case):
         super().__init__()
         self.yaml = YAML.replace("0.0.0.0:7331", "127.0.0.1:7400")
         self.hosts = {name: host(number) for number, name in enumerate(NAMES[:3], 1)}
+        self.hosts["node-1"].update(binary_sha256="aa", home_genesis_sha256="bb")
+        self.joiners = NAMES[1:3]
         self.options: dict[str, t.Any] = {"seed": "follow", "raft_port": 5001, "state": "single"}
 
     def findings(self) -> list[str]:
         members = [{"name": name, "node_id": name, "address": f"10.0.0.{name[-1]}"} for name in self.hosts]
-        evidence = Evidence(self.profile(), self.hosts, members, ["node-1"], NAMES[1:3], {}, {}, self.options)
+        evidence = Evidence(self.profile(), self.hosts, members, ["node-1"], self.joiners, {}, {}, self.options)
         return sorted(verdict.id for verdict in judge(evidence) if verdict.severity != "ok")
 
     def set_arguments(self, *arguments: str) -> None:
@@ -186,6 +188,7 @@ CAUSES: list[tuple[Callable[[Chain], None], str]] = [
     (store_outside_home, "path-outside-home"),
     (passphrase_chosen_by_account, "path-outside-home"),
     (seed_source_unreachable, "unreachable"),
+    (lambda chain: chain.joiners.append("node-1"), "host-in-both-groups"),
     (lambda chain: chain.probed.update(genesis=None), "genesis-missing"),
     (lambda chain: chain.probed.update(peer_id=None), "node-key-missing"),
     (lambda chain: chain.probed["node"].update(age_s=600, interval_s=3), "chain-stalled"),
@@ -221,6 +224,13 @@ def test_flags_are_checked_without_the_file(fault: Callable[[Chain], None]) -> N
     fault(chain)
     chain.set_arguments(*chain.arguments, "--evnode.node.promotable", "--evnode.rpc.address=127.0.0.1:9")
     assert {"promotable", "rpc-silent"} < set(chain.findings())
+
+
+def test_a_silent_execution_client_explains_a_stalled_chain() -> None:
+    chain = Chain()
+    chain.set_arguments(*chain.arguments, "--evm.eth-url=http://127.0.0.1:8545")
+    chain.probed["node"]["age_s"] = 600
+    assert set(chain.findings()) == {"execution-silent"}
 
 
 def test_a_stopped_member_without_a_home_is_reported() -> None:
