@@ -150,7 +150,7 @@ class Guest:
         argv = self._ssh(shlex.join(["python3", "-c", _SET_CLOCK]))
         with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as ssh:
             try:
-                if select.select([ssh.stdout], [], [], COMMAND_TIMEOUT_S)[0]:
+                if ssh.stdout and select.select([ssh.stdout], [], [], COMMAND_TIMEOUT_S)[0]:
                     ssh.communicate(f"{time.time()}\n", timeout=COMMAND_TIMEOUT_S)
             except subprocess.TimeoutExpired:
                 pass  # reported below

@@ -35,6 +35,7 @@ from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, written_by_us
 from .._system.process import run as _run
 from .._system.procfs import having_open, listening_sockets
+from .._system.selinux import missing_rules
 from .._system.service_account import service_account
 from .._system.systemd import show
 from . import client_unit as _client_unit
@@ -131,6 +132,7 @@ def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict
         "architecture": platform.machine(),
         "sync_ms": look_into(request.raft_dir, disk.slowest_sync_ms),
         "selinux": selinux(),
+        "selinux_missing_rules": missing_rules(request.binary, request.node.get("member_environment_files") or ()),
         "upgrades": upgrades(run),
         "tools": installed,
         "distribution_family": tools.distribution_family(),

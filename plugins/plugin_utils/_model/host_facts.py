@@ -90,6 +90,7 @@ class HostFacts(Beside, total=False):
     architecture: str
     systemd_version: int
     selinux: bool
+    selinux_missing_rules: t.Sequence[t.Mapping[str, str]]
     upgrades: t.Sequence[str]
     reboot_pending: bool
     tools: t.Mapping[str, str | None]
