@@ -16,6 +16,7 @@ from __future__ import annotations
 import contextlib
 import ipaddress
 import os
+import pwd
 import shlex
 import shutil
 import subprocess
@@ -118,7 +119,7 @@ def serve(
         "Group": directory.group,
         "BindReadOnlyPaths": f"{folder}/passwd:/etc/passwd",
         "InaccessiblePaths": "-/run/nscd",
-        "CapabilityBoundingSet": "",
+        "CapabilityBoundingSet": _ROOT_SSHD_CAPABILITIES if directory.account.uid == 0 else "",
         "NoNewPrivileges": "yes",
         "ProtectSystem": "strict",
         "ProtectHome": "read-only",
@@ -164,19 +165,32 @@ def _write_files(directory: Directory, readers: Sequence[tuple[str, str]], run: 
     make_dirs(folder, mode=0o755)
     host_key = make_key(f"{folder}/host_key", run=run)
     os.chown(f"{folder}/host_key", 0, account.gid)
-    os.chmod(f"{folder}/host_key", 0o640)
+    # sshd rejects a key that belongs to its own user and is readable by the group.
+    os.chmod(f"{folder}/host_key", 0o640 if account.uid else 0o600)
+    # In this file the account has a shell, which sshd needs to run a command.
+    passwd = f"{directory.user}:x:{account.uid}:{account.gid}::{folder}:/bin/sh\n"
+    if account.uid == 0:
+        passwd += _privilege_separation_entry()
     keys = (f'restrict,from="{ipaddress.ip_address(reader)}" {" ".join(key.split()[:2])}\n' for key, reader in readers)
     files = {
         "sshd_config": _SSHD.format(folder=folder).encode(),
         "authorized_keys": "".join(keys).encode(),
-        # In this file the account has a shell, which sshd needs to run a command.
-        "passwd": f"{directory.user}:x:{account.uid}:{account.gid}::{folder}:/bin/sh\n".encode(),
+        "passwd": passwd.encode(),
         "send": script(directory).encode(),
         "listen": pack("_steps.copy_port"),
     }
     for name, content in files.items():
         write_atomic(f"{folder}/{name}", content, mode=0o644)
     return host_key
+
+
+def _privilege_separation_entry() -> str:
+    """Return the passwd line of the user that sshd switches to before authentication if it runs as root."""
+    try:
+        user = pwd.getpwnam("sshd")
+    except KeyError:
+        return ""  # sshd reports which user it needs
+    return f"sshd:x:{user.pw_uid}:{user.pw_gid}::/:/bin/false\n"
 
 
 def _service_of(unit: str) -> str:
@@ -194,6 +208,8 @@ def script(directory: Directory) -> str:
     return _SEND.format(path=shlex.quote(directory.path), but=excludes, checkpoint=FOLDER, names=store_files.NAMES)
 
 
+# As root, sshd insists on privilege separation. And root's store may be below another user's home directory.
+_ROOT_SSHD_CAPABILITIES = "CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_KILL CAP_DAC_READ_SEARCH"
 _SSHD = """\
 HostKey {folder}/host_key
 AuthorizedKeysFile {folder}/authorized_keys
