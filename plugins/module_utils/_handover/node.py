@@ -245,6 +245,8 @@ def _account_uid(settings: Settings, run: Runner) -> int:
 
 def _is_of_a_service(listener: _Listener, run: Runner) -> bool:
     """Tell whether a container or another unit runs this process. A job of cron has another account than cron."""
+    if listener.pid == 1:
+        return True  # a socket unit; systemd has the node's account if the node runs as root
     if listener.is_container or not listener.unit.endswith(".service"):
         return listener.is_container
     main_pid = systemd.show(listener.unit, ["MainPID"], run=run).get("MainPID", "0")

@@ -117,6 +117,12 @@ def test_a_process_of_another_unit_or_container_is_never_ended(tmp_path, monkeyp
         assert other.wait(PATIENCE_S) == -signal.SIGKILL if ended else other.poll() is None
 
 
+def test_systemd_is_not_taken_for_a_stray_process_of_a_node_that_runs_as_root():
+    """It holds the sockets of socket units."""
+    systemd = _node._Listener(1, 0, "init.scope", is_container=False, opened_by=0, same_version=True)
+    assert _node._is_of_a_service(systemd, lambda *_argv, **_options: Result(0, "", ""))
+
+
 def test_an_address_is_free_as_soon_as_its_connections_are_closed():
     """The kernel remembers them for a minute, which keeps no program from listening."""
     with socket.create_server(("127.0.0.1", 0)) as server:
