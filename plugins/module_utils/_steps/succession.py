@@ -48,6 +48,8 @@ _ADDED = 1
 """How many blocks of its Raft log a node may lack: ev-node adds that many to its store when it is elected."""
 _MOST_LOST = 4
 """How many elections may get lost: a member keeps three connections to each other one."""
+_PRE_VOTE_WINDOW_S = 5.0
+"""How long pre-votes are sent after a sign of a failure. By then Raft's own heartbeat timeout has expired."""
 
 
 class Succession:
@@ -63,11 +65,13 @@ class Succession:
         *,
         let_go: Callable[..., None] = lambda *_members, **_ends: None,
         logged_height: Callable[[], int] = lambda: 0,
+        is_lazy: bool = False,
     ) -> None:
         """``members``: the Raft address of every member by its node id; ``node_id`` is this one's.
 
         ``let_go`` gets the node ids of members that are silent, and whether this node ends, see ``gone_peer``.
         ``logged_height`` returns the height of the newest block in this member's Raft log, 0 if that is unknown.
+        ``is_lazy``: the chain runs in lazy mode, so a late block is no sign of a failure.
         """
         self._node_id, self._own_address = node_id, members[node_id]
         self._others = {other: address for other, address in members.items() if other != node_id}
@@ -85,6 +89,11 @@ class Succession:
         """The Raft term at that look."""
         self._has_run = False
         """Whether the process that listens at the Raft port has answered over RPC."""
+        self._is_lazy = is_lazy
+        self._pre_votes_until = -math.inf
+        self._known_term: int | None = None
+        self._known_silent: set[str] = set()
+        """The term and the unresponsive members that pre-votes have already been sent for."""
 
     def look(self) -> str:
         """Stand for election if the leader is gone and this member is the next one; return a sentence about it."""
@@ -107,9 +116,14 @@ class Succession:
     def _judge(self, height: int, now: float) -> str:
         if height != self._height:
             self._height, self._grown_at, self._gone = height, now, ""
+            self._known_silent = set()
+            if not self._is_lazy:
+                self._pre_votes_until = now + self._block_time_s + _LATE_S + _PRE_VOTE_WINDOW_S
             self._measure(now)
             return ""
         if now - self._grown_at <= self._block_time_s + _LATE_S or now < self._rests_until:
+            return ""
+        if not self._suspects_failure(now):
             return ""
         gone_before, self._gone = self._gone, ""
         self._gone = self._find_gone_leader(now)
@@ -128,6 +142,22 @@ class Succession:
             event = f"The leader {self._gone} does not answer, and no block was made: this member stood for election."
         self._await_leader()
         return event
+
+    def _suspects_failure(self, now: float) -> bool:
+        """Return whether there is a reason to check the leader with pre-votes.
+
+        Raft logs a warning for each pre-vote that it rejects, which would flood the journal of an idle or stalled
+        chain. ``ask`` is not logged, so it polls for a new term and for members that stop or resume responding.
+        """
+        if self._gone or now < self._pre_votes_until:
+            return True
+        term = ask(self._own_address).term
+        silent = {other for other in self._trips_s if not self._answers(other)}
+        has_changed = silent != self._known_silent or self._known_term not in (None, term)
+        self._known_term, self._known_silent = term, silent
+        if has_changed:
+            self._pre_votes_until = self._clock.monotonic() + _PRE_VOTE_WINDOW_S
+        return has_changed
 
     def _await_leader(self) -> None:
         """Wait until the members have a leader, and stand again where an election had no winner.
@@ -190,6 +220,7 @@ class Succession:
             # Raft was quicker. If this member leads now, or is elected next, it would wait for an answer of these.
             self._rests_until = now + _OTHER_S
             if self._hears_nobody():
+                self._pre_votes_until = now + _PRE_VOTE_WINDOW_S
                 self._let_go(*silent)
                 self._await_leader()
             elif self._follows(self._node_id):

@@ -74,6 +74,8 @@ class Watched(t.NamedTuple):
     """Fields of ``Cluster``; None where the leadership is not to be handed on."""
     raft_logs: t.Mapping[str, t.Any] | None = None
     """Fields of ``RaftLogs``; None where no record is kept."""
+    is_lazy: bool = False
+    """Whether the chain runs in lazy mode, in which it produces few blocks while it is idle."""
 
 
 def leads(settings: Watched) -> bool:
@@ -298,6 +300,7 @@ def main(arguments: t.Sequence[str]) -> int:
                     node,
                     let_go=partial(gone_peer.name, folder),
                     logged_height=partial(published_height, settings, LOGGED),
+                    is_lazy=settings.is_lazy,
                 )
                 tasks.append(_watch_the_leader(successor.look, succession.LOOK_S))
         if settings.raft_logs and folder:

@@ -53,6 +53,7 @@ def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = S
         "execution_rpc": None if HIDDEN in str(client) else client,  # everybody can read the unit
         "switch": link_path(member.config_dir, member.unit),
         "cluster": _cluster(member),
+        "is_lazy": node.get("longest_interval_s", 0) > node["block_time_s"],
         "raft_logs": {
             "cluster": member.cluster["number"],
             "members": {each["node_id"]: each["raft_address"] for each in member.cluster["members"]},

@@ -83,3 +83,14 @@ def test_the_packed_program_runs(member: Member, tmp_path: Path, commands: Comma
     finally:
         program.kill()
         program.wait()
+
+
+@pytest.mark.parametrize(("longest_interval_s", "is_lazy"), [(1.0, False), (60.0, True)])
+def test_the_watch_service_is_told_whether_the_chain_is_lazy(
+    member: Member, tmp_path: Path, commands: Commands, longest_interval_s: float, is_lazy: bool
+) -> None:
+    t.cast("dict[str, t.Any]", member.profile)["longest_interval_s"] = longest_interval_s
+    watch_service.install(member, check=False, run=commands)
+    text = (tmp_path / "evnode-watch-chain.service").read_text()
+    command = shlex.split(text.partition("ExecStart=")[2].splitlines()[0])
+    assert json.loads(command[-1])["is_lazy"] is is_lazy

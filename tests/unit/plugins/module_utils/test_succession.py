@@ -43,6 +43,7 @@ class Cluster:
         self.members = {f"node-{n}": f"10.0.0.{n}:5001" for n in range(1, 6)}
         self.logs = {**dict.fromkeys(self.members, 70), **(logs or {})}
         self.stood, self.elected_at, self.let_go, self.elected = [], 0.0, set(), "node-2"
+        self.pre_votes = []
 
     def name(self, address):
         return next(name for name, other in self.members.items() if other == address)
@@ -72,10 +73,12 @@ class Cluster:
 
     def has_leader(self, address, leader, leader_address):
         assert self.members[leader] == leader_address
+        self.pre_votes.append(self.clock.now - DIES_S)
         return self._follows(address) in (leader, None)
 
     def has_no_leader(self, address, node_id):
         assert node_id in self.members
+        self.pre_votes.append(self.clock.now - DIES_S)
         return self._follows(address) is None
 
     def stand(self, address, *_term, **_more):
@@ -94,31 +97,43 @@ class Cluster:
         return int(self.clock.now if self.grows else min(self.clock.now, DIES_S)) + self.lacks
 
 
+def attach(cluster, monkeypatch, name="node-2", *, is_lazy=False):
+    """Return the Succession of one member, connected to the simulated cluster."""
+    for function in ("has_leader", "has_no_leader", "ask"):
+        monkeypatch.setattr(succession, function, getattr(cluster, function))
+    monkeypatch.setattr(succession, "_answers", cluster.answers)
+    for function in ("stand_for_election", "stand_again"):
+        monkeypatch.setattr(succession, function, cluster.stand)
+    return Succession(
+        name,
+        cluster.members,
+        1.0,
+        cluster,
+        cluster.clock,
+        let_go=lambda *names, **_ends: cluster.let_go.update(names),
+        logged_height=cluster.logged_height,
+        is_lazy=is_lazy,
+    )
+
+
+def poll(watched, clock, until_s):
+    """Poll until ``until_s`` seconds after the last block."""
+    while clock.now < DIES_S + until_s:
+        watched.look()
+        clock.sleep(LOOK_S)
+
+
 @pytest.fixture
 def watch(fake_clock, monkeypatch):
     """Watch a cluster from one of its members; return the seconds after the leader's end at which that one stood."""
 
-    def call(name="node-2", gone=("node-1",), lost_votes_s=0.0, elected="node-2", let_go=None, **changes):
+    def call(
+        name="node-2", gone=("node-1",), lost_votes_s=0.0, elected="node-2", let_go=None, is_lazy=False, **changes
+    ):
         fake_clock.now = 0.0
         cluster = Cluster(fake_clock, gone, **changes)
-        for function in ("has_leader", "has_no_leader", "ask"):
-            monkeypatch.setattr(succession, function, getattr(cluster, function))
-        monkeypatch.setattr(succession, "_answers", cluster.answers)
         cluster.elected_at, cluster.elected = DIES_S + lost_votes_s, elected
-        for function in ("stand_for_election", "stand_again"):
-            monkeypatch.setattr(succession, function, cluster.stand)
-        watched = Succession(
-            name,
-            cluster.members,
-            1.0,
-            cluster,
-            fake_clock,
-            let_go=lambda *names, **_ends: cluster.let_go.update(names),
-            logged_height=cluster.logged_height,
-        )
-        while fake_clock.now < DIES_S + 4:
-            watched.look()
-            fake_clock.sleep(LOOK_S)
+        poll(attach(cluster, monkeypatch, name, is_lazy=is_lazy), fake_clock, 4)
         assert all(address == cluster.members[name] for address, _at in cluster.stood)
         # Their connections would keep a new leader waiting, and an old one that ends.
         assert cluster.let_go == set(gone if let_go is None else let_go)
@@ -223,3 +238,43 @@ def test_a_member_that_never_answered_is_not_judged(watch, monkeypatch):
     """Its port may be closed to this account, or further away than any block time."""
     monkeypatch.setattr(succession.Succession, "_measure", lambda _self, _now: None)
     assert watch(let_go=()) == []
+
+
+@pytest.mark.parametrize("name", ["node-1", "node-2"], ids=["leader", "follower"])
+def test_an_idle_lazy_chain_gets_no_pre_votes(fake_clock, monkeypatch, name):
+    """Raft logs a warning for each pre-vote that it rejects."""
+    cluster = Cluster(fake_clock, ())
+    poll(attach(cluster, monkeypatch, name, is_lazy=True), fake_clock, 300)
+    assert cluster.pre_votes == []
+
+
+@pytest.mark.parametrize(
+    ("is_lazy", "gone"), [(False, ()), (True, ("node-3",))], ids=["stalled chain", "lazy chain with a follower down"]
+)
+def test_pre_votes_stop_while_nothing_changes(fake_clock, monkeypatch, is_lazy, gone):
+    cluster = Cluster(fake_clock, gone)
+    poll(attach(cluster, monkeypatch, is_lazy=is_lazy), fake_clock, 300)
+    assert 0 < max(cluster.pre_votes) < 7
+
+
+def test_failover_is_as_fast_on_a_lazy_chain(watch):
+    assert watch(is_lazy=True) == watch() != []
+
+
+@pytest.mark.parametrize("is_lazy", [False, True])
+@pytest.mark.parametrize("gone", [(), ("node-3",)])
+def test_a_leader_that_fails_long_after_the_last_block_is_replaced_at_once(fake_clock, monkeypatch, is_lazy, gone):
+    cluster = Cluster(fake_clock, gone)
+    watched = attach(cluster, monkeypatch, is_lazy=is_lazy)
+    poll(watched, fake_clock, 40)
+    cluster.gone.add("node-1")
+    poll(watched, fake_clock, 44)
+    ((_address, at),) = cluster.stood
+    assert 40 < at <= 40 + 3 * LOOK_S
+
+
+def test_polling_continues_while_there_is_no_leader(fake_clock, monkeypatch):
+    """Without a leader Raft grants pre-votes and logs no warning."""
+    cluster = Cluster(fake_clock, ("node-1", "node-3", "node-4"), leader=None)
+    poll(attach(cluster, monkeypatch, is_lazy=True), fake_clock, 60)
+    assert max(cluster.pre_votes) > 55
