@@ -1,9 +1,10 @@
 ---
 # A unit that starts a script, which sets variables, builds the command line from them, and waits for the node.
+# It has no User=, so the node runs as root.
 unit: sequencer
-user: evnode
-group: evnode
-user_home: /var/lib/evnode
+user: root
+group: root
+user_home: /root
 home: /var/lib/evnode/chain
 binary: /usr/local/bin/evnode
 passphrase_file: /var/lib/evnode/chain/passphrase
@@ -27,7 +28,6 @@ unit_file: |
   After=network-online.target
 
   [Service]
-  User=@user@
   ExecStart=/bin/sh /usr/local/lib/sequencer.sh
   KillMode=mixed
   LimitNOFILE=65536

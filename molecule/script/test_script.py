@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A unit that starts a script: its node becomes a member without it, and the way back ends with the script again."""
+"""A unit that starts a script: its node becomes a member without it, and the way back ends with the script again.
+
+The unit has no ``User=``, so the node runs as root on all members.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +12,7 @@ from collections.abc import Callable
 
 from lab import machine
 from lab.settings import Host, Settings
+from lab.shell import wait_for
 from lab.trial import history
 from lab.trial.play import Controller
 
@@ -35,6 +39,21 @@ def test_members_start_the_node_as_the_script_did(
         assert "SET_BY_SCRIPT=a b" in main_process(lab, host, "environ").splitlines()
     assert main_process(lab, lab.hosts[0], "cwd").strip() == lab.layout.home
     note(f"longest pause: {history.longest_pause_s(lab, lab.hosts[0], max(1, first)):.1f} s")
+
+
+def test_the_guard_finds_a_node_that_runs_as_root(lab: Settings) -> None:
+    def missing() -> str | None:
+        for host in lab.hosts:
+            assert "Uid:\t0\t" in main_process(lab, host, "status")
+            pid = main_process(lab, host, "stat").split()[0]
+            unit = f"--unit=evnode-guard-{lab.layout.unit}.service"
+            log = machine.execute(host, ["journalctl", "--output=cat", "--no-pager", unit]).stdout
+            assert "ALERT" not in log, f"{host.name}: {log}"
+            if f"Guarding the node's process {pid}." not in log:
+                return f"{host.name} has not logged process {pid}: {log}"
+        return None
+
+    wait_for("every guard has found its node", missing, timeout=120, interval=1)
 
 
 def test_the_way_back_ends_with_the_script(lab: Settings, controller: Controller) -> None:

@@ -15,7 +15,6 @@ import contextlib
 import json
 import math
 import os
-import signal
 import sys
 import threading
 import typing as t
@@ -26,11 +25,12 @@ from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.paths import LOGGED, UNGUARDED, start_question
-from .._system.procfs import having_open, listening_sockets, stat_fields
-from .._system.wait import SYSTEM_CLOCK, Clock, boot_clock
+from .._system.wait import SYSTEM_CLOCK, Clock
 from . import early_start
 from .guard_rule import MOST_ENDED, Leadership, Step, next_step
 from .halting import LOOK_S, Halting
+from .kill_check import KillCheck
+from .node_process import NodeProcess
 
 _LOOK_S = 0.05
 _LOOKS = 20
@@ -44,8 +44,6 @@ _MANY = 20
 """Blocks after that of a node with which a Raft log may begin. ev-node keeps some sixty at least."""
 _GIVE_UP = 10
 """Block times after which a node is not asked any more whether it leads."""
-_STARTED = 19
-"""The field of a process's ``stat``, after its name, with its start in ticks since the boot."""
 _PATIENCE_S = 1.0
 
 
@@ -61,6 +59,12 @@ class Guarded(t.NamedTuple):
     block_time_s: float
     directory: str
     """Where the guard remembers which leadership it has ended. Its time of change shows that the guard runs."""
+    service: str = ""
+    """The name of the node's systemd unit."""
+
+    @property
+    def raft_port(self) -> int:
+        return int(self.raft_address.rpartition(":")[2])
 
 
 class Others:
@@ -92,32 +96,6 @@ def _last_index(address: str) -> int:
     return ask(address, timeout=_PATIENCE_S).last_index
 
 
-class NodeProcess:
-    """The process of this account that listens at a Raft port."""
-
-    def __init__(self, port: int) -> None:
-        self._port = port
-
-    def age_s(self) -> float:
-        """Return for how long it has run; 0 if there is none."""
-        fields = stat_fields(f"/proc/{self.find()}/stat")
-        return boot_clock() - int(fields[_STARTED]) / os.sysconf("SC_CLK_TCK") if fields else 0.0
-
-    def end(self) -> bool:
-        """End it so that systemd starts it again; False if there is none.
-
-        By SIGKILL: after SIGTERM ev-node ends without an error, and stays down.
-        """
-        process = self.find()
-        if process:
-            os.kill(process, signal.SIGKILL)
-        return bool(process)
-
-    def find(self) -> int:
-        """Return its process id, 0 if there is none."""
-        return next((pid for pid, _inode in having_open(listening_sockets().get(self._port, ()))), 0)
-
-
 class Guard:
     """Guards the node of this host; ``look`` has to be called every ``interval_s`` seconds."""
 
@@ -133,7 +111,7 @@ class Guard:
         self._member, self._clock = member, clock
         self._others = others or Others(member.others)
         self._node = node or NodeClient(member.rpc_address, timeout=min(_PATIENCE_S, _ANSWER * member.block_time_s))
-        self._process = process or NodeProcess(int(member.raft_address.rpartition(":")[2]))
+        self._process = process or NodeProcess(member.raft_port, member.service)
         self.interval_s = min(_LOOK_S, member.block_time_s / _LOOKS)
         self._changes, self._newest = -1, Newest()
         self._last_write: tuple[int, int, int] | None = None
@@ -273,7 +251,7 @@ class Guard:
             return self._let_lead(f"Nothing can be remembered: {exc.message}.", height)
         if step is Step.END:
             if not self._process.end():
-                return self._let_lead("Its process was not found.", height)
+                return self._let_lead("Its process was not found or could not be killed.", height)
             self._is_judged = True
         self._is_handed_on = True
         self._others.have_stand(successor)
@@ -324,7 +302,7 @@ def _answer_starts(member: Guarded) -> None:
         SYSTEM_CLOCK.sleep(early_start.LOOK_S)
 
 
-def _log(event: str) -> None:
+def _log(event: str | None) -> None:
     """Write a sentence to the journal, if there is one."""
     if event:
         sys.stdout.write(f"{event}\n")
@@ -334,7 +312,8 @@ def _log(event: str) -> None:
 def main(arguments: t.Sequence[str]) -> int:
     """Guard the node until this process is stopped."""
     member = Guarded(**json.loads(arguments[0]))
-    process = NodeProcess(int(member.raft_address.rpartition(":")[2]))
+    process = NodeProcess(member.raft_port, member.service)
+    kill_check = KillCheck(member.raft_port, process.find_killable, member.directory)
     guard, halting = Guard(member, process=process), Halting(int(member.rpc_address.rpartition(":")[2]), process)
     threading.Thread(target=_answer_starts, args=(member,), daemon=True).start()
     alive_at = -math.inf
@@ -344,4 +323,5 @@ def main(arguments: t.Sequence[str]) -> int:
             alive_at = SYSTEM_CLOCK.monotonic()
             os.utime(member.directory)
             _log(halting.look())
+            _log(kill_check.poll())
         SYSTEM_CLOCK.sleep(guard.interval_s)

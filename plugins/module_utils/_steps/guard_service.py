@@ -36,6 +36,7 @@ def wanted(member: Member) -> Wanted:
         "others": [other["raft_address"] for other in member.others],
         "block_time_s": node["block_time_s"],
         "directory": guard_directory(member.unit),
+        "service": member.service,
     }
     return Wanted(files, pack("_steps.guard"), unit_text(member, files.program, settings))
 
@@ -66,7 +67,8 @@ def unit_text(member: Member, program: str, settings: Mapping[str, t.Any]) -> st
                 ("RuntimeDirectory", os.path.basename(guard_directory(member.unit))),
                 ("RuntimeDirectoryPreserve", "restart"),
                 ("NoNewPrivileges", "yes"),
-                ("CapabilityBoundingSet", ""),
+                # A node that runs as root may have its Raft log below another user's home directory.
+                ("CapabilityBoundingSet", "CAP_DAC_READ_SEARCH" if member.profile["user"] == "root" else ""),
                 ("ProtectSystem", "strict"),
                 ("ProtectHome", "read-only"),
                 ("PrivateTmp", "yes"),

@@ -22,7 +22,7 @@ HANGING_S = 45.0
 
 
 class Process(t.Protocol):
-    """The node's process, see ``guard.NodeProcess``."""
+    """The node's process, see ``node_process.NodeProcess``."""
 
     def find(self) -> int:
         """Return its id, 0 if there is none."""
@@ -52,5 +52,5 @@ class Halting:
             return ""
         self._served_by = 0
         if not self._process.end():
-            return ""
+            return f"ALERT: The node closed its RPC port {HANGING_S:.0f} s ago and hangs, but could not be killed."
         return f"The node had closed its RPC for {HANGING_S:.0f} s and did not end: its process was ended."

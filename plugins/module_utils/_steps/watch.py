@@ -30,6 +30,7 @@ from .._system.errors import HaError, printable
 from .._system.files import read_bytes, read_link
 from .._system.paths import LOGGED, UNGUARDED, guard_directory
 from . import gone_peer, succession
+from .kill_check import CANNOT_KILL
 from .standstill import LOOK_S, Cluster, Standstill
 
 _PATIENCE_S = 1.0
@@ -123,7 +124,9 @@ def metrics(settings: Watched, history: History | None = None) -> str:
         return {"raft_term": member.term, "raft_index": member.last_index}
 
     def guard() -> dict[str, t.Any]:
-        seen_at = os.stat(_guard_directory(settings)).st_mtime
+        directory = _guard_directory(settings)
+        # A guard that cannot kill the node counts as down, so that EvnodeUnguarded fires.
+        seen_at = None if os.path.exists(os.path.join(directory, CANNOT_KILL)) else os.stat(directory).st_mtime
         return {"guard_seconds": seen_at, "unguarded_height": published_height(settings, UNGUARDED)}
 
     def client() -> dict[str, t.Any]:

@@ -18,13 +18,14 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps import guard
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.guard import Guard, Guarded, NodeProcess
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.guard import Guard, Guarded
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.guard_rule import (
     MOST_ENDED,
     Leadership,
     Step,
     next_step,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.node_process import NodeProcess
 from tests.unit.plugins.conftest import FakeClock
 from tests.unit.plugins.module_utils.raft_log import block, entry, log_of
 
@@ -289,8 +290,8 @@ def test_only_the_process_that_listens_at_the_port_is_ended() -> None:
     ]
     try:
         ports = [int(t.cast(t.IO[str], process.stdout).readline()) for process in processes]
-        node = NodeProcess(ports[0])
-        assert node.age_s() > 0 == NodeProcess(0).age_s()
+        node = NodeProcess(ports[0], "chain.service")
+        assert node.age_s() > 0 == NodeProcess(0, "chain.service").age_s()
         assert node.end()
         assert processes[0].wait(30) == -9
         assert processes[1].poll() is None

@@ -60,3 +60,15 @@ def test_a_node_that_hangs_on_its_way_out_is_ended_once(watch):
 )
 def test_a_node_that_starts_or_ends_by_itself_is_left_alone(watch, given):
     assert watch(**given) == []
+
+
+def test_a_hung_node_that_cannot_be_killed_raises_an_alert(fake_clock, monkeypatch):
+    node = Node(fake_clock)
+    monkeypatch.setattr(halting, "listening_sockets", node.listening)
+    monkeypatch.setattr(node, "end", lambda: False)
+    monitor, messages = Halting(RPC, node, fake_clock), []
+    while fake_clock.now < 400:
+        messages.append(monitor.look())
+        fake_clock.sleep(LOOK_S)
+    (message,) = filter(None, messages)
+    assert message.startswith("ALERT")

@@ -1,0 +1,56 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check that the guard could kill the node, so that the operator learns of a problem before a failover needs it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+
+from .._system.errors import HaError
+from .._system.files import write_atomic
+from .._system.procfs import listening_sockets
+
+if t.TYPE_CHECKING:
+    from collections.abc import Callable
+
+CANNOT_KILL = "cannot_kill"
+"""A file in the guard's directory that exists while the check fails. The watch service reads it for its metrics."""
+_MAX_FAILURES = 2  # a single failure may be a node that has just exited
+
+
+class KillCheck:
+    """Checks each new listener on the Raft port; ``poll`` has to be called every few seconds."""
+
+    def __init__(self, raft_port: int, find_killable: Callable[[], int | None], directory: str) -> None:
+        self._raft_port, self._find_killable = raft_port, find_killable
+        self._marker = os.path.join(directory, CANNOT_KILL)
+        self._checked_sockets: set[str] | None = None
+        self._failures = 0
+
+    def poll(self) -> str | None:
+        """Return a log message if the result has changed."""
+        sockets = listening_sockets().get(self._raft_port)
+        if not sockets or sockets == self._checked_sockets:
+            self._failures = 0
+            return None
+        pid = self._find_killable()
+        if pid:
+            self._checked_sockets, self._failures = sockets, 0
+            with contextlib.suppress(OSError):
+                os.unlink(self._marker)
+            return f"Guarding the node's process {pid}."
+        self._failures += 1
+        if self._failures != _MAX_FAILURES:
+            return None
+        with contextlib.suppress(HaError):
+            write_atomic(self._marker, b"", mode=0o644)
+        return (
+            f"ALERT: Cannot find or signal the process that listens on Raft port {self._raft_port}, so the guard "
+            "cannot kill the node to prevent double-signing or after a hung shutdown. Check that the node runs in its "
+            "systemd unit as the same user as this service, and that neither hidepid= on /proc nor a security module "
+            "denies access to it."
+        )

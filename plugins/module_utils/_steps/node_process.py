@@ -1,0 +1,94 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Find and kill the node's process with no more than the rights of its account.
+
+The kernel shows the open files of a process only to callers that have all of its capabilities, or CAP_SYS_PTRACE. The
+guard must have neither: CAP_SYS_PTRACE gives control over root's processes. So a node that runs as root or has
+capabilities is found through its unit's cgroup instead. Sending a signal only takes the same user ID.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+
+from .._facts import wrapper
+from .._facts.origin import read_cgroup
+from .._system.procfs import LISTEN, having_open, stat_fields, tcp_sockets
+from .._system.wait import boot_clock
+
+_PARENT, _STARTED = 1, 19
+"""Fields of a process's ``stat`` after its name: the parent's PID, and the start time in ticks since boot."""
+
+
+class NodeProcess:
+    """The process of this account that listens on the Raft port. ``service`` is the name of the node's unit."""
+
+    def __init__(self, port: int, service: str) -> None:
+        self._port, self._service = port, service
+
+    def age_s(self) -> float:
+        """Return for how long the node has run; 0 if it was not found."""
+        fields = stat_fields(f"/proc/{self.find()}/stat")
+        return boot_clock() - int(fields[_STARTED]) / os.sysconf("SC_CLK_TCK") if fields else 0.0
+
+    def end(self) -> bool:
+        """Kill the node so that systemd restarts it; return False if it was not found or could not be killed.
+
+        SIGKILL, because ev-node exits with status 0 on SIGTERM and would stay down.
+        """
+        return _send_signal(self.find(), signal.SIGKILL)
+
+    def find_killable(self) -> int | None:
+        """Return the node's PID if this process has permission to signal it."""
+        pid = self.find()
+        return pid if _send_signal(pid, 0) else None
+
+    def find(self) -> int:
+        """Return the node's PID, 0 if it was not found."""
+        sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == self._port]
+        for pid, _inode in having_open([sock.inode for sock in sockets]):
+            return pid
+        if not any(sock.uid == os.geteuid() for sock in sockets):
+            return 0
+        pid_in_unit = _find_in_unit(self._service)
+        # If its open files are visible, it was checked above and does not have the socket.
+        return pid_in_unit if pid_in_unit and _hides_open_files(pid_in_unit) else 0
+
+
+def _find_in_unit(service: str) -> int | None:
+    """Return the unit's main process, or the node below it if the main process is a wrapper."""
+    processes = {}
+    for name in filter(str.isdigit, os.listdir("/proc")):
+        cgroup = read_cgroup(f"/proc/{name}/cgroup")
+        if cgroup.name == service and not cgroup.container_id and cgroup.user_id is None:
+            fields = stat_fields(f"/proc/{name}/stat")
+            if fields:
+                processes[int(name)] = fields
+    # The main process is older than those of ExecStartPost=, ExecReload= and ExecStop=. Asking systemd for MainPID
+    # could take longer than the guard has before the node's first block.
+    roots = [(int(fields[_STARTED]), pid) for pid, fields in processes.items() if int(fields[_PARENT]) not in processes]
+    if not roots:
+        return None
+    _started, main_pid = min(roots)
+    return main_pid if len(processes) == 1 else wrapper.node_process(main_pid)
+
+
+def _hides_open_files(pid: int) -> bool:
+    try:
+        os.readlink(f"/proc/{pid}/exe")  # subject to the same access check as the links in fd/
+    except OSError as exc:
+        return isinstance(exc, PermissionError)
+    return False
+
+
+def _send_signal(pid: int, number: int) -> bool:
+    if not pid:
+        return False
+    try:
+        os.kill(pid, number)
+    except (ProcessLookupError, PermissionError):
+        return False
+    return True
