@@ -145,7 +145,7 @@ lint-style:
 	PYTHONPATH=collections $(BIN)/python -m lab.docs --check
 
 .PHONY: docs
-docs: $(VENV)/.lab ## write the tables of docs/verdicts.md from the checks
+docs: $(VENV)/.lab ## regenerate the tables of checks and settings in docs/reference/
 	PYTHONPATH=collections $(BIN)/python -m lab.docs
 
 .PHONY: lint-types

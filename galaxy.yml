@@ -5,7 +5,7 @@ version: 1.0.0
 readme: README.md
 authors:
   - The evnode.sequencer_ha authors
-description: Turn a live ev-node chain with a single sequencer into a Raft cluster, and take it back
+description: Migrate a running ev-node sequencer to a highly available Raft cluster, operate it, and roll back
 license_file: LICENSE
 tags:
   - infrastructure

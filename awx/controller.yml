@@ -1,24 +1,24 @@
-# The objects of AWX or Automation Controller, for the collection infra.aap_configuration: a plan, a person's yes, and then
-# exactly that plan. Put in your own inventory, credential, image and organization.
+# AWX or Automation Controller objects for infra.aap_configuration: plan, approve, then migrate with exactly that plan.
+# Set your own repository URL, inventory, credential, image and organization.
 ---
 controller_execution_environments:
   - name: evnode
-    image: evnode-sequencer-ha:1.0.0 # made from execution-environment.yml
+    image: evnode-sequencer-ha:1.0.0 # built from execution-environment.yml
     pull: missing
 
 controller_projects:
   - name: evnode sequencer_ha
     organization: Default
     scm_type: git
-    scm_url: https://github.com/evnode/sequencer_ha
-    scm_branch: 1.0.0
+    scm_url: https://git.example.com/sequencer_ha.git # your copy of this repository
+    scm_branch: main # or a commit; use the same one in execution-environment.yml
     update_project: true
 
 controller_templates:
   - name: "evnode: plan"
     playbook: migrate.yml
     job_tags: preflight,plan
-    description: Checks every machine and shows what a migration will do. Changes nothing.
+    description: Runs the preflight checks and shows the migration plan.
     <<: &job
       job_type: run
       organization: Default
@@ -30,13 +30,13 @@ controller_templates:
       job_slice_count: 1
   - name: "evnode: migrate"
     playbook: migrate.yml
-    description: Makes the chain run as a cluster of the members in the inventory.
+    description: Migrates the chain to a Raft cluster of the members in the inventory.
     survey_enabled: true
     survey_spec:
       name: Migration
-      description: Empty answers leave what the inventory says.
+      description: Leave a field empty to use the value from the inventory.
       spec:
-        - question_name: The plan that may be carried out, as the job "plan" shows it
+        - question_name: Fingerprint of the approved plan, as shown by the job "plan"
           variable: evnode_approved_plan
           type: text
           required: false
@@ -44,18 +44,18 @@ controller_templates:
   - name: "evnode: status"
     playbook: migrate.yml
     job_tags: status
-    description: Who leads, and how far each member is. Changes nothing.
+    description: Shows the role and height of each member. Changes nothing.
     <<: *job
   - name: "evnode: back to the single sequencer"
     playbook: migrate.yml
     job_tags: rollback
-    description: With every block that the cluster has made.
+    description: Rolls back to the single sequencer without losing blocks.
     <<: *job
 
 controller_workflows:
   - name: "evnode: plan, approve, migrate"
     organization: Default
-    description: What was approved is done, or nothing is.
+    description: Runs the migration only if it matches the approved plan.
     simplified_workflow_nodes:
       - identifier: plan
         unified_job_template: "evnode: plan"
@@ -63,7 +63,7 @@ controller_workflows:
       - identifier: approve
         approval_node:
           name: Approve the plan
-          description: The job before shows it. Where anything has changed by then, the migration is refused.
+          description: Review the output of the previous job. If the plan changes after that, the migration is refused.
           timeout: 86400
         success_nodes: [migrate]
       - identifier: migrate # gets evnode_approved_plan from the job "plan"

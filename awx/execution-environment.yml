@@ -14,11 +14,11 @@ dependencies:
   python: [netaddr]
   galaxy:
     collections:
-      - name: https://github.com/evnode/sequencer_ha
+      - name: https://git.example.com/sequencer_ha.git # your copy of this repository
         type: git
-        version: 1.0.0
+        version: main # or a commit; use the same one in controller.yml
 additional_build_steps:
-  append_base: # a collection is fetched with git, which the base image lacks
+  append_base: # the collection is fetched with git, which the base image lacks
     - RUN dnf install --assumeyes git-core
   append_final: |
     RUN install --directory --mode=1777 /reports

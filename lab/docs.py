@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Write the tables of verdicts and settings in the docs from their declarations. ``--check`` only compares them."""
+"""Generate the tables of checks and settings in the manual from their declarations. ``--check`` only compares."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import OK, RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
 
-FOLDER = Path(__file__).parents[1] / "docs"
+DOCS = Path(__file__).parents[1] / "docs"
 _BEGIN, _END = re.compile(r"<!-- `make docs` writes .*? -->\n"), "<!-- end -->\n"
 # These modules declare the rules when they are imported.
 DECLARED_BY = (preflight, verify)
 
 
-def verdicts() -> Iterator[str]:
-    """Yield a table of all verdicts that are shown, by their ids, and the steps of those that need more than a line."""
-    yield "\n| verdict | severity | what to do | why it matters | evidence |\n|---|---|---|---|---|\n"
+def checks() -> Iterator[str]:
+    """Yield the table of all checks that can fail, then a section for each check with a multi-step remedy."""
+    yield "\n| Check | Severity | Remedy | Why it matters | Evidence |\n|---|---|---|---|---|\n"
     rules = sorted(rule for rule in RULES.values() if rule.severities != (OK,))
     for rule in rules:
         anchor = f"[`{rule.id}`](#{rule.id})" if rule.steps else f'<a id="{rule.id}"></a>`{rule.id}`'
         remedy = rule.remedy[:1].upper() + rule.remedy[1:].rstrip(".")
-        todo = f"{remedy}." if remedy else "The verdict names it."
+        todo = f"{remedy}." if remedy else "Depends on the cause; see the message."
         yield f"| {anchor} | {', '.join(rule.severities)} | {todo} | {rule.why} | {rule.evidence} |\n"
     yield from (f"\n### {rule.id}\n\n{rule.steps}\n" for rule in rules if rule.steps)
     yield "\n"
@@ -38,9 +38,9 @@ def verdicts() -> Iterator[str]:
 
 def settings() -> Iterator[str]:
     """Yield a table of all settings with their defaults."""
-    yield "\n| setting | default | meaning |\n|---|---|---|\n"
+    yield "\n| Setting | Default | Description |\n|---|---|---|\n"
     for name, spec in sorted(specs().items()):
-        default = json.dumps(spec["default"]) if "default" in spec else "of each member"
+        default = json.dumps(spec["default"]) if "default" in spec else "per member"
         yield f"| `{name}` | {f'`{default}`' if 'default' in spec else default} | {_markdown(spec['description'])} |\n"
     yield "\n"
 
@@ -51,12 +51,12 @@ def _markdown(description: Any) -> str:
     return re.sub(r"\b[CVO]\((?:main:)?([^)]*)\)", r"`\1`", " ".join(text.split())).replace("|", r"\|")
 
 
-PAGES = {"reference/checks.md": verdicts, "reference/settings.md": settings}
+PAGES = {"reference/checks.md": checks, "reference/settings.md": settings}
 
 
 def main() -> None:
     for name, lines in PAGES.items():
-        path = FOLDER / name
+        path = DOCS / name
         text = path.read_text(encoding="utf-8")
         begin = _BEGIN.search(text)
         assert begin, name
@@ -64,7 +64,7 @@ def main() -> None:
         if "--check" not in sys.argv:
             path.write_text(written, encoding="utf-8")
         elif written != text:
-            raise SystemExit(f"docs/{name} differs from what it describes: run make docs")
+            raise SystemExit(f"docs/{name} is out of date: run make docs")
 
 
 if __name__ == "__main__":

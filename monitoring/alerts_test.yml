@@ -1,9 +1,9 @@
-# promtool test rules monitoring/alerts_test.yml: each alert fires on its own fault, and says nothing of a chain that is well.
+# promtool test rules monitoring/alerts_test.yml: each alert fires on its own fault, and none fires on a healthy chain.
 ---
 rule_files: [alerts.yml]
 evaluation_interval: 15s
 tests:
-  - name: a chain that is well, with a change of leader
+  - name: healthy chain with one leader change
     interval: 15s
     input_series:
       - {series: 'up{job="evnode", instance="node-1"}', values: 1x40}
@@ -48,7 +48,7 @@ tests:
       - {eval_time: 9m, alertname: EvnodeClientDown}
       - {eval_time: 9m, alertname: EvnodeClientLags}
       - {eval_time: 9m, alertname: EvnodeDaBacklog}
-  - name: a guard that has stopped, and one that had to let its member lead
+  - name: one guard is stopped, and another had to let its member lead
     interval: 15s
     input_series:
       - {series: 'evnode_ha_raft_index{chain_id="c", instance="node-1"}', values: 9+1x20}
@@ -61,13 +61,17 @@ tests:
         alertname: EvnodeUnguarded
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
-            exp_annotations: {summary: Nothing keeps node-2 from making a block again when it becomes the leader}
+            exp_annotations:
+              summary: "The guard on node-2 is inactive, so it could double-sign if elected"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeunguarded
       - eval_time: 4m
         alertname: EvnodeSecondBlock
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-1}
-            exp_annotations: {summary: node-1 may have made block 1234567 again when it became the leader}
-  - name: no block any more
+            exp_annotations:
+              summary: "node-1 may have double-signed height 1234567 after its election"
+              runbook_url: docs/troubleshoot/alerts.md#evnodesecondblock
+  - name: block production has stopped
     interval: 15s
     input_series:
       - {series: 'evnode_ha_last_block_seconds{chain_id="c", instance="node-1"}', values: 0x10}
@@ -76,8 +80,10 @@ tests:
         alertname: EvnodeNoBlock
         exp_alerts:
           - exp_labels: {severity: page, chain_id: c}
-            exp_annotations: {summary: c has made no block for 1m 0s}
-  - name: every node has stopped, and the hosts go on telling so
+            exp_annotations:
+              summary: "c has produced no block for 1m 0s"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoblock
+  - name: all nodes are stopped, and their hosts still serve metrics
     interval: 15s
     input_series:
       - {series: 'up{job="evnode", instance="node-1"}', values: 1x80}
@@ -95,13 +101,17 @@ tests:
         alertname: EvnodeNoBlock
         exp_alerts:
           - exp_labels: {severity: page, chain_id: c}
-            exp_annotations: {summary: c has made no block for 12m 30s}
+            exp_annotations:
+              summary: "c has produced no block for 12m 30s"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoblock
       - eval_time: 15m
         alertname: EvnodeNoQuorum
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "0 members answer, which is no quorum: no block is made"}
-  - name: every host is off, for longer than an hour
+            exp_annotations:
+              summary: "Quorum lost, block production has stopped (members up: 0)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoquorum
+  - name: all hosts are down for more than an hour
     interval: 1m
     input_series:
       - {series: 'up{job="evnode", instance="node-1"}', values: 1x10 0x110}
@@ -115,13 +125,17 @@ tests:
         alertname: EvnodeNoBlock
         exp_alerts:
           - exp_labels: {severity: page, chain_id: c}
-            exp_annotations: {summary: c has made no block for 5m 0s}
+            exp_annotations:
+              summary: "c has produced no block for 5m 0s"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoblock
       - eval_time: 2h
         alertname: EvnodeNoQuorum
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "0 members answer, which is no quorum: no block is made"}
-  - name: two of five are left, each of them a follower
+            exp_annotations:
+              summary: "Quorum lost, block production has stopped (members up: 0)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoquorum
+  - name: two of five members are up, both followers
     interval: 15s
     input_series:
       - {series: 'up{job="evnode", instance="node-1"}', values: 1x10}
@@ -139,8 +153,10 @@ tests:
         alertname: EvnodeNoQuorum
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "2 members answer, which is no quorum: no block is made"}
-  - name: the single sequencer again, after a rollback
+            exp_annotations:
+              summary: "Quorum lost, block production has stopped (members up: 2)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoquorum
+  - name: single sequencer after a rollback
     interval: 15s
     input_series:
       - {series: 'up{job="evnode", instance="node-1"}', values: 1x10}
@@ -150,7 +166,7 @@ tests:
       - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x10}
     alert_rule_test:
       - {eval_time: 2m, alertname: EvnodeNoQuorum}
-  - name: two leaders, two histories
+  - name: two leaders and a fork
     interval: 15s
     input_series:
       - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x10}
@@ -162,13 +178,17 @@ tests:
         alertname: EvnodeTwoLeaders
         exp_alerts:
           - exp_labels: {severity: page, chain_id: c}
-            exp_annotations: {summary: 2 members of c say that they lead}
+            exp_annotations:
+              summary: "2 members of c report that they are the leader"
+              runbook_url: docs/troubleshoot/alerts.md#evnodetwoleaders
       - eval_time: 1m
         alertname: EvnodeFork
         exp_alerts:
           - exp_labels: {severity: page, chain_id: c, height: "100"}
-            exp_annotations: {summary: Members of c hold different blocks 100}
-  - name: a member kept the block of a leader that died, and was replaced later
+            exp_annotations:
+              summary: "Members of c have different blocks at height 100"
+              runbook_url: docs/troubleshoot/alerts.md#evnodefork
+  - name: a member has an orphaned block and is replaced later
     interval: 15s
     input_series:
       - {series: 'evnode_ha_fork_height{chain_id="c", instance="node-1"}', values: 0x20}
@@ -178,9 +198,11 @@ tests:
         alertname: EvnodeOtherBlock
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
-            exp_annotations: {summary: node-2 has another block 1234567 than the one on which the chain goes on}
+            exp_annotations:
+              summary: "node-2 has an orphaned block at height 1234567"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeotherblock
       - {eval_time: 4m, alertname: EvnodeOtherBlock}
-  - name: one of three is gone and lags
+  - name: one of three members is down and lags
     interval: 15s
     input_series:
       - {series: 'up{job="evnode", instance="node-1"}', values: 1x10}
@@ -197,23 +219,31 @@ tests:
         alertname: EvnodeNoMargin
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "Only 2 members hold the whole Raft log: one more lost, and the chain stops"}
+            exp_annotations:
+              summary: "No further failure is tolerated (members in sync: 2)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenomargin
       - eval_time: 2m
         alertname: EvnodeMemberDown
         exp_alerts:
           - exp_labels: {severity: ticket, job: evnode, instance: node-3}
-            exp_annotations: {summary: node-3 does not answer}
+            exp_annotations:
+              summary: "node-3 is not responding"
+              runbook_url: docs/troubleshoot/alerts.md#evnodememberdown
       - eval_time: 2m
         alertname: EvnodeMemberLags
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
-            exp_annotations: {summary: node-2 is 50 blocks behind}
+            exp_annotations:
+              summary: "node-2 is 50 blocks behind"
+              runbook_url: docs/troubleshoot/alerts.md#evnodememberlags
       - eval_time: 2m
         alertname: EvnodeClientLags
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
-            exp_annotations: {summary: The execution client of node-2 is 200 blocks behind}
-  - name: elections again and again, a client that hangs, and no DA layer
+            exp_annotations:
+              summary: "The execution client of node-2 is 200 blocks behind"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeclientlags
+  - name: repeated elections, a hung execution client and a DA backlog
     interval: 15s
     input_series:
       - {series: 'evnode_ha_raft_term{chain_id="c", instance="node-1"}', values: 2+1x40}
@@ -225,14 +255,20 @@ tests:
         alertname: EvnodeLeaderChanges
         exp_alerts:
           - exp_labels: {severity: ticket}
-            exp_annotations: {summary: The leader has changed 8 times in 15 minutes}
+            exp_annotations:
+              summary: "The Raft term changed 8 times in 15 minutes"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeleaderchanges
       - eval_time: 2m
         alertname: EvnodeClientDown
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-1}
-            exp_annotations: {summary: The execution client of node-1 does not answer}
+            exp_annotations:
+              summary: "The execution client of node-1 is not responding"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeclientdown
       - eval_time: 6m
         alertname: EvnodeDaBacklog
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c}
-            exp_annotations: {summary: 900 blocks of c are not in the data availability layer yet}
+            exp_annotations:
+              summary: "900 blocks of c are not confirmed on the DA layer"
+              runbook_url: docs/troubleshoot/alerts.md#evnodedabacklog

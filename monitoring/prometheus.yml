@@ -1,4 +1,4 @@
-# What Prometheus needs to know of the members; the job's name is in the alerts.
+# Scrapes the members. Keep the job name, because the alerts use it.
 ---
 global:
   scrape_interval: 5s

@@ -6,5 +6,5 @@ edit_on_github:
 extra_links:
   - description: Report a problem
     url: https://github.com/evnode/sequencer_ha/issues/new
-  - description: Runbook
-    url: https://github.com/evnode/sequencer_ha/blob/main/docs/runbook.md
+  - description: Migration guide
+    url: https://github.com/evnode/sequencer_ha/blob/main/docs/migrate/migration.md

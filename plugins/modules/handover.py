@@ -17,7 +17,7 @@ description:
   - The coordinator is the member that produces blocks alone, before or after. Everybody reaches the same last block,
     then the coordinator decides by one atomic rename. Until that rename the chain goes on as before, whatever happens;
     after it only in the new way.
-  - C(docs/protocol.md) of the collection describes states and messages.
+  - C(docs/design/handover.md) of the collection describes states and messages.
 notes:
   - The receipt says how it ended; the task fails only where the handover could not be started.
   - Called again with the same O(run) it finds the handover, or its receipt, and starts nothing.

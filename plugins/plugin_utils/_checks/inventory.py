@@ -80,7 +80,7 @@ def inventory(evidence: Evidence) -> Iterator[Verdict]:
 
 UNKNOWN_SETTING = rule("unknown-setting", BLOCK)("""
     A variable that begins with `evnode_` and is no setting would be ignored. Evidence: the inventory and `-e`.
-    Remedy: correct its name, or delete it; docs/reference.md has every setting""")
+    Remedy: correct its name, or delete it; docs/reference/settings.md has every setting""")
 RAFT_PORT_RANGE = rule("raft-port-range", BLOCK)("""
     The cluster uses this port and the next one. Evidence: `evnode_raft_port`.""")
 SETTING_RANGE = rule("setting-range", BLOCK)("""

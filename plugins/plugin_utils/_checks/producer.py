@@ -25,7 +25,7 @@ if t.TYPE_CHECKING:
     from .evidence import Evidence
 
 _EXPECTED = "the unit whose node makes the chain's blocks"
-_STEPS = "docs/verdicts.md, section 'no-unit', has the steps"
+_STEPS = "docs/reference/checks.md#no-unit has the steps"
 _ADOPT = (
     "move it into a unit with --tags adopt (no block for one block time and a second), and leave it running until then"
 )
@@ -55,7 +55,7 @@ NO_UNIT = rule("no-unit", BLOCK)("""
     * a unit of a user's own systemd: `systemctl --user`
     * a process that nothing supervises: the script that left it behind
 
-    Leave the node running, and [move it into a unit](adopt.md) with `--tags adopt`. The chain stands still for some
+    Leave the node running, and [move it into a unit](../migrate/docker.md) with `--tags adopt`. The downtime is a few
     seconds. Take a node under a supervisor out of the supervisor's configuration first, and start the same command in
     a terminal. These are the steps by hand, where the tag is refused:
 

@@ -81,7 +81,7 @@ def producing(chain: Chain, earlier: Mapping[str, Status]) -> str:
 
 NO_BLOCK = rule("no-block", BLOCK)("""
     One member leads, and makes no block. Evidence: the leader's height, read twice, and the age of its newest block.
-    Remedy: see the log of its node, and the runbook, section 'A leader that makes no block'""")
+    Remedy: see the log of its node, and docs/troubleshoot/outage.md#leader-produces-no-blocks""")
 
 
 def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[Verdict]:
@@ -136,7 +136,7 @@ def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str,
     has_quorum = len(answering) >= chain.quorum
     for member, reason in silent.items():
         if dead_end := ((chain.statuses.get(member) or {}).get("reasons") or {}).get("start"):
-            remedy = f"replace its machine, and run with -e evnode_wiped={member}: see docs/cluster.md"
+            remedy = f"replace its machine, and run with -e evnode_wiped={member}: see docs/operate/members.md"
             verdicts.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy))
         else:
             verdicts.append(MEMBER_SILENT(member, "an answer of the node", reason))
@@ -219,7 +219,7 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
             verdicts += _unreadable(SEAM, member, last_height + 1, status)
         for name, value in (("the parent of block N+1", parent), ("block N", block_hash)):
             if value is not None and value != last_hash:
-                remedy = "two histories exist: keep this member's data, and follow the runbook, section 'Fork'"
+                remedy = "two histories exist: keep this member's data, and follow docs/troubleshoot/fork.md#fork"
                 verdicts.append(SEAM(member, f"{name} with hash {last_hash} (N={last_height})", value, remedy))
         if parent == last_hash and block_hash in (None, last_hash):
             verdicts.append(SEAM(member, f"block {last_height + 1} on top of {last_hash}", "it is", severity=OK))
@@ -235,7 +235,7 @@ HASH_UNKNOWN = rule("hash-unknown", BLOCK)("""
     A block that cannot be read cannot be compared. Evidence: the same blocks as for `hash-differs`.""")
 HASH_DIFFERS = rule("hash-differs", BLOCK)("""
     Members hold different blocks at one height: a fork. Evidence: the blocks around the cutover and the newest ones, on
-    every member. Remedy: two histories exist: keep this member's data, and follow the runbook, section 'Fork'""")
+    every member. Remedy: two histories exist: keep this member's data, and follow docs/troubleshoot/fork.md#fork""")
 HASH_EQUAL = rule("hash-equal", OK)("The members that hold this block have the same one.")
 
 
@@ -313,7 +313,7 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
                 f"block {height} with hash {parent_hash[:_SHORT]}, on which the chain goes on{source}",
                 f"another block {height}, {block_hash[:_SHORT]} (compared from block {first} on)",
                 f"while another member leads, wipe {members[0]}, then run with -e evnode_wiped={members[0]}: see "
-                "docs/cluster.md, section 'A block of another history'",
+                "docs/troubleshoot/fork.md#orphaned-block",
             )
         )
     return verdicts
@@ -346,7 +346,7 @@ def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     if len(leaders) == 1:
         verdicts.append(LEADER(leaders[0], "exactly one leader", "one", severity=OK))
     elif not leaders:
-        remedy = "wait for an election and run verify again; if it stays so, see the runbook, section 'No leader'"
+        remedy = "wait for an election and run verify again; if it persists, see docs/troubleshoot/outage.md#no-leader"
         verdicts.append(LEADER(_ALL, "exactly one leader", "none", remedy))
     else:
         remedy = "an old leader steps down within its lease: run verify again; if it stays so, stop the lower one"

@@ -18,7 +18,7 @@ _RANK = {BLOCK: 0, WARN: 1, OK: 2}
 
 
 class Rule(t.NamedTuple):
-    """Declares a verdict. Checks call it to issue one, and ``make docs`` writes its entry in docs/verdicts.md.
+    """Declares a verdict. Checks call it to issue one, and ``make docs`` lists it in docs/reference/checks.md.
 
     ``severities``: those that it may have, the usual one first. ``why``: the reason for the check. ``evidence``: what
     the check looks at, with its limits. ``remedy``: what to do, unless a check says something else. ``steps``: Markdown

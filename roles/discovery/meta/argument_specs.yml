@@ -1,68 +1,61 @@
 ---
 argument_specs:
   main:
-    short_description: The variables that an inventory may set
+    short_description: Inventory settings
     description:
-      - Every variable of the collection that belongs into an inventory, with its default.
-      - Playbooks map them to the variables of the roles.
+      - All settings of the collection, with their defaults.
+      - The playbooks map them to role variables.
     options:
       evnode_service:
-        description: Name of the systemd unit of the running sequencer, without the suffix C(.service). The joiners get
-          a unit of the same name.
+        description: Name of the running sequencer's systemd unit, without C(.service). Joiners get a unit with the same
+          name.
         type: str
         default: ev-node
       evnode_overrides:
-        description: Values that discovery reads wrong or cannot read, by their name in the profile, for example C(home)
-          or C(passphrase_file).
+        description: Values that discovery gets wrong or cannot read. The keys are C(binary), C(home), C(user),
+          C(group), C(passphrase_file), C(jwt_file), C(signer_path), C(db_path) and C(rpc_address).
         type: dict
         default: {}
       evnode_adopt_undo:
-        description: With C(--tags adopt), let the sequencer run again as it did before that tag moved it into a unit.
+        description: With C(adopt), undo the move into a systemd unit and run the sequencer as it ran before.
         type: bool
         default: false
       evnode_node_id:
-        description: The member's name in Raft. It has to differ between members.
+        description: The member's Raft node ID, which must be unique. Defaults to its inventory name.
         type: str
       evnode_address:
-        description: The member's own private IP address, as the other members reach it. For a DNS name it is found on the
-          host, where only one fits.
+        description: The private IP address at which the other members reach this member. Defaults to C(ansible_host).
+          If that is a DNS name, the address is read from the host, provided that exactly one is suitable.
         type: str
       evnode_raft_port:
-        description: TCP port of the Raft transport.
+        description: TCP port for Raft. The next port is used too.
         type: int
         default: 5001
       evnode_close_raft_ports:
-        description:
-          - Whether only members reach the Raft port of a cluster. Whoever reaches it can speak as a member. With V(false) the
-            rules are removed, and a firewall of your own has to do it.
+        description: Whether to block access to the Raft port from non-members. Anyone who can reach that port can act
+          as a member. V(false) removes the rules and leaves this to your own firewall.
         type: bool
         default: true
       evnode_config_overrides:
-        description:
-          - Keys of evnode.yaml in the cluster, dotted, that replace what the sequencer has today.
-          - Those of Raft replace what the collection chooses, C(raft.raft_dir) (C(raft) below the node's home),
-            C(raft.trailing_logs) (18000; one block is three entries), C(raft.snapshot_threshold) (5000),
-            C(raft.snap_count) (3) and the four timings, which follow from the longest round trip between members.
+        description: Keys of C(evnode.yaml) for the cluster, in dotted form. They replace the sequencer's values, and
+          the Raft settings that the collection chooses.
         type: dict
         default: {}
       evnode_application_flags:
-        description:
-          - Flags of the application on a member, in place of the sequencer's. To be set for one host, where the
-            sequencer's name an address or a path that is not right there.
+        description: Application flags for one member, used instead of the sequencer's. Set this per host if the
+          sequencer's flags contain an address or a path that is wrong on that host.
         type: list
         elements: str
         default: []
       evnode_extra_peers:
-        description: Multiaddresses of full nodes that the chain already has.
+        description: Multiaddresses of the chain's existing full nodes.
         type: list
         elements: str
         default: []
       evnode_seed:
-        description:
-          - How the joiners get the chain. V(follow) lets them fetch it as full nodes.
-          - V(copy) copies the store first, for a chain whose history nobody serves any more. It stops the sequencer once,
-            for some seconds.
-          - V(auto) takes the quicker way. It copies where fetching all blocks would take two minutes or more.
+        description: How joiners get the chain. V(follow) syncs it as a full node. V(copy) copies the block store first,
+          which also works if no node serves the old blocks, and stops the source node for some seconds. V(auto) copies
+          if syncing would take two minutes or more.
         type: str
         choices:
           - follow
@@ -70,106 +63,97 @@ argument_specs:
           - auto
         default: follow
       evnode_seed_from:
-        description:
-          - Member that the joiners copy the store from, and that stops for it. It holds the chain already. Default is the
-            sequencer.
+        description: The member from which joiners copy the block store. It must already have the chain, and it stops
+          briefly. Defaults to the sequencer.
         type: str
         default: ""
       evnode_follow_timeout:
-        description: Seconds within which a joiner has to reach the tip. V(0) waits as long as it gets closer.
+        description: Timeout in seconds for a joiner to catch up. V(0) waits as long as it makes progress.
         type: int
         default: 0
       evnode_copy_bandwidth:
-        description: Bytes per second and joiner. V(0) means unlimited.
+        description: Bandwidth limit for a copy, in bytes per second per joiner. V(0) means unlimited.
         type: int
         default: 0
       evnode_copy_timeout:
-        description:
-          - Seconds within which each of the two copies of a store has to end. The source stops serving it when all
-            copies should have ended. A copy without data for ten minutes ends in any case.
+        description: Timeout in seconds for each of the two passes of a copy. The source stops serving the block store
+          when all passes should have finished. A pass that receives no data for ten minutes always fails.
         type: int
         default: 86400
       evnode_copy_port:
-        description: TCP port on the source from which the joiners copy, open while they do. V(0) takes a free one.
+        description: TCP port on the source of a copy, open only during the copy. V(0) picks a free port.
         type: int
         default: 0
       evnode_execution_service:
-        description:
-          - Name of the systemd unit of the execution client, reth or geth, the same on every member and without the
-            suffix C(.service). With O(main:evnode_seed=copy) its data are copied together with the store,
-            out of the same stop. Where it is empty each node fills its client by itself, playing the chain again.
-          - A restart of the members also restarts a client whose program was replaced since its start.
+        description: Name of the execution client's systemd unit (reth or geth), without C(.service). It must be the
+          same on every member. With O(main:evnode_seed=copy), the client's data is copied in the same stop as the block
+          store. If empty, each joiner's client executes the whole chain again. If set, C(restart) also restarts a
+          client whose binary was replaced.
         type: str
         default: ""
       evnode_intake_ports:
-        description:
-          - TCP ports that are closed to clients just before a handover, until all that was accepted is in a block, and
-            opened afterwards.
-          - Where none is named, these are the ports at which the node's own process listens for other hosts beside those
-            of P2P, RPC and metrics, on a chain that makes a block every five seconds or more often.
+        description: TCP ports to close to clients before a handover, until all accepted transactions are in a block.
+          They are reopened afterwards. By default, these are the ports on which the node's process listens for other
+          hosts, except P2P, RPC and metrics, if the chain has no execution client and produces a block at least every
+          five seconds.
         type: list
         elements: int
         default: []
       evnode_health_timeout:
-        description: Seconds within which the cluster has to make its first block.
+        description: Timeout in seconds for the cluster's first block.
         type: int
         default: 60
       evnode_rollback_trust:
-        description:
-          - The member whose store counts in a rollback where the others cannot be read or hold another history. What
-            they hold beyond it is lost.
+        description: Forces a rollback from this member's block store, if the other members are unreachable or have a
+          different history. It must be the host in C(evnode_sequencer). Blocks that only other members have are lost.
         type: str
         default: ""
       evnode_wiped:
-        description:
-          - A member of the cluster whose machine was lost. A new one takes its place while the chain goes on. Set it only
-            after the old machine, and every copy of its disk, was wiped or destroyed. Without it the run makes a new
-            cluster, which nothing of the old one can take part in, with two short pauses.
+        description: A lost member that a new host replaces without downtime. Set this only after the old host and every
+          copy of its disk have been wiped or destroyed. Without it, the run creates a new cluster that the old host
+          cannot join, with two short downtimes.
         type: str
         default: ""
       evnode_approved_plan:
-        description:
-          - Fingerprint of the plan that was approved, as the stage C(plan) shows it. Stages that change something refuse
-            any other plan and name what has changed since. Empty means that nothing has to be approved.
+        description: Fingerprint of the approved plan, as shown by C(plan). Stages that change anything refuse a
+          different plan and report the differences. If empty, no approval is required.
         type: str
         default: ""
       evnode_take_over:
-        description: Whether to take the members' locks from another run, whose controller is gone and still looks connected.
+        description: Whether to take over the run lock from a controller that is gone but still appears connected.
         type: bool
         default: false
       evnode_watch_port:
-        description:
-          - TCP port on which every member answers C(/leader) for load balancers and C(/metrics) for Prometheus. With V(0)
-            there is nothing like that.
+        description: TCP port on which every member serves C(/leader) for load balancers and C(/metrics) for Prometheus.
+          V(0) disables both.
         type: int
         default: 0
       evnode_drill_budget:
-        description: Seconds without a block up to which a failover drill is passed.
+        description: Maximum downtime in seconds with which a failover drill passes.
         type: float
         default: 10
       evnode_program:
-        description: With the tag C(restart), a new program of the node. A path on the controller, or a URL.
+        description: With C(restart), the new node binary, as a path on the controller or a URL.
         type: str
         default: ""
       evnode_program_sha256:
-        description: SHA-256 of O(evnode_program) where that is a URL.
+        description: SHA-256 checksum of O(evnode_program). Required for a URL.
         type: str
         default: ""
       evnode_reboot:
-        description: Whether the tag C(restart) boots the hosts, one after the other.
+        description: Whether C(restart) reboots the hosts, one at a time.
         type: bool
         default: false
       evnode_leader:
-        description: With the tag C(lead), the member that is to make the blocks, by its name in the inventory.
+        description: With C(lead), the inventory name of the member that should become the leader.
         type: str
         default: ""
       evnode_successor:
-        description:
-          - The same, and counts instead of O(evnode_leader) if both are set. Jobs of an AWX workflow hand on the member that
-            leads as O(evnode_leader), so a later job with the tag C(lead) accepts this setting only.
+        description: With C(lead), an alternative to O(evnode_leader) that takes precedence over it. Use it in AWX
+          workflows, in which earlier jobs set O(evnode_leader) to the current leader.
         type: str
         default: ""
       evnode_secure_logging:
-        description: Whether results of tasks that handle secrets are masked.
+        description: Whether to mask the results of tasks that handle secrets.
         type: bool
         default: true

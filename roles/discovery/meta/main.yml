@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Reads every member, and tells what the chain runs as and what there is to do
+  description: Reads all members, and determines the state of the chain and the work to do
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

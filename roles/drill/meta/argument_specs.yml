@@ -1,3 +1,3 @@
 ---
-# What an operator may set is checked by role discovery, once in a run.
+# The discovery role validates all settings, once per run.
 argument_specs: {}

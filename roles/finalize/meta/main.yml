@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Gives every member the peers and the timings that stay
+  description: Applies the permanent peers and Raft timeouts to every member
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

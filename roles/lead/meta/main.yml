@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Moves the leadership of a cluster to the member that is named
+  description: Transfers leadership to the specified member
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Keeps two runs apart, and a run to the plan that was approved
+  description: Checks the plan approval and acquires the run lock on every member
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Writes the command line and the configuration with which a member starts in each mode
+  description: Writes a member's command line and evnode.yaml for each mode
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Shows what a run will change, and how long no block will be made
+  description: Shows what a run will change, and the expected downtime
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Finds what would break the migration, before anything is changed
+  description: Checks hosts, network, sequencer and keys before a migration
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

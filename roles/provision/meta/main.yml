@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Installs the sequencer's program, its account and its unit on a new member
+  description: Installs the sequencer's binary, service account and unit on a new member
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Hands block production over from the single sequencer to the cluster
+  description: Performs the cutover from the single sequencer to the cluster
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Lets only members reach the Raft ports
+  description: Restricts the Raft port of each member to the other members
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

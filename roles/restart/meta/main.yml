@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Restarts every member of a cluster, followers first and the leader last
+  description: Performs a rolling restart, upgrade or reboot of a cluster
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Hands block production back from a cluster to a single sequencer
+  description: Rolls a cluster back to a single sequencer
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

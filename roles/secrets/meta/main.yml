@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Copies the signing key and the other secret files of the sequencer to a new member
+  description: Copies the signing key and the sequencer's other secret files to new members
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

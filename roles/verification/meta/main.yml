@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: The evnode.sequencer_ha authors
-  description: Proves that the chain went on as one, and shows who does what
+  description: Verifies the continuity of the chain, and shows the status of each member
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
 dependencies:

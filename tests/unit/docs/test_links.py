@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Links lead somewhere, and commands that a reader may copy are there."""
+"""Links, references and commands in the manual point to things that exist."""
 
 from __future__ import annotations
 
@@ -11,61 +11,99 @@ import sys
 from pathlib import Path
 
 import pytest
+import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.modules import sequencer_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import STAGES, VERBS
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
 
 CHECKOUT = Path(__file__).parents[3]
-PAGES = [CHECKOUT / name for name in ("README.md", "CONTRIBUTING.md", "SECURITY.md", "awx/README.md", "lab/README.md")]
-PAGES += sorted((CHECKOUT / "docs").rglob("*.md"))
+DOCS = CHECKOUT / "docs"
+PATTERNS = ("*.md", "awx/*.md", "docs/**/*.md", "lab/**/*.md", "roles/*/*.md")
+PAGES = sorted(page for pattern in PATTERNS for page in CHECKOUT.glob(pattern))
 TEXTS = {page: page.read_text(encoding="utf-8") for page in PAGES}
+MANUAL = "\n".join(text for page, text in TEXTS.items() if CHECKOUT / "lab" not in page.parents)
 
 
-def anchors(text: str) -> set[str]:
-    """What headings and rows of tables can be linked by."""
-    heads = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
+def anchors(page: Path) -> set[str]:
+    """Return the anchors of a page's headings and table rows."""
+    text = re.sub(r"```.*?```", "", page.read_text(encoding="utf-8"), flags=re.DOTALL)
+    headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
     rows = re.findall(r'<a id="([^"]+)"></a>', text)
-    return {re.sub(r"[^\w\- ]", "", head.lower()).replace(" ", "-") for head in heads} | set(rows)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings} | set(rows)
 
 
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_every_link_leads_somewhere(page: Path) -> None:
-    for link in re.findall(r"\]\(([^)\s]+)\)", TEXTS[page]):
-        if "://" in link:
-            continue
-        path, _hash, anchor = link.partition("#")
-        target = (page.parent / path).resolve() if path else page
-        assert target.exists(), link
-        if anchor:
-            assert anchor in anchors(target.read_text(encoding="utf-8")), link
+def resolves(link: str, page: Path) -> bool:
+    """Return whether the file and the anchor of a relative link on this page exist."""
+    path, _hash, anchor = link.partition("#")
+    target = page.parent / path if path else page
+    return target.exists() and (not anchor or anchor in anchors(target))
 
 
-def test_every_command_of_make_exists() -> None:
+def links(page: Path) -> list[str]:
+    return [link for link in re.findall(r"\]\(([^)\s]+)\)", TEXTS[page]) if "://" not in link]
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(CHECKOUT)))
+def test_links_resolve(page: Path) -> None:
+    assert [link for link in links(page) if not resolves(link, page)] == []
+
+
+def test_readme_links_to_every_page() -> None:
+    linked = {CHECKOUT / link.partition("#")[0] for link in links(CHECKOUT / "README.md")}
+    assert set(DOCS.rglob("*.md")) - linked == set()
+
+
+def test_references_in_code_and_configuration_resolve() -> None:
+    references = {
+        (str(path.relative_to(CHECKOUT)), reference)
+        for directory in ("plugins", "roles", "playbooks", "monitoring", "inventory.example", "awx", "docs/docsite")
+        for path in (CHECKOUT / directory).rglob("*")
+        if path.suffix in (".py", ".yml", ".json", ".cfg", ".j2")
+        for reference in re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", path.read_text(encoding="utf-8"))
+    }
+    assert references
+    assert sorted(item for item in references if not resolves(item[1], CHECKOUT / "README.md")) == []
+
+
+def test_make_targets_exist() -> None:
     targets = set(re.findall(r"^([a-z][\w-]*):", (CHECKOUT / "Makefile").read_text(encoding="utf-8"), re.MULTILINE))
-    named = {
-        name for text in TEXTS.values() for name in re.findall(r"`make ([a-z-]+)|^ *make ([a-z-]+)", text, re.MULTILINE)
-    }
-    assert {one or other for one, other in named} <= targets
+    named = {name for text in TEXTS.values() for name in re.findall(r"(?:`|^ *)make ([a-z-]+)", text, re.MULTILINE)}
+    assert named <= targets
 
 
-def test_every_command_of_ansible_finds_its_stages() -> None:
-    commands = {
-        found.partition(" #")[0].strip()
-        for text in TEXTS.values()
-        for found in re.findall(r"ansible-playbook (migrate\.yml -i inventory[^`\n]*)", text)
-    }
+def test_commands_use_existing_playbooks_tags_and_settings() -> None:
+    commands = re.findall(r"ansible-playbook ([^`#\n]+)", MANUAL)
     assert len(commands) > 8
-    tags = {tag for command in commands for tag in re.findall(r"--(?:skip-)?tags ([\w,]+)", command)}
-    assert {tag for some in tags for tag in some.split(",")} <= STAGES | VERBS | {"prepare"}
+    playbooks = {path.stem for path in (CHECKOUT / "playbooks").glob("*.yml")} | {"<playbook>"}
+    for command in commands:
+        # Only the fully qualified name works both in a clone and with the installed collection.
+        playbook = re.match(r"-i inventory evnode\.sequencer_ha\.(\S+)", command)
+        assert playbook and playbook[1] in playbooks, command
+        tags = {tag for group in re.findall(r"--(?:skip-)?tags ([\w,]+)", command) for tag in group.split(",")}
+        assert tags <= STAGES | VERBS | {"prepare"}, command
+        assert set(re.findall(r"-e (\w+)=", command)) <= specs().keys(), command
 
 
-def test_what_is_asked_for_takes_the_place_of_the_last_stage() -> None:
-    program = Path(sys.executable).parent / "ansible-playbook"
-    argv = [str(program), "migrate.yml", "-i", "inventory.example", "--list-tasks", "--tags", "rollback"]
-    shown = subprocess.run(argv, cwd=CHECKOUT, capture_output=True, text=True, timeout=600, check=False)
-    assert shown.returncode == 0, shown.stderr
-    assert "Let other runs in again" not in shown.stdout.rpartition("play #")[2].splitlines()[0]
+def test_qualified_playbook_runs_in_a_clone_and_an_action_replaces_the_last_play() -> None:
+    binary = Path(sys.executable).parent / "ansible-playbook"
+
+    def last_play(*options: str) -> str:
+        argv = [str(binary), "-i", "inventory.example", "evnode.sequencer_ha.migrate", "--list-tasks", *options]
+        shown = subprocess.run(argv, cwd=CHECKOUT, capture_output=True, text=True, timeout=600, check=False)
+        assert shown.returncode == 0, shown.stderr
+        return shown.stdout.rpartition("play #")[2].splitlines()[0].partition(": ")[2]
+
+    assert last_play("--tags", "rollback") != last_play()
 
 
-def test_the_manual_lists_every_scenario() -> None:
-    listed = re.findall(r"^\| `(\w+)` \|", TEXTS[CHECKOUT / "docs" / "testing.md"], re.MULTILINE)
+def test_every_key_of_evnode_overrides_is_listed() -> None:
+    keys = yaml.safe_load(sequencer_info.DOCUMENTATION)["options"]["overrides"]["suboptions"]
+    section = TEXTS[DOCS / "reference" / "settings.md"].partition("## evnode_overrides")[2]
+    assert sorted(re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)) == sorted(keys)
+
+
+def test_every_scenario_is_listed() -> None:
+    section = TEXTS[DOCS / "design" / "testing.md"].partition("## Scenarios")[2].partition("\n## ")[0]
+    listed = re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)
     assert sorted(listed) == sorted(path.parent.name for path in (CHECKOUT / "molecule").glob("*/molecule.yml"))

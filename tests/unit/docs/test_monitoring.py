@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Alerts and dashboard ask for what members tell, and each alert says what to do."""
+"""Alerts and the dashboard use existing metrics, and the manual covers every alert and metric."""
 
 from __future__ import annotations
 
@@ -23,11 +23,21 @@ def test_every_metric_exists(name: str) -> None:
     assert asked and asked <= HELP.keys()
 
 
-def test_every_alert_is_tested_and_explained() -> None:
-    alerts = {rule["alert"] for rule in RULES}
+def test_every_metric_is_listed() -> None:
+    page = (CHECKOUT / "docs" / "reference" / "metrics.md").read_text(encoding="utf-8")
+    assert sorted(re.findall(r"^\| `evnode_ha_(\w+)` \|", page, re.MULTILINE)) == sorted(HELP)
+
+
+def test_every_alert_is_tested() -> None:
     tests = (CHECKOUT / "monitoring" / "alerts_test.yml").read_text(encoding="utf-8")
-    page = (CHECKOUT / "docs" / "cluster.md").read_text(encoding="utf-8")
-    for alert in alerts:
-        # Once where it has to be silent, once where it has to fire.
-        assert tests.count(f"alertname: {alert}\n") >= 1 and f"alertname: {alert}}}" in tests, alert
-        assert f"`{alert}`" in page, alert
+    for alert in (rule["alert"] for rule in RULES):
+        # One case in which it fires, and one in which it must not.
+        assert f"alertname: {alert}\n" in tests and f"alertname: {alert}}}" in tests, alert
+
+
+def test_every_alert_links_to_its_runbook() -> None:
+    path = "docs/troubleshoot/alerts.md"
+    sections = re.findall(r"^## (\w+)\n\n\*\*(\w+)\.", (CHECKOUT / path).read_text(encoding="utf-8"), re.MULTILINE)
+    assert dict(sections) == {rule["alert"]: rule["labels"]["severity"].capitalize() for rule in RULES}
+    for rule in RULES:
+        assert rule["annotations"]["runbook_url"] == f"{path}#{rule['alert'].lower()}"

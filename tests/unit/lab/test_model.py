@@ -192,6 +192,6 @@ def test_every_condition_for_the_start_of_a_stopped_member_is_needed(condition: 
 
 
 def test_a_machine_from_a_snapshot_that_no_other_host_knows_to_be_old_forks_the_chain() -> None:
-    """docs/safety.md says so: no software can tell."""
+    """docs/design/safety.md says so: no software can tell."""
     found = revived(outage.whole, outage.in_one_cluster(), every_snapshot=True)
     assert "!node-3's machine is restored" in found.trace and found.broken, found.trace

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages import only from those below them, as ``docs/architecture.md`` lists them."""
+"""Packages import only from those below them, as ``docs/design/architecture.md`` lists them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[3]
-_MANUAL = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8").partition("What decides on the controller")
+_MANUAL = (ROOT / "docs/design/architecture.md").read_text(encoding="utf-8").partition("### Controller code")
 _PACKAGE = re.compile(r"^\| `(_\w+)/` \|", re.MULTILINE)
 FROM_TOP = {"module_utils": _PACKAGE.findall(_MANUAL[0]), "plugin_utils": _PACKAGE.findall(_MANUAL[2])}
 """By tree, the packages for hosts and those for the controller, from the top."""
