@@ -17,6 +17,7 @@ import typing as t
 
 from . import namespaces
 from .errors import HaError
+from .tools import SEARCH_PATH
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -45,8 +46,18 @@ class Runner(t.Protocol):
 
 def run(argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
     """Run ``argv`` (no shell, C locale) for at most ``timeout`` seconds and return its exit code and output."""
+    environment = {
+        **os.environ,
+        # Preflight looks for tools there. Without secure_path, sudo keeps the login's PATH, which may lack sbin.
+        "PATH": ":".join(filter(None, [os.environ.get("PATH"), SEARCH_PATH])),
+        "LC_ALL": "C",
+        "LANG": "C",
+        # systemd 247 colours its errors even on a pipe, and they end up in messages.
+        "SYSTEMD_COLORS": "0",
+        "SYSTEMD_LOG_COLOR": "0",
+    }
     try:
-        return run_bounded(argv, timeout=timeout, stdin=stdin, env={**os.environ, "LC_ALL": "C", "LANG": "C"})
+        return run_bounded(argv, timeout=timeout, stdin=stdin, env=environment)
     except FileNotFoundError as exc:
         raise ProcessError(f"{argv[0]} is needed and was not found on this host; install it") from exc
     except OSError as exc:

@@ -14,7 +14,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterable
 
 # The search path of systemd units. sudo's secure_path has the same directories, or some of them.
-_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 class Package(t.NamedTuple):
@@ -45,7 +45,7 @@ PACKAGES = {
 
 def find(tool: str) -> str | None:
     """Return the path of a tool, or None if it is not installed."""
-    return shutil.which(tool, path=_PATH)
+    return shutil.which(tool, path=SEARCH_PATH)
 
 
 def distribution_family(os_release: str = "/etc/os-release") -> str | None:

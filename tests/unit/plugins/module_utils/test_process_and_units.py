@@ -25,6 +25,11 @@ def test_run_keeps_output_and_exit_code_and_has_the_c_locale():
     assert (done.rc, done.stdout) == (3, "hello C\n")
 
 
+def test_run_finds_a_system_tool_that_is_not_on_the_path_of_the_login(monkeypatch, tmp_path):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert process.run(["echo", "found"]).stdout == "found\n"
+
+
 def test_run_of_a_missing_program_says_what_to_do():
     with pytest.raises(process.ProcessError, match="no-such-program is needed and was not found"):
         process.run(["no-such-program"])
