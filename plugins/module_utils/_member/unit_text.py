@@ -202,7 +202,7 @@ def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:
         values = unit_file.listed(settings, name)
         lines += [(name, "")] if values else []
         for command in itertools.chain.from_iterable(map(unit_file.separate_commands, values)):
-            program = command.lstrip("-@:+!")
+            program = command.lstrip("-@:+!|")
             prefix = command[: len(command) - len(program)]
             lines.append((name, AsFound(f"+{''.join(char for char in prefix if char not in '+!')}{program}")))
     return lines
