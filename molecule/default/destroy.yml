@@ -4,7 +4,7 @@
   connection: local
   gather_facts: false
   tasks:
-    - name: Take the hosts away
+    - name: Remove the hosts
       ansible.builtin.command:
         argv: ["{{ ansible_playbook_python }}", "-m", lab, down]
         chdir: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"

@@ -1,9 +1,18 @@
 ---
-# Creates a lab, checks its hosts and destroys it.
+# The standard Molecule cycle: migrate a chain, migrate again without a change, and check the cluster.
+ansible:
+  env:
+    LAB_HOSTS: "3"
+    # Molecule reads the recap of the default callback to tell whether the second run changed anything.
+    ANSIBLE_STDOUT_CALLBACK: ansible.builtin.default
+    EVNODE_REPORT_DIR: ${MOLECULE_PROJECT_DIRECTORY}/build/scenarios/default
+
 scenario:
   test_sequence:
     # Molecule remembers hosts that an interrupted run has created, also those that are gone by now.
     - destroy
     - create
+    - converge
+    - idempotence
     - verify
     - destroy

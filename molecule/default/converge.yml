@@ -1,0 +1,3 @@
+---
+- name: Migrate the sequencer to a Raft cluster
+  ansible.builtin.import_playbook: ../../migrate.yml
