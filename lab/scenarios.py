@@ -28,7 +28,7 @@ from lab.shell import end_on_sigterm
 _EVM = ("adopt", "evm", "images")
 # Longest first, so that the last one to end is not one that was begun last.
 _LONGEST = (
-    "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "copy", "migrate",
+    "hosts", "released", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "copy", "migrate",
     "gates", "addresses", "alternative", "account", "adopted", "refusals", "history", "script",
 )  # fmt: skip
 

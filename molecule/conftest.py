@@ -30,11 +30,14 @@ _DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
 
 @pytest.fixture(scope="module")
 def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
-    """A new lab with a producing chain; afterwards its network is whole and nothing is sent to it any more."""
+    """A new lab with a producing chain; afterwards its network is whole and nothing is sent to it any more.
+
+    An indirect parameter selects the Debian release.
+    """
     os.environ["LAB_LAYOUT"] = getattr(request.module, "LAYOUT", "default")
     os.environ["LAB_HOSTS"] = str(getattr(request.module, "HOSTS", MOST_HOSTS))
     os.environ["LAB_EXECUTION"] = getattr(request.module, "EXECUTION", "")
-    os.environ["LAB_DEBIAN"] = getattr(request.module, "DEBIAN", _DEBIAN)
+    os.environ["LAB_DEBIAN"] = getattr(request, "param", None) or getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
     settings = from_environment()

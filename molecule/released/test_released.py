@@ -21,6 +21,8 @@ from lab.trial import history
 from lab.trial.play import Controller, Outcome
 
 HOSTS = 3
+# No released commit can migrate a host with systemd 255 or later, so their clusters run on Debian 12.
+DEBIAN = "12"
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
 
 
@@ -109,7 +111,7 @@ def replace(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
 
 
 # The first of them makes members of today's collection out of those of a release.
-COMMANDS = {"cc0d223": (plain, restart), "a86c42b": (plain, replace)}
+COMMANDS = {"cc0d223": (plain, restart), "a86c42b": (plain, replace), "79788e7": (plain,), "0b49b61": (plain, restart)}
 
 
 def test_commands_of_today_run_the_cluster(

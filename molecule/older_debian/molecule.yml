@@ -1,0 +1,5 @@
+---
+# Migration, leader failure and rollback on Debian 11 and 12.
+verifier:
+  name: testinfra
+  directory: .
