@@ -122,7 +122,7 @@ def on_screen(verdict: Mapping[str, str], text: str) -> bool:
     """Whether a run has shown a verdict and its remedy, whatever line breaks and quotes the terminal has added."""
     shown, *parts = (
         "".join(filter(str.isalnum, part))
-        for part in (text, f"{verdict['member']} {verdict['id']}: expected", verdict["found"], verdict["remedy"])
+        for part in (text, f"{verdict['member']} [{verdict['id']}]", verdict["message"], verdict["remedy"])
     )
     return all(part and part in shown for part in parts)
 

@@ -54,5 +54,5 @@ def test_a_planted_block_is_found(lab: Settings, controller: Controller, folder:
     assert f"{follower.name}: the chain goes on with another block {height} than it has" in status.text, status.tail()
     verified = controller.run("verify", "--tags", "verify")
     assert verified.code == 0, verified.errors()
-    assert f"WARN {follower.name} second-history" in verified.text, verified.tail()
+    assert f"WARN {follower.name} [second-history]" in verified.text, verified.tail()
     assert f"found another block {height}," in verified.text, verified.tail()

@@ -7,7 +7,9 @@
 from __future__ import annotations
 
 import inspect
+import textwrap
 import typing as t
+from collections import Counter
 from itertools import zip_longest
 
 if t.TYPE_CHECKING:
@@ -15,6 +17,9 @@ if t.TYPE_CHECKING:
 
 OK, WARN, BLOCK = "ok", "warn", "block"
 _RANK = {BLOCK: 0, WARN: 1, OK: 2}
+_LABELS = {BLOCK: "ERROR", WARN: "WARN"}
+_COLUMNS = 100
+_MAX_HOST_COLUMN = 16  # a longer list of hosts shifts only its own first line
 
 
 class Rule(t.NamedTuple):
@@ -22,7 +27,8 @@ class Rule(t.NamedTuple):
 
     ``severities``: those that it may have, the usual one first. ``why``: the reason for the check. ``evidence``: what
     the check looks at, with its limits. ``remedy``: what to do, unless a check says something else. ``steps``: Markdown
-    for a section of its own, where the remedy does not fit into one line.
+    for a section of its own, where the remedy does not fit into one line. ``message``: the sentence that the operator
+    reads, unless a check passes its own; a template that may use ``{expected}`` and ``{found}``.
     """
 
     id: str
@@ -31,12 +37,18 @@ class Rule(t.NamedTuple):
     evidence: str
     remedy: str
     steps: str
+    message: str
 
-    def __call__(self, member: str, expected: str, found: str, remedy: str = "", *, severity: str = "") -> Verdict:
+    def __call__(
+        self, member: str, expected: str, found: str, remedy: str = "", *, severity: str = "", message: str = ""
+    ) -> Verdict:
         if severity and severity not in self.severities:
             raise ValueError(f"{self.id} is declared with {self.severities}, not with {severity}")
         severity = severity or self.severities[0]
-        return Verdict(self, severity, member, expected, found, remedy or (self.remedy if severity != OK else ""))
+        if severity == OK:
+            return Verdict(self, severity, member, expected, found, remedy, "")
+        message = message or self.message.format(expected=expected, found=found)
+        return Verdict(self, severity, member, expected, found, remedy or self.remedy, _with_period(message))
 
 
 RULES: dict[str, Rule] = {}
@@ -46,7 +58,9 @@ RULES: dict[str, Rule] = {}
 def rule(identity: str, *severities: str) -> Callable[[str], Rule]:
     """Declare a rule; its text follows in a second call, with any steps in further paragraphs.
 
-    ``LIGHT_NODE = rule("light-node", BLOCK)("It makes no blocks. Evidence: the setting. Remedy: set it to false")``
+    ``rule("swapping", WARN)("Why it matters. Evidence: /proc. Message: The host has {found}. Remedy: free memory")``
+
+    Without ``Message:``, what a check has found has to be a sentence by itself.
     """
 
     def declare(text: str) -> Rule:
@@ -54,15 +68,21 @@ def rule(identity: str, *severities: str) -> Callable[[str], Rule]:
             raise ValueError(f"{identity} is declared twice")
         summary, _blank_line, steps = inspect.cleandoc(text).partition("\n\n")
         reason, _label, remedy = " ".join(summary.split()).partition(" Remedy: ")
+        reason, _label, message = reason.partition(" Message: ")
         why, _label, evidence = reason.partition(" Evidence: ")
-        RULES[identity] = Rule(identity, severities, why, evidence, remedy, steps)
+        RULES[identity] = Rule(
+            identity, severities, why, evidence, remedy, steps, message.removesuffix(".") or "{found}"
+        )
         return RULES[identity]
 
     return declare
 
 
 class Verdict(t.NamedTuple):
-    """One finding. ``severity``: ``ok``, ``warn`` (does not stop a run), ``block``; ``member`` may be a pair or all."""
+    """One finding. ``severity``: ``ok``, ``warn`` (does not stop a run), ``block``; ``member`` may be a pair or all.
+
+    ``message`` is the sentence that is printed. It is empty for ``ok``.
+    """
 
     rule: Rule
     severity: str
@@ -70,6 +90,7 @@ class Verdict(t.NamedTuple):
     expected: str
     found: str
     remedy: str
+    message: str
 
     @property
     def id(self) -> str:
@@ -101,6 +122,16 @@ def is_blocked(verdicts: Iterable[Verdict]) -> bool:
     return any(verdict.severity == BLOCK for verdict in verdicts)
 
 
+def sentence(remedy: str) -> str:
+    """Return a remedy, which is stored as a lower-case clause, as a sentence."""
+    return _with_period(remedy[:1].upper() + remedy[1:])
+
+
+def _with_period(text: str) -> str:
+    text = " ".join(text.split())
+    return text if not text or text.endswith((".", "?", "!")) else f"{text}."
+
+
 def table(verdicts: Sequence[Verdict]) -> str:
     """Return the verdicts as text, worst first. Those with severity ``ok`` are only counted.
 
@@ -108,15 +139,22 @@ def table(verdicts: Sequence[Verdict]) -> str:
     """
     lines = []
     bad = [verdict for verdict in worst_first(verdicts) if verdict.severity != OK]
-    width = max((len(verdict.member) for verdict in bad), default=0)
+    width = min(max((len(verdict.member) for verdict in bad), default=0), _MAX_HOST_COLUMN)
+    indent = f"{'':5}  {'':{width}}  "
     for verdict, after in zip_longest(bad, bad[1:]):
-        lines.append(
-            f"{verdict.severity.upper():5}  {verdict.member:{width}}  {verdict.id}: "
-            f"expected {verdict.expected}; found {' '.join(verdict.found.split())}"
-        )
-        if verdict.remedy and (after is None or after.remedy != verdict.remedy):
-            lines.append(f"{'':5}  {'':{width}}  -> {verdict.remedy}")
-    counts = {severity: sum(verdict.severity == severity for verdict in verdicts) for severity in _RANK}
+        label = f"{_LABELS[verdict.severity]:5}  {verdict.member:{width}}  [{verdict.id}] "
+        lines += _wrap(verdict.message, label, indent)
+        if after is None or after.remedy != verdict.remedy:
+            lines += _wrap(sentence(verdict.remedy), indent, indent)
+    counts = Counter(verdict.severity for verdict in verdicts)
     warnings = "1 warning" if counts[WARN] == 1 else f"{counts[WARN]} warnings"
-    lines.append(f"{counts[OK]} ok, {warnings}, {counts[BLOCK]} blocking")
+    errors = "1 error" if counts[BLOCK] == 1 else f"{counts[BLOCK]} errors"
+    lines.append(f"{counts[OK]} ok, {warnings}, {errors}")
     return "\n".join(lines)
+
+
+def _wrap(text: str, first: str, indent: str) -> list[str]:
+    """Wrap at spaces only, so that paths, flags and hashes can be copied."""
+    return textwrap.wrap(
+        text, _COLUMNS, initial_indent=first, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
+    )

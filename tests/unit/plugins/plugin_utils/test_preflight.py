@@ -110,7 +110,7 @@ def test_a_good_start(world):
     assert found(world) == set()
     assert not is_blocked(verdicts)
     text = table(verdicts)
-    assert text.endswith(" ok, 0 warnings, 0 blocking")
+    assert text.endswith(" ok, 0 warnings, 0 errors")
     assert "\n" not in text
     (timing,) = (verdict for verdict in verdicts if verdict.id == "raft-timings")
     assert "round trip of 1.2 ms" in timing.expected

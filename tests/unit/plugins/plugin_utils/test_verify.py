@@ -233,10 +233,10 @@ def test_the_table_shows_the_worst_first_and_counts_the_rest(statuses):
     second_leader(statuses)
     statuses["node-5"].update(member(5, height=SEAM))
     shown = table(verify(chain(statuses))).splitlines()
-    assert shown[0].startswith("BLOCK  node-1, node-2  leader: expected exactly one leader; found 2")
+    assert shown[0].startswith("ERROR  node-1, node-2  [leader] 2")
     assert "-> " in shown[1]
     assert shown[2].startswith("WARN   node-5")
-    assert shown[-1].endswith(" ok, 1 warning, 1 blocking")
+    assert shown[-1].endswith(" ok, 1 warning, 1 error")
 
 
 def stray(**changes: t.Any) -> dict[str, t.Any]:
