@@ -29,6 +29,7 @@ options:
       - V(replace), whether a blank member may join, V(others), whether one may restart, and V(lead), whether one
         may lead.
       - V(verify), whether the chain went on as one.
+      - V(closing), the leader, the height and the members that respond at the end of a run.
       - V(producer), who makes blocks after a failure.
       - V(protections), which protections are not in effect on which member.
       - V(rollback), whether there is a way back.
@@ -39,6 +40,7 @@ options:
     choices:
       - back
       - chain
+      - closing
       - cutover
       - drill
       - lead

@@ -35,17 +35,20 @@ from .rehearsal import restart_steps, rollback_steps
 from .revival import Report, revival
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable, Mapping, Sequence
 
+    from .._model.chain import StatusRow
     from .._model.host_facts import PortAnswer, RoundTrips
     from .._model.results import (
         Asked,
+        Closing,
         HandoverEnd,
         PauseFacts,
         Planned,
         Preflight,
         Producer,
         Revived,
+        Statistics,
         Verified,
         WayBack,
     )
@@ -307,7 +310,6 @@ def verified(inventory: Inventory) -> Verified:
     )
     verdicts = worst_first([*verify(chain), *standstill(chain, earlier, _longest_interval_s(inventory))])
     members = _status_table.members(statuses)
-    handover_sentence = (inventory.values.get("cutover") or {}).get("short")
     producer_sentence = producing(chain, earlier)
     return {
         "verdicts": [verdict.as_dict() for verdict in verdicts],
@@ -317,10 +319,27 @@ def verified(inventory: Inventory) -> Verified:
         "members": members,
         "peers": _status_table.full_node_peers(statuses, inventory.addresses),
         "blocks": block_times(statuses),
-        "stats": {
-            "evnode_leader": next((row["member"] for row in members if row["role"] == "leader"), None),
-            "evnode_summary": f"{producer_sentence} {handover_sentence}" if handover_sentence else producer_sentence,
-        },
+        "stats": _cluster_stats(inventory, members, producer_sentence),
+    }
+
+
+def closing(inventory: Inventory) -> Closing:
+    """Return the leader, the height and the ``members`` as they are at the end of the run."""
+    statuses = inventory.statuses("status")
+    earlier = inventory.statuses("status", earlier=True)
+    members = _status_table.members(statuses)
+    responding = [row for row in members if row["height"] is not None]
+    # This also accepts a recent block, so that the run need not wait for the next one of an idle lazy chain.
+    leader = _producer(statuses, earlier, inventory.sequencer, _longest_interval_s(inventory))
+    sentence = f"{leader} {len(responding)} of {len(members)} members respond."
+    return {"producing": sentence, "members": members, "stats": _cluster_stats(inventory, members, sentence)}
+
+
+def _cluster_stats(inventory: Inventory, members: Sequence[StatusRow], sentence: str) -> Statistics:
+    downtime = (inventory.values.get("cutover") or {}).get("short")
+    return {
+        "evnode_leader": next((row["member"] for row in members if row["role"] == "leader"), None),
+        "evnode_summary": f"{sentence} {downtime}" if downtime else sentence,
     }
 
 
@@ -487,6 +506,7 @@ def _last_block(inventory: Inventory, status: str) -> LastBlock:
 DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "back": back,
     "chain": _chain.describe,
+    "closing": closing,
     "cutover": cutover,
     "drill": _running.drill,
     "lead": _running.lead,

@@ -34,8 +34,13 @@ class PauseFacts(t.TypedDict):
 
 
 class Planned(t.TypedDict, total=False):
-    """``expected`` has the pauses in sentences, ``settings`` those of the inventory that are not at their defaults."""
+    """``expected`` has the pauses in sentences, ``settings`` those of the inventory that are not at their defaults.
 
+    ``text``: the whole plan as lines. ``shown``: the lines that this run prints.
+    """
+
+    text: t.Sequence[str]
+    shown: t.Sequence[str]
     steps: t.Sequence[str]
     pauses: t.Mapping[str, PauseFacts]
     failures: t.Sequence[str]
@@ -74,6 +79,14 @@ class Verified(Judged, total=False):
     members: t.Sequence[StatusRow]
     peers: str
     blocks: t.Mapping[str, int]
+    stats: Statistics
+
+
+class Closing(t.TypedDict):
+    """The state of the cluster at the end of a run."""
+
+    producing: str
+    members: t.Sequence[StatusRow]
     stats: Statistics
 
 
@@ -163,6 +176,7 @@ class Decisions(t.TypedDict, total=False):
     cutover: HandoverEnd
     back: HandoverEnd
     verify: Verified
+    closing: Closing
     status: Asked
     protections: Protections
     drill: Drilled

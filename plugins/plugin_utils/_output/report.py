@@ -130,7 +130,7 @@ def report(decisions: Decisions, stages: Stages, ended: str, commands: Commands 
     tables = [str(judged["table"]) for judged in (preflight, verified) if judged.get("table")]
     failures = [text for stage in stages.all for text in stage.failures if text not in tables]
     has_failed = any(stage.failed for stage in stages.all)
-    asked = (decisions.get("verify"), decisions.get("status"), decisions.get("back"))
+    asked = (decisions.get("closing"), decisions.get("verify"), decisions.get("status"), decisions.get("back"))
     asked_last = next((result.get("members") for result in asked if result), None) or []
     data: Report = {
         "run": chain["run"],
