@@ -7,3 +7,4 @@ bugfixes:
     still start after the move is refused.
   - adopt - The check of ``docker compose up`` now reads a project that was started with ``--file``,
     ``--project-directory`` or ``--env-file`` with the same options.
+  - adopt - With Docker 26, an address that uses the ``hostname`` of a container is recognized and translated.

@@ -133,7 +133,7 @@ def names_of(container: Mapping[str, t.Any], networks: Mapping[str, t.Any]) -> l
     names = {str(container["Name"]).lstrip("/"), str(container["Id"])[:12], _labels(container).get(_SERVICE) or ""}
     for name, settings in networks_of(container).items():
         if name in networks:
-            names.update(settings.get("Aliases") or [])
+            names.update(settings.get("Aliases") or [], settings.get("DNSNames") or [])
             names.update([settings.get("IPAddress") or "", settings.get("GlobalIPv6Address") or ""])
     return sorted(names - {""})
 

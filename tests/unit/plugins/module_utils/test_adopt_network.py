@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.adopt_network import read_network
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.adopt_network import names_of, read_network
 from tests.unit.plugins.conftest import Commands
 
 NODE, CLIENT, OTHER = "c0ffee" * 10, "beef00" * 10, "facade" * 10
@@ -112,3 +112,10 @@ def test_the_network_of_a_container_is_told_from_that_of_the_host(tmp_path: Path
             }
         ],
     }
+
+
+def test_the_hostname_of_a_container_is_one_of_its_names() -> None:
+    """Docker 26 lists it in DNSNames only."""
+    described = container(CLIENT, "geth", {}, "chain")
+    described["NetworkSettings"]["Networks"]["chain"]["DNSNames"] = ["geth", "geth-alias", "el.internal"]
+    assert "el.internal" in names_of(described, {"chain": {}})
