@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -12,18 +13,34 @@ from lab import chain, execution, machine, network
 from lab.layout import render
 from lab.settings import Host, Settings
 
-PACKAGES = "docker-compose docker.io podman tmux"
+# Before Debian 13, docker.io includes the command line client.
+_CLIENT = "" if os.environ.get("LAB_DEBIAN") in ("11", "12") else " docker-cli"
+PACKAGES = f"docker-compose docker.io{_CLIENT} podman tmux"
 """What a lab's hosts need for this, see LAB_PACKAGES."""
 
-# systemd-nspawn mounts the cgroup hierarchy read-only, and containers need groups of their own. The image has a shell
-# for entrypoint scripts, and what somebody needs who has taken over the container.
-_ENGINE = """
-set -eu
-mkdir --parents /etc/systemd/system/docker.service.d
-cat > /etc/systemd/system/docker.service.d/lab.conf <<'UNIT'
+# systemd-nspawn mounts the cgroup hierarchy read-only, and containers need groups of their own.
+_CGROUPS = """
+cat > /etc/systemd/system/writable-cgroups.service <<'UNIT'
+[Unit]
+Before=docker.service podman-restart.service
+
 [Service]
-ExecStartPre=/bin/sh -c 'for path in /sys/fs/cgroup /sys/fs/cgroup/*/; do mount -o remount,bind,rw $path; done; true'
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c 'for path in /sys/fs/cgroup /sys/fs/cgroup/*/; do mount -o remount,bind,rw $path; done; true'
+
+[Install]
+WantedBy=multi-user.target
 UNIT
+systemctl enable --quiet --now writable-cgroups.service
+"""
+# The image has a shell for entrypoint scripts, and what somebody needs who has taken over the container.
+_ENGINE = """
+# /proc/sys is read-only too, so Docker 26 cannot disable IPv6 in a container.
+mkdir --parents /etc/systemd/system/docker.service.d
+printf '[Service]\\nEnvironment=DOCKER_ALLOW_IPV6_ON_IPV4_INTERFACE=1\\n' \\
+    > /etc/systemd/system/docker.service.d/lab.conf
+systemctl daemon-reload
 systemctl enable --quiet --now containerd.service docker.socket docker.service
 mkdir --parents /root/image/usr/bin /root/image/tmp /root/image/bin /root/image/lib /root/image/lib64
 cp @binary@ /root/image/usr/bin/evnode
@@ -65,28 +82,33 @@ systemctl enable --quiet podman-restart.service podman.service podman.socket
 cp @binary@ /root/image/usr/bin/evnode
 tar --create --directory=/root/image . | podman import - sequencer:1
 """
-# A unit that is written anew at each boot, and makes a new container at each start.
+# Quadlet generates a unit at each boot, which creates a new container at each start. The lab's image masks all
+# generators. Podman 4.3 of Debian 12 has no Quadlet, and podman-restart.service starts the container there.
 _QUADLET = """
-mkdir --parents /etc/containers/systemd /etc/systemd/system-generators
-cat > /etc/systemd/system-generators/quadlet <<'SCRIPT'
-#!/bin/sh
-cp /etc/containers/systemd/sequencer.service "$1"
-SCRIPT
-chmod +x /etc/systemd/system-generators/quadlet
-cat > /etc/containers/systemd/sequencer.service <<'UNIT'
+COMMAND="/usr/bin/evnode start --home=/root/.chain --evnode.node.aggregator=true \\
+    --evnode.signer.passphrase_file=/root/.chain/passphrase @application@"
+if [ ! -e /usr/libexec/podman/quadlet ]; then
+    podman run --detach --name=sequencer --restart=always --network=host --volume=seqdata:/root/.chain \\
+        sequencer:1 $COMMAND
+    exit
+fi
+rm /etc/systemd/system-generators/podman-system-generator
+mkdir --parents /etc/containers/systemd
+cat > /etc/containers/systemd/sequencer.container <<UNIT
+[Unit]
+After=writable-cgroups.service
+
+[Container]
+Image=localhost/sequencer:1
+Network=host
+Volume=seqdata:/root/.chain
+Exec=$COMMAND
+
 [Service]
-Type=notify
-NotifyAccess=all
-Delegate=yes
-KillMode=mixed
-Environment=PODMAN_SYSTEMD_UNIT=%n
-ExecStartPre=/bin/sh -c 'for path in /sys/fs/cgroup /sys/fs/cgroup/*/; do mount -o remount,bind,rw $$path; done; true'
-ExecStart=/usr/bin/podman run --name=systemd-sequencer --replace --rm --cgroups=split \\
-    --sdnotify=conmon --detach --network=host --volume=seqdata:/root/.chain --label=PODMAN_SYSTEMD_UNIT=%n \\
-    sequencer:1 /usr/bin/evnode start --home=/root/.chain --evnode.node.aggregator=true \\
-    --evnode.signer.passphrase_file=/root/.chain/passphrase @application@
-ExecStop=/usr/bin/podman rm --force --ignore systemd-sequencer
 Restart=always
+
+[Install]
+WantedBy=multi-user.target
 UNIT
 systemctl daemon-reload
 systemctl start sequencer
@@ -123,8 +145,8 @@ def into_container(lab: Settings) -> None:
 
 
 def into_podman(lab: Settings) -> None:
-    """Have it run alone in a container of Podman, in a unit as Quadlet makes it."""
-    _move(lab, _PODMAN + HOME_IN_VOLUME.replace("docker", "podman") + _QUADLET)
+    """Have it run alone in a container of Podman, in a unit that Quadlet generates."""
+    _move(lab, _CGROUPS + _PODMAN + HOME_IN_VOLUME.replace("docker", "podman") + _QUADLET)
 
 
 def into_terminal_of_account(lab: Settings) -> None:
@@ -149,7 +171,7 @@ def into_engine(lab: Settings, script: str, names: Mapping[str, str], image: str
     with network.inside(lab.hosts[0].netns_path):
         # Docker does not start without, and the host itself cannot write it.
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1", encoding="ascii")
-    _move(lab, _ENGINE + image + _IMPORT + script, names)
+    _move(lab, _CGROUPS + _ENGINE + image + _IMPORT + script, names)
 
 
 def _move(lab: Settings, script: str, names: Mapping[str, str] | None = None) -> None:

@@ -125,8 +125,9 @@
 - way: docker restart, and a restart policy
   without_unit: compose
   does: |
-    docker update --restart=always chain_sequencer_1
-    docker restart chain_sequencer_1
+    old=$(docker ps --all --quiet --filter label=com.docker.compose.service=sequencer)
+    docker update --restart=always $old
+    docker restart $old
 - way: docker run with the same volume
   without_unit: compose
   does: |
@@ -146,7 +147,7 @@
   # Compose does not make those that depend on one that it cannot start, and the message of the undo says what to do.
   undo: |
     cd /srv/chain && docker-compose up --no-start
-    # Compose 1 puts it into another network while the client does not run.
+    # Compose 1 puts it into another network while the client does not run. Compose 2 uses other names.
     docker rm chain_translator_1 && docker create --name=chain_translator_1 --network=container:chain_execution_1 \
         --volume=/root/proxy.py:/proxy.py:ro --entrypoint=/usr/bin/python3 sequencer:1 /proxy.py 8545 8551 8645 8651 0.0.0.0
 - way: the old script in a terminal
