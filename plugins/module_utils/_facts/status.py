@@ -177,7 +177,7 @@ def collect(
         part("mode unit_active unit_since_s", lambda: _unit(str(questions.unit), run or _run))
         part("strays", lambda: {"strays": strays.find(str(questions.unit), run=run or _run)})
         if questions.protections and status["mode"] == "raft":
-            status["missing_protections"] = protections.find_missing(questions.unit, run=run or _run)
+            part("missing_protections", lambda: _protections(str(questions.unit), run or _run))
     if not questions.only_the_node:
         part("execution", lambda: {"execution": _execution(questions, heights, total, run or _run)})
     if questions.raft_address is not None:
@@ -291,6 +291,10 @@ def _unit(unit: str, run: Runner) -> dict[str, t.Any]:
     since = time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6 if micros else None
     mode = seen(CONFIG_DIR, unit, exists=facts.get("LoadState") != "not-found")
     return {"mode": mode, "unit_active": facts.get("ActiveState") == "active", "unit_since_s": since}
+
+
+def _protections(unit: str, run: Runner) -> dict[str, t.Any]:
+    return {"missing_protections": protections.find_missing(unit, run=run)}
 
 
 def _execution(questions: Questions, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:

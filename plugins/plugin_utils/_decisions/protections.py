@@ -23,7 +23,12 @@ _OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_clos
 
 def protections(inventory: Inventory) -> Protections:
     """Return the ``missing_protections`` of all members that could be read, and the same as ``lines``."""
-    wants_firewall = inventory.setting("evnode_close_raft_ports")
+    wants_firewall, statuses = inventory.setting("evnode_close_raft_ports"), inventory.statuses("status")
+    unchecked = [
+        f"WARNING: the protections of {name} could not be checked: {' '.join(reason.split())}"
+        for name, status in statuses.items()
+        if (reason := (status.get("reasons") or {}).get("missing_protections"))
+    ]
     missing: list[MissingProtection] = [
         {
             "member": name,
@@ -32,13 +37,13 @@ def protections(inventory: Inventory) -> Protections:
             "reason": " ".join(inventory.hide(entry["reason"]).split()),
             "remedy": entry["remedy"] + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
         }
-        for name, status in inventory.statuses("status").items()
+        for name, status in statuses.items()
         for entry in status.get("missing_protections") or []
         if wants_firewall or entry["protection"] != "raft-firewall"
     ]
     return {
         "missing_protections": missing,
-        "lines": [_describe(entry) for entry in missing],
+        "lines": [*map(_describe, missing), *unchecked],
         "stats": {"evnode_missing_protections": missing},
     }
 

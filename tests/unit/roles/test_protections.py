@@ -31,6 +31,7 @@ def test_the_closing_summary_lists_them(tmp_path: Path, close_raft_ports: bool, 
         "node-1": {"status": {"missing_protections": []}},
         "node-2": {"status": {"missing_protections": [NO_NFT, NO_SS]}},
         "node-3": {"unreachable": True},
+        "node-4": {"status": {"reasons": {"missing_protections": "nft did not end within 60 s"}}},
     }
     hosts = {name: {"ansible_connection": "local", "verification_status": result} for name, result in results.items()}
     group = {"hosts": hosts, "vars": {"evnode_close_raft_ports": close_raft_ports}}
@@ -41,7 +42,8 @@ def test_the_closing_summary_lists_them(tmp_path: Path, close_raft_ports: bool, 
     assert done.returncode == 0, done.stdout + done.stderr
     stages, _done, summary = done.stdout.partition("Done after")
     assert "WARNING" not in stages
-    assert [line.split(": ")[1] for line in summary.splitlines()[1:]] == expected
+    warnings = [line.split(": ")[1] for line in summary.splitlines()[1:]]
+    assert warnings == [*expected, "the protections of node-4 could not be checked"]
 
 
 def test_the_report_lists_them() -> None:
