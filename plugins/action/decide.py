@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible import context
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import DECISIONS, decide
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.visible import visible_data
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import secrets_hidden
@@ -50,8 +52,13 @@ class ActionModule(ActionBase):
             }
         )
         result["changed"] = False
-        given = {name: options[name] for name in ("needs", "uses", "values")}
-        inventory = Inventory(task_vars, self._task.tags, **given)
+        # Messages print the next command as it has to be typed where this run was started.
+        values = {
+            "commands": {"migrate": typed_command(), "remove": typed_command("remove")},
+            "has_extra_vars": bool(context.CLIARGS.get("extra_vars")),
+            **options["values"],
+        }
+        inventory = Inventory(task_vars, self._task.tags, needs=options["needs"], uses=options["uses"], values=values)
         with secrets_hidden(inventory):
             try:
                 decision: dict[str, t.Any] = decide(options["about"], inventory)
@@ -60,11 +67,11 @@ class ActionModule(ActionBase):
                 return result
         decision.update({key: inventory.hide(decision[key]) for key in _SHOWN & decision.keys()})
         if decision.get("warning"):
-            self._display.warning(f"Settings of an earlier release. {decision['warning']}")
+            self._display.warning(f"Deprecated settings: {decision['warning']}")
         if decision.get("lasting"):
             self._display.warning(
-                f"{' and '.join(decision['lasting'])} in the inventory would apply to every run, and is meant for one. "
-                "Remove it there, and give it with -e."
+                f"The inventory sets {' and '.join(decision['lasting'])}, which is meant for a single run but now "
+                "applies to every run. Remove it from the inventory and pass it with -e."
             )
         statistics = decision.pop("stats", None)
         if statistics:

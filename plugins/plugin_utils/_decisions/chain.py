@@ -103,7 +103,7 @@ def describe(inventory: Inventory) -> ChainFacts:
             membership = _members.membership_of(hosts, sequencer)
             obstacle = _members.regroup_obstacle(hosts, sequencer, gaps.left_out, len(membership))
             if obstacle:
-                raise ChainError(f"Refused, and nothing was changed: {obstacle}")
+                raise ChainError(f"Cannot change the members of the cluster: {obstacle} Nothing was changed.")
             taken_out = {node_id: membership[node_id] for node_id in gaps.left_out}
             chain.update({"state": "regroup", "old": running, "taken_out": taken_out})
         else:
@@ -148,7 +148,7 @@ def _producing(sequencer: str, profile: Profile, state: str) -> str:
         or any(problem["id"] == CHAIN_STALLED.id.replace("-", "_") for problem in profile.get("problems") or [])
     ):
         return ""
-    return f"{sequencer} makes blocks alone, its newest was {node['height']} when this run began."
+    return f"{sequencer} is the single sequencer. It was at height {node['height']} when this run started."
 
 
 def cluster(inventory: Inventory, number: int) -> Cluster:
@@ -188,8 +188,8 @@ def _refuse_a_limit(inventory: Inventory) -> None:
     limit = inventory.variable("ansible_limit")
     if limit is not None:
         raise ChainError(
-            f"Expected a run on all members, found --limit {limit}. Every stage compares members with each other; run "
-            "again without a limit, and choose a stage by its tag instead."
+            f"--limit {limit} is not supported, because every stage compares the members with each other. Run again "
+            "without --limit. To run only some stages, use --tags."
         )
 
 
@@ -202,8 +202,8 @@ def _refuse_different_settings(inventory: Inventory) -> None:
     differences = _members.settings_apart(settings, reference)
     if differences:
         raise ChainError(
-            f"Expected settings of the chain to be the same on every member; nothing was changed. "
-            f"{' '.join(differences)} Set them once, in group_vars/evnode_members.yml, and run again."
+            f"Some settings must be the same on all members, but differ. {' '.join(differences)} Set them once, in "
+            "group_vars/evnode_members.yml, and run again. Nothing was changed."
         )
 
 
@@ -221,8 +221,8 @@ def _refuse_member_count(inventory: Inventory, stages: AbstractSet[str], state: 
         return
     if count < 3 or count % 2 == 0:
         raise ChainError(
-            f"Expected an odd number of members from 3, found {count} in the inventory. Nothing was changed. Add or "
-            "remove a joiner, and run again."
+            f"A cluster needs an odd number of members, at least 3, but the inventory has {count}. Add or remove "
+            "hosts in evnode_joiners, and run again. Nothing was changed."
         )
 
 
@@ -234,8 +234,8 @@ def _refuse_unread_members(inventory: Inventory, stages: AbstractSet[str], unrea
     if unread:
         reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
         raise ChainError(
-            f"Not every member could be read, and nothing was changed: {reasons}. Mend this and run the same command "
-            "again."
+            f"Some members could not be queried: {reasons}. Fix this and run the same command again. Nothing was "
+            "changed."
         )
 
 
@@ -248,8 +248,8 @@ def _refuse_without_cluster(inventory: Inventory, stages: AbstractSet[str], stat
         actions = stages
     if actions:
         raise ChainError(
-            f"Expected a cluster for the tag {sorted(actions)[-1]}, found a single sequencer on {inventory.sequencer}. "
-            "Nothing was done, and nothing is wrong: --tags status shows how the members run."
+            f"--tags {sorted(actions)[-1]} needs a cluster, but {inventory.sequencer} runs as a single sequencer. "
+            "Nothing was changed. This is not a fault of the chain; --tags status shows the role of each host."
         )
 
 
@@ -260,8 +260,8 @@ def _refuse_a_healthy_member(wiped: str, host: Host) -> None:
     """
     if host.mode == "raft" and host.is_running and host.was_handed_over:
         raise ChainError(
-            f"Expected a member whose old machine is wiped in evnode_wiped, found {wiped}, which runs in the cluster. "
-            "Correct the name, or leave the setting out if that machine is back already. Nothing was changed."
+            f"evnode_wiped is {wiped}, but that member is running in the cluster. The setting is for a member whose "
+            "old host was wiped. Correct the name, or omit the setting if the host is back. Nothing was changed."
         )
 
 
@@ -296,9 +296,9 @@ def _seed_source(inventory: Inventory, chain: ChainFacts, hosts: Mapping[str, Ho
 def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts) -> None:
     if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == inventory.sequencer:
         raise ChainError(
-            "The tag prepare never stops the sequencer, and a copy of its store has to, for some seconds. Nothing was "
-            "changed. Set evnode_seed: follow, or use --tags preflight,plan,provision,secrets,peer_ids now, and --tags "
-            "sync when it may stop."
+            "--tags prepare never stops the sequencer, but copying its block store needs a few seconds of downtime. "
+            "Either set evnode_seed: follow, or run --tags preflight,plan,provision,secrets,peer_ids now and --tags "
+            "sync when downtime is acceptable. Nothing was changed."
         )
 
 

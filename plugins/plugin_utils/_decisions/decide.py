@@ -27,6 +27,7 @@ from .._settings.specs import specs
 from . import chain as _chain
 from . import outcome as _outcome
 from . import plan as _plan
+from . import plan_text as _plan_text
 from . import raft_ports as _raft_ports
 from . import running as _running
 from . import status_table as _status_table
@@ -165,28 +166,48 @@ def plan(inventory: Inventory) -> Planned:
     changed_parts = _plan.moved(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
     if changed_parts:
         raise DecisionError(
-            f"Expected the plan that was approved, {approved}, found {migration_plan.fingerprint}: it differs in "
-            f"{', '.join(changed_parts)}. Nothing was changed. Look at the plan again with --tags plan and "
-            "approve it anew."
+            f"The plan differs from the approved one in: {', '.join(changed_parts)}. Nothing was changed. Review it "
+            "with --tags plan and without evnode_approved_plan, then approve the new fingerprint. "
+            f"Approved: {approved}, current: {migration_plan.fingerprint}"
         )
     pauses: dict[str, PauseFacts] = {
         way: {"low": pause.low, "high": pause.high} for way, pause in migration_plan.pauses.items()
     }
+    settings = _chosen_settings(inventory)
+    text, shown = _format_plan(inventory, migration_plan, settings)
     return {
+        "text": text,
+        "shown": shown,
         "steps": migration_plan.steps,
         "failures": migration_plan.failures,
         "fingerprint": migration_plan.fingerprint,
         "idle_s": migration_plan.idle_s,
         "expected": migration_plan.expected,
-        "settings": _chosen_settings(inventory),
+        "settings": f"Your settings: {settings}.",
         "pauses": pauses,
         "approved": approved == migration_plan.fingerprint,
         "stats": {"evnode_approved_plan": migration_plan.fingerprint} if pauses else {},
     }
 
 
+def _format_plan(inventory: Inventory, migration_plan: _plan.Plan, settings: str) -> tuple[list[str], list[str]]:
+    """Return the whole plan and the lines to print: only the headline in a run that goes on to apply the plan."""
+    steps = [step for step in migration_plan.steps if step not in migration_plan.headline]
+    rows = [*migration_plan.rows, ["Your settings", settings]]
+    # Mask secrets first: one that is wrapped over two lines would not be recognized.
+    headline, rows, steps, failures = inventory.hide([migration_plan.headline, rows, steps, migration_plan.failures])
+    text = _plan_text.format_plan(headline, rows, steps, failures)
+    if inventory.everything and not inventory.variable("ansible_check_mode"):
+        return text, _plan_text.wrap_sentences(headline)
+    return text, text + _plan_text.format_next_command(
+        inventory.values["commands"]["migrate"],
+        migration_plan.fingerprint if migration_plan.pauses else None,
+        has_extra_vars=inventory.values["has_extra_vars"],
+    )
+
+
 def _chosen_settings(inventory: Inventory) -> str:
-    """Return a sentence with the settings that are not at their defaults.
+    """Return a list of the settings that are not at their defaults.
 
     A settings file under a name that Ansible does not read would go unnoticed otherwise.
     """
@@ -201,7 +222,7 @@ def _chosen_settings(inventory: Inventory) -> str:
             chosen.append(f"{name} ({len(value)})")
         else:
             chosen.append(f"{name} {mask_settings({name: value})[name]}")
-    return str(inventory.hide(f"Your settings: {', '.join(chosen) or 'none, all have their defaults'}."))
+    return str(inventory.hide(", ".join(chosen) or "none, all have their defaults"))
 
 
 def start(inventory: Inventory) -> None:
@@ -209,13 +230,14 @@ def start(inventory: Inventory) -> None:
     _refuse_without_node(inventory)
     chain, name = inventory.chain, inventory.sequencer
     if chain["outdated"]:
-        raise DecisionError(f"Refused, and nothing was changed: {chain['outdated']}")
+        raise DecisionError(f"{chain['outdated']} Nothing was changed.")
     if chain["state"] == "unknown":
         raise DecisionError(
-            f"Expected {name} to produce blocks, alone or in a cluster: all members are compared with it, and every "
-            f"way back leads to it. Found: {chain['unread'].get(name, 'it only follows the chain')}. Make it reachable "
-            "or put the host that produces into evnode_sequencer, and run again; --tags status shows the others "
-            "meanwhile. Nothing was changed."
+            f"{name} is not known to run as the sequencer or as a cluster member "
+            f"({chain['unread'].get(name, 'it only follows the chain')}). The host in evnode_sequencer is the "
+            "reference for all other members and the target of a rollback. Make it reachable, or put the host that "
+            "produces blocks into evnode_sequencer, and run again. --tags status shows the other members. Nothing was "
+            "changed."
         )
     if inventory.setting("evnode_approved_plan"):
         plan(inventory)
@@ -227,8 +249,8 @@ def _refuse_without_node(inventory: Inventory) -> None:
         # Without the unit, what the host runs is unknown.
         if problem["id"] in ("unit_missing", "not_evnode") and inventory.chain["state"] in ("single", "unknown"):
             raise DecisionError(
-                f"Expected the unit of the node that makes the blocks in evnode_service, found: {problem['found']}. "
-                "With --tags preflight it is named. Nothing was changed."
+                f"evnode_service is not the sequencer's systemd unit: {problem['found'].rstrip('.')}. Run --tags "
+                "preflight to find the right unit. Nothing was changed."
             )
 
 
@@ -254,7 +276,11 @@ def back(inventory: Inventory) -> HandoverEnd:
     ended = _ended(inventory, outcome)
     ended["sentence"] = _outcome.rollback_sentence(outcome, ended["receipt"])
     if outcome.verdict == "healthy":
-        ended["producing"] = f"{inventory.sequencer} makes blocks alone. {ended['short']}"
+        ended["producing"] = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['short']}"
+        # A change of members rolls back too, but then builds a new cluster.
+        if inventory.chain.get("state") != "regroup":
+            summary = f"{ended['producing']} {_leftover_keys_note(inventory)}".rstrip()
+            ended["stats"] = {**ended["stats"], "evnode_summary": summary}
         receipts = inventory.receipts("handover")
         statuses: dict[str, Status] = {
             name: {"mode": "single" if name == inventory.sequencer else "follower"} for name in results
@@ -264,6 +290,15 @@ def back(inventory: Inventory) -> HandoverEnd:
                 status["height"] = height
         ended["members"] = _status_table.members(statuses)
     return ended
+
+
+def _leftover_keys_note(inventory: Inventory) -> str:
+    if not inventory.joiners:
+        return ""
+    return (
+        f"The signing key is still on {', '.join(inventory.joiners)}. To remove it and the nodes from there, run "
+        f"{inventory.values['commands']['remove']}"
+    )
 
 
 def _with_names(inventory: Inventory, outcome: _outcome.Outcome) -> _outcome.Outcome:
@@ -279,7 +314,7 @@ def _ended(inventory: Inventory, outcome: _outcome.Outcome) -> HandoverEnd:
     """Return the outcome of a handover together with the receipt of the sequencer's host."""
     receipt = inventory.receipts("handover").get(inventory.sequencer) or {}
     summary, pause = _outcome.handover_summary(receipt), _outcome.pause_s(receipt)
-    short = f"No block was made for {pause:.1f} s, after block {outcome.height}." if pause is not None else summary
+    short = _outcome.describe_downtime(receipt) or summary
     statistics = {"evnode_summary": short, "evnode_last_block": outcome.height, "evnode_pause_s": pause}
     return {
         "verdict": outcome.verdict,
@@ -370,8 +405,8 @@ def rollback(inventory: Inventory) -> WayBack:
     if chain["lost"]:
         lost = ", ".join(chain["lost"])
         raise DecisionError(
-            f"Expected the configuration of every member, found none on {lost}: the way back needs it. Nothing was "
-            "changed. The plain command restores it; then run --tags rollback again."
+            f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
+            f"run {inventory.values['commands']['migrate']}, then run --tags rollback again."
         )
     statuses = inventory.statuses("status")
     floor = _outcome.highest(statuses, last_block)
@@ -382,7 +417,7 @@ def rollback(inventory: Inventory) -> WayBack:
     trust = str(inventory.setting("evnode_rollback_trust") or "")
     obstacle = _outcome.rollback_obstacle(results, last_block, inventory.sequencer, trust, chain["missing"])
     if obstacle:
-        raise DecisionError(f"Refused, and nothing was changed: {obstacle}")
+        raise DecisionError(f"Cannot roll back. {obstacle} Nothing was changed.")
     hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
     if hanging and not trust:
         raise DecisionError(hanging)
@@ -422,11 +457,13 @@ def outage(inventory: Inventory) -> Revived:
     # Every member had lost its configuration, and has one again that was made from the inventory.
     members = [names.get(node_id, node_id) for node_id in membership] or inventory.names
     decision = revival(reports, members)
-    reason = "another host is off" if inventory.chain.get("unread") else "fewer than a quorum of the members ran"
+    reason = (
+        "another host is unreachable" if inventory.chain.get("unread") else "too few members were running for a quorum"
+    )
     sentences = [f"Started {', '.join(decision.start)}, because {reason}."] if decision.start else []
     if decision.reason:
-        awaited = f" {decision.awaited} has to come back first." if decision.awaited else ""
-        sentences.append(f"Left stopped: {decision.reason}.{awaited}")
+        awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""
+        sentences.append(f"Some members were left stopped: {decision.reason}.{awaited}")
     return {"start": list(decision.start), "sentence": " ".join(sentences)}
 
 
@@ -440,10 +477,11 @@ def status(inventory: Inventory) -> Asked:
     }
     members, peers = _status_table.members(statuses), _status_table.full_node_peers(statuses, inventory.addresses)
     lines = _status_table.table(members) + ([f"p2p.peers for other full nodes of the chain: {peers}"] if peers else [])
+    standstill_reason = _status_table.standstill(statuses, inventory.values["commands"]["migrate"])
     return {
         "members": members,
         "lines": lines,
-        "standstill": "" if inventory.variable("ansible_limit") else _status_table.standstill(statuses),
+        "standstill": "" if inventory.variable("ansible_limit") else standstill_reason,
         "producing": _status_table.producing(members),
     }
 
@@ -546,9 +584,8 @@ def decide(about: str, inventory: Inventory) -> dict[str, object]:
     ]
     if missing:
         raise DecisionError(
-            f"Expected the results {', '.join(inventory.needs.values())} before deciding about {about}, found no "
-            f"{', '.join(missing)} on any member. Choose stages by their tags, without --start-at-task; nothing was "
-            "changed by this task."
+            f"This task ({about}) needs the results of earlier tasks, but no member has {', '.join(missing)}. Select "
+            "stages with --tags instead of --start-at-task. This task changed nothing."
         )
     return dict(DECISIONS[about](inventory) or {})
 

@@ -57,17 +57,17 @@ def handover_outcome(receipts: Mapping[str, Registered | None], sequencer: str, 
             healthy.append(name)
         else:
             problem = receipt.get("problem") or receipt.get("reason")
-            stragglers[name] = str(reason_of(receipts.get(name)) or problem or f"is at {receipt.get('height')}")
+            stragglers[name] = str(reason_of(receipts.get(name)) or problem or f"is at height {receipt.get('height')}")
     if len(healthy) >= required:
         return Outcome("healthy", height, digest, healthy, stragglers, "")
     reasons = "; ".join(f"{name}: {why}" for name, why in stragglers.items())
     return Outcome(
-        "unhealthy", height, digest, healthy, stragglers, f"not enough members hold block {_next(height)}: {reasons}"
+        "unhealthy", height, digest, healthy, stragglers, f"too few members have block {_next(height)}: {reasons}"
     )
 
 
 def _why_silent(result: Registered | None) -> str:
-    return reason_of(result) or str((result or {}).get("msg") or "left no receipt")
+    return reason_of(result) or str((result or {}).get("msg") or "reported no result")
 
 
 def _next(height: int | None) -> int | str:
@@ -110,29 +110,33 @@ def rollback_obstacle(
             ""
             if trust == sequencer
             else (
-                f"expected the host that is to produce alone in evnode_rollback_trust, found {trust}; the group "
-                f"evnode_sequencer names {sequencer}. Put the host whose store counts into both."
+                f"evnode_rollback_trust is {trust}, but the host in the group evnode_sequencer is {sequencer}. Set "
+                "both to the host whose block store you want to keep."
             )
         )
     advice = (
-        f"Bring every member back and run again, or say with -e evnode_rollback_trust={sequencer} that the store of "
-        f"{sequencer} counts, whatever the others hold."
+        f"Bring all members back and run again, or pass -e evnode_rollback_trust={sequencer} to continue from the "
+        f"block store of {sequencer}, at the risk of losing blocks that only other members have."
     )
     total = len(statuses) + len(left_out)
     if len(left_out) >= quorum(total):
         return (
-            f"{', '.join(left_out)} of the cluster are not in the inventory. They are a quorum of its {total} members, "
-            f"so they may hold blocks that no other has. {advice}"
+            f"{', '.join(left_out)} are missing from the inventory. They are a quorum of the cluster's {total} "
+            f"members, so they may have blocks that no other member has. {advice}"
         )
     silent = {name: reason for name, result in statuses.items() if (reason := reason_of(result))}
     if silent:
         reasons = "; ".join(f"{name} {why}" for name, why in sorted(silent.items()))
-        return f"A member that could not be read may hold blocks that no other has: {reasons}. {advice}"
+        return f"A member that could not be queried may have blocks that no other member has: {reasons}. {advice}"
     member_statuses: dict[str, Status | None] = {
         name: (result or {}).get("status") for name, result in statuses.items()
     }
     differing = _other_histories(member_statuses, last_block or {})
-    return f"The members hold different histories. {'; '.join(differing)}. {advice}" if differing else ""
+    return (
+        f"The members have different blocks at the same height (a fork). {'; '.join(differing)}. {advice}"
+        if differing
+        else ""
+    )
 
 
 def _other_histories(statuses: Mapping[str, Status | None], last_block: LastBlock) -> list[str]:
@@ -144,12 +148,10 @@ def _other_histories(statuses: Mapping[str, Status | None], last_block: LastBloc
         expected_hash = str(last_block.get("hash") or "") if height == last_block.get("n") else ""
         expected_hash = expected_hash or Counter(hashes_at_height.values()).most_common(1)[0][0]
         source = (
-            "is in the receipt of the handover"
-            if height == last_block.get("n") and last_block.get("hash")
-            else "is on the others"
+            "the cutover recorded" if height == last_block.get("n") and last_block.get("hash") else "other members have"
         )
         differences += [
-            f"{name}: block {height} is {block_hash} there and {expected_hash} {source}"
+            f"{name}: block {height} has hash {block_hash}, but {source} {expected_hash}"
             for name, block_hash in sorted(hashes_at_height.items())
             if block_hash != expected_hash
         ]
@@ -202,32 +204,42 @@ def pause_s(receipt: Receipt) -> float | None:
     return None if last is None or first is None else (int(first) - int(last)) / 1e9
 
 
+def describe_downtime(receipt: Receipt) -> str | None:
+    """Return the downtime of a handover, and for how long clients were refused if that is longer; None if unknown."""
+    downtime_s = pause_s(receipt)
+    if downtime_s is None:
+        return None
+    refused_s = (receipt.get("parts") or {}).get("clients_refused_s") or 0
+    clients = f" Clients were refused for {refused_s:.1f} s." if round(refused_s, 1) > round(downtime_s, 1) else ""
+    return f"Downtime: {downtime_s:.1f} s after block {receipt.get('n')}.{clients}"
+
+
 def handover_summary(receipt: Receipt) -> str:
     """Return a readable summary of a receipt: the last block, the pause and the duration of each part."""
     if not receipt:
-        return "The sequencer's host left no receipt of the handover."
+        return "The sequencer's host reported no result of the handover."
     if receipt.get("outcome") != "committed":
-        return f"Called off before the commit: {receipt.get('reason') or 'no reason was recorded'}."
+        return f"Aborted before the commit: {receipt.get('reason') or 'no reason was recorded'}."
     number, pause = receipt.get("n"), pause_s(receipt)
-    lines = [f"The chain stopped after block {number} ({receipt.get('hash')}) and went on with {_next(number)}."]
+    lines = [f"Block production stopped after block {number} ({receipt.get('hash')}) and resumed at {_next(number)}."]
     if pause is not None:
-        lines.append(f"No block was made for {pause:.1f} s.")
+        lines.append(f"Downtime: {pause:.1f} s.")
     parts = receipt.get("parts") or {}
     durations = [f"{label} {parts[key]:.2f} s" for key, label in PARTS if isinstance(parts.get(key), (int, float))]
     if durations:
-        lines.append("Parts: " + ", ".join(durations) + ".")
+        lines.append("Phases: " + ", ".join(durations) + ".")
     return " ".join(lines)
 
 
 def _advice(receipt: Receipt, command: str) -> str:
     """Return for how long no block was made in a handover that was called off, and whether repeating it can help."""
     gap, repeats = receipt.get("gap_s"), int(receipt.get("repeats") or 0)
-    sentences = [] if gap is None else [f"The longest time without a block was {gap:.1f} s."]
+    sentences = [] if gap is None else [f"Downtime: {gap:.1f} s."]
     if repeats:
-        times = "the last handover" if repeats == 1 else f"the last {repeats} handovers"
-        sentences.append(f"This has ended {times} too, so repeating does not help: mend it first.")
+        times = "the previous attempt" if repeats == 1 else f"the previous {repeats} attempts"
+        sentences.append(f"The same problem aborted {times}. Fix it before you run the command again.")
     else:
-        sentences.append(f"To try again, run {command}.")
+        sentences.append(f"To retry, run {command}.")
     return " ".join(sentences)
 
 
@@ -238,31 +250,36 @@ def cutover_sentence(outcome: Outcome, receipt: Receipt) -> str:
     """
     if outcome.verdict == "aborted" and outcome.healthy:
         return (
-            f"Called off, the single sequencer produces as before: {outcome.reason}. "
+            f"Cutover aborted: {outcome.reason}. The single sequencer produces blocks as before. "
             f"{_advice(receipt, 'the same command again')}"
         )
     if outcome.verdict == "aborted":
         return (
-            f"Called off before the commit, and the sequencer's host has seen no new block since: {outcome.reason}. "
-            "The log of its node says why; once it makes blocks, run the same command again."
+            f"Cutover aborted before the commit: {outcome.reason}. The sequencer's host has seen no new block since. "
+            "Check the log of its node. Once it produces blocks, run the same command again."
         )
     if outcome.verdict == "unknown":
         return (
-            f"The sequencer's host left no receipt ({outcome.reason}), so it is not known whether the cutover was "
-            "committed. Make it reachable and run the same command again: it finishes the job or says what to do."
+            f"It is unknown whether the cutover was committed: there is no result from the sequencer's host "
+            f"({outcome.reason}). Make that host reachable and run the same command again. It will finish the "
+            "migration or tell you what to do."
         )
-    return f"The cluster made no block in time ({outcome.reason})." if outcome.verdict == "unhealthy" else ""
+    return (
+        f"The cluster produced no block before the timeout ({outcome.reason})."
+        if outcome.verdict == "unhealthy"
+        else ""
+    )
 
 
 def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
     """Return the closing message of a way back that did not succeed."""
     if back.verdict in ("unhealthy", "unknown"):
         return (
-            f"The sequencer's host did not show a new block ({back.reason}). Look at it with --tags status, and run "
-            "--tags rollback again."
+            f"The sequencer's host reported no new block after the rollback ({back.reason}). Check it with --tags "
+            "status, then run --tags rollback again."
         )
-    produces = "which produces" if back.healthy else "and the sequencer's host has seen no new block since"
+    produces = "which is producing blocks" if back.healthy else "but the sequencer's host has seen no new block since"
     return (
-        f"The way back was called off, and the members went back into the cluster, {produces}: {back.reason}. "
+        f"Rollback aborted: {back.reason}. The members rejoined the cluster, {produces}. "
         f"{_advice(receipt, '--tags rollback again')}"
     )

@@ -89,6 +89,12 @@ _LONG_S = 120.0
 _UNITS = (("days", 86400), ("h", 3600), ("min", 60), ("s", 1))
 # If the journal does not show the last block, the node has to start once more to report it.
 _TO_CLUSTER_UNLOGGED = (1.2, 5.0)
+# What causes the downtime, by key of ``Plan.pauses``.
+_DOWNTIME_CAUSES = {
+    "to the single sequencer": "the rollback",
+    "to a checkpoint of the store": "the checkpoint",
+    "to the cluster": "the cutover",
+}
 
 
 class Pause(t.NamedTuple):
@@ -101,9 +107,12 @@ class Pause(t.NamedTuple):
 class Plan(t.NamedTuple):
     """``steps`` in order, one sentence each, ``pauses`` by their purpose, and ``fingerprint``.
 
-    ``failures``: what happens to the chain if something fails, in the order of the steps.
+    ``failures``: what happens to the chain if something fails, in the order of the steps. ``headline``: sentences on
+    what the run does and its downtime. ``rows``: label and value of each row of the table.
     """
 
+    headline: list[str]
+    rows: list[list[str]]
     steps: list[str]
     pauses: dict[str, Pause]
     failures: list[str]
@@ -112,10 +121,17 @@ class Plan(t.NamedTuple):
 
     @property
     def expected(self) -> list[str]:
-        lines = [f"Expected downtime on the way {way}: {low} to {high} s." for way, (low, high) in self.pauses.items()]
-        if self.pauses and self.idle_s:
-            lines.append(f"Without transactions a lazy chain makes its next block after {self.idle_s:g} s, as always.")
-        return lines
+        lines = [
+            f"Expected downtime for {_DOWNTIME_CAUSES[way]}: {low} to {high} s."
+            for way, (low, high) in self.pauses.items()
+        ]
+        return lines + _lazy_note(self.pauses, self.idle_s)
+
+
+def _lazy_note(pauses: Mapping[str, Pause], idle_s: float) -> list[str]:
+    if not pauses or not idle_s:
+        return []
+    return [f"In lazy mode, without transactions, the next block follows after {idle_s:g} s as usual."]
 
 
 def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> Plan:
@@ -134,7 +150,15 @@ def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> 
         takes, starts = (_TO_CLUSTER, 1) if profile.get("logs_blocks", True) else (_TO_CLUSTER_UNLOGGED, 2)
         pauses["to the cluster"] = expected_pause(profile, takes, float(options.get("rtt_max_ms") or 0), starts)
     idle_s = float(profile.get("longest_interval_s") or 0) if is_lazy(profile) else 0
-    return Plan(steps, pauses, failures(members) if pauses else [], fingerprint(profile, members, options), idle_s)
+    return Plan(
+        headline=_headline(members, options, pauses) + _lazy_note(pauses, idle_s),
+        rows=_table_rows(profile, members, options),
+        steps=steps,
+        pauses=pauses,
+        failures=failures(members) if pauses else [],
+        fingerprint=fingerprint(profile, members, options),
+        idle_s=idle_s,
+    )
 
 
 def chosen_seed(setting: str, profile: Profile, client_unit: str) -> str:
@@ -165,13 +189,14 @@ def _copying_s(profile: Profile, options: Options, joiners: int) -> float:
 
 def failures(members: Sequence[MemberFacts]) -> list[str]:
     """Return what happens to the chain if a run fails or its controller dies, before, at and after the cutover."""
-    source = next((member["name"] for member in members if member.get("sequencer")), "the sequencer")
-    needed = quorum(len(members))
+    source, needed = _sequencer_name(members), quorum(len(members))
     return [
-        f"Before the cutover: {source} goes on as it is. Run again, or leave it: the joiners only follow.",
-        f"Up to the point of no return: {source}'s own host starts the single sequencer again, whoever else is gone.",
-        f"After it: {needed} of {len(members)} members go on as the cluster. This run takes back one without a block, "
-        "--tags rollback any other, and keeps every block.",
+        f"If the run fails before the cutover, {source} keeps producing blocks. Run it again, or leave the new members "
+        "running as full nodes.",
+        f"If the cutover fails before its commit, {source} resumes as the single sequencer by itself, even if the "
+        "controller and all other hosts are lost.",
+        f"After the commit, {needed} of {len(members)} members suffice. If they produce no block, this run rolls back.",
+        "Later, --tags rollback returns to a single sequencer. A rollback keeps every block.",
     ]
 
 
@@ -223,93 +248,175 @@ def accepted_transactions(profile: Profile, source: str, intake_ports: Sequence[
     closed = ", ".join(map(str, intake_ports or profile.get("client_ports") or []))
     if closed:
         return (
-            f"Clients: refused at TCP port {closed} of all members for some blocks before the stop, until all that "
-            f"{source} has accepted is in a block."
+            f"Refused on TCP port {closed} of all members from a few blocks before the cutover, so that every "
+            f"transaction that {source} has accepted gets into a block."
         )
     if profile.get("execution"):
-        return f"Clients: {source}'s execution client keeps what it has accepted for the blocks that {source} makes."
+        return f"Pending transactions stay in the execution client on {source}, until {source} produces blocks again."
     return (
-        f"Clients: what {source} has accepted and not put into a block is lost when it stops. To have their ports "
-        "closed before that, set evnode_intake_ports."
+        f"Pending transactions on {source} are lost when it stops. To drain them first, list the client ports in "
+        "evnode_intake_ports."
     )
 
 
-def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: Options) -> list[str]:
-    """Return what a run will do, in order, one sentence a step, with the point of no return marked."""
-    if options.get("state") == "cluster":
-        steps = ["Already migrated: every member runs in Raft mode. Only settings that have changed are applied."]
-        if options.get("wiped"):
-            steps.append(
-                f"{options['wiped']} is a member again. Leave evnode_wiped out from now on: it would speak for the "
-                "next machine of that name too."
+def _sequencer_name(members: Sequence[MemberFacts]) -> str:
+    return next((member["name"] for member in members if member.get("sequencer")), "the sequencer")
+
+
+def _joining(members: Sequence[MemberFacts], options: Options) -> Sequence[str]:
+    return options.get("joining", [member["name"] for member in members if not member.get("sequencer")])
+
+
+def _is_prepared(members: Sequence[MemberFacts], options: Options) -> bool:
+    """Tell whether all new members already follow the chain."""
+    return {*_joining(members, options)} <= {*(options.get("following") or [])}
+
+
+def _headline(members: Sequence[MemberFacts], options: Options, pauses: Mapping[str, Pause]) -> list[str]:
+    state, source = options.get("state"), _sequencer_name(members)
+    if state == "cluster":
+        return _cluster_steps(options)
+    if state == "committed":
+        return ["The cutover is already committed. Start the members that are not running in Raft mode."]
+    if state == "replace":
+        downtime = "No downtime is expected."
+        if options.get("seed") == "copy":
+            downtime = (
+                f"Expect a short downtime only if {options.get('seed_from') or source}, which stops for a checkpoint, "
+                "is the leader or is needed for a quorum."
             )
-        return steps
-    source = next((member["name"] for member in members if member.get("sequencer")), "the sequencer")
-    joining = options.get("joining") or [member["name"] for member in members if not member.get("sequencer")]
-    names = ", ".join(map(str, joining))
+        return [f"Replace the lost host of {', '.join(_joining(members, options))}.", downtime]
+    action = f"Migrate {source} to a {len(members)}-member Raft cluster."
+    if state == "regroup":
+        action = f"Replace the running cluster with a new {len(members)}-member Raft cluster."
+    spans = [
+        f"{low} to {high} s" + (f" for {_DOWNTIME_CAUSES[way]}" if len(pauses) > 1 else "")
+        for way, (low, high) in pauses.items()
+    ]
+    return [action, f"Expected downtime: {', then '.join(spans)}."] if spans else [action]
+
+
+def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Options) -> list[list[str]]:
+    state, source, joining = options.get("state"), _sequencer_name(members), _joining(members, options)
+    if state in ("cluster", "committed"):
+        return []
+    hosts = {member["name"]: f"{member['name']} ({member.get('address')})" for member in members}
+    rows = {
+        "Sequencer" if state == "single" else "Members": ", ".join(
+            host for name, host in hosts.items() if name not in joining
+        ),
+        "New members": ", ".join(host for name, host in hosts.items() if name in joining),
+    }
+    if state == "regroup":
+        rows["Changes"] = " ".join(options["apart"])
+    if not _is_prepared(members, options):
+        root_owns = " (environment files: root)" if profile.get("environment_files") else ""
+        files = ", ".join(entry["path"] for entry in secret_files(profile))
+        rows["Service"] = (
+            f"{profile.get('unit')}.service, account {profile.get('user')}, binary {profile.get('binary')} as on "
+            f"{source}"
+        )
+        rows["Files"] = f"{files}; mode 0600, owner {profile.get('user')}{root_owns}"
+        rows |= _sync_rows(profile, source, len(joining), options)
+    if state != "replace":
+        timings = "".join(f", {key} {value}" for key, value in (options.get("timings") or {}).items())
+        rows["Raft"] = f"port {options.get('raft_port')}{timings} (timeouts apply once a member has restarted)"
+        rows["Directories"] = f"{CONFIG_DIR}/{profile.get('unit')}/raft, {options.get('raft_dir')}"
+        intake_ports = (options.get("choices") or {}).get("intake_ports") or []
+        rows["Clients"] = accepted_transactions(profile, source, intake_ports)
+    return [[label, value] for label, value in rows.items() if value]
+
+
+def _sync_rows(profile: Profile, source: str, joiners: int, options: Options) -> dict[str, str]:
+    """Return how the new members get the chain data, how long the other method would take, and their resources."""
+    stored, clients = options.get("store_bytes"), options.get("client_bytes")
+    store_size = f" ({size(float(stored))} each)" if stored else ""
+    following = f"at least {_duration(_following_s(profile))}"
+    copying = f"about {_duration(_copying_s(profile, options, joiners))}"
+    if options.get("seed") == "copy":
+        client_data = f" and the execution client's data ({size(float(clients))} each)" if clients else ""
+        rows = {
+            "Sync": f"copy the block store{store_size}{client_data}, {copying}",
+            "Checkpoint": f"{size(float(options.get('checkpoint_bytes') or 0))} of disk on "
+            f"{options.get('seed_from') or source}, until all new members have the data",
+            "Alternative": f"fetch all blocks, {following} (evnode_seed: follow)",
+        }
+    else:
+        setting = "evnode_seed: copy"
+        if options.get("state") == "replace":
+            setting = "-e evnode_seed=copy -e evnode_seed_from=FOLLOWER; causes downtime in a 3-member cluster"
+        rows = {
+            "Sync": f"fetch all blocks{store_size}, {following}, no downtime",
+            "Alternative": f"copy the block store, {copying} ({setting})",
+        }
+    disk, memory, used = options.get("free_disk"), options.get("free_memory"), options.get("node_memory")
+    if disk and memory and used:
+        rows["Resources"] = (
+            f"{size(disk)} of disk and {size(memory)} of memory free on each new member; the node on {source} uses "
+            f"{size(used)} of memory"
+        )
+    return rows
+
+
+def _cluster_steps(options: Options) -> list[str]:
+    steps = ["Already migrated: all members run in Raft mode. Only changed settings are applied."]
+    if options.get("wiped"):
+        steps.append(
+            f"{options['wiped']} is a member again. Stop passing evnode_wiped, or it will also apply to the next host "
+            "with that name."
+        )
+    return steps
+
+
+def _preparation_steps(members: Sequence[MemberFacts], options: Options) -> list[str]:
+    if not _joining(members, options):
+        return []
+    if _is_prepared(members, options):
+        return ["Update the new members. They are already prepared and follow the chain."]
+    sync = "Sync the new members as full nodes. Block production continues."
+    if options.get("seed") == "copy":
+        sync = (
+            "Copy the block store to the new members while block production continues. Stop "
+            f"{options.get('seed_from') or _sequencer_name(members)} once for a checkpoint of the latest changes, then "
+            "start the new members as full nodes."
+        )
+    return [
+        "Install the account, the binary and the unit on the new members (no start yet).",
+        *filter(None, [options.get("new_clients")]),
+        "Copy the keys, the genesis and the other files listed above to the new members.",
+        sync,
+    ]
+
+
+def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: Options) -> list[str]:
+    """Return what a run will do, in order."""
+    if options.get("state") == "cluster":
+        return _cluster_steps(options)
     if options.get("state") == "committed":
         for_members = {
             "restore the configuration that another tool has removed, and start the node": options.get("lost"),
-            "start as a member of the cluster that was made before": options.get("waiting"),
+            "start as a member of the existing cluster": options.get("waiting"),
         }
         return [f"{', '.join(members)}: {step}." for step, members in for_members.items() if members]
-    unit = f"{profile.get('unit')}.service"
-    files = ", ".join(entry["path"] for entry in secret_files(profile))
-    owner = f"{profile.get('user')}, of environment files root" if profile.get("environment_files") else "the account"
-    stored, clients = options.get("store_bytes"), options.get("client_bytes")
-    large = f" ({size(float(stored))} each)" if stored else ""
-    both = f"{large} and of the data of the execution client ({size(float(clients))} each)" if clients else large
-    following = f"{_duration(_following_s(profile))} or more"
-    copying = f"about {_duration(_copying_s(profile, options, len(joining)))}"
-    copy_from = "evnode_seed: copy"
-    if options.get("state") == "replace":
-        copy_from = "-e evnode_seed=copy -e evnode_seed_from=FOLLOWER, which stops the chain with three members"
-    seeds = {
-        "follow": f"fetch the chain{large} as full nodes, while it goes on. This takes {following}, a copy of the "
-        f"store ({copy_from}) {copying}",
-        "copy": f"get a copy of the store{both} while the chain goes on, and follow then. This takes {copying}, "
-        f"fetching all blocks (evnode_seed: follow) {following}. "
-        f"{options.get('seed_from') or source} stops once for a checkpoint of what has changed meanwhile, which takes "
-        f"{size(float(options.get('checkpoint_bytes') or 0))} on its disk until all have it",
-    }
-    disk, memory, used = options.get("free_disk"), options.get("free_memory"), options.get("node_memory")
-    if disk and memory and used:
-        room = (
-            f". Free on each of them: {size(disk)} of disk, {size(memory)} of memory; {source}'s node uses {size(used)}"
-        )
-    else:
-        room = ""
-    steps = [
-        f"New machines ({names}): account {profile.get('user')}, {profile.get('binary')} as on {source}, and {unit}, "
-        "which cannot start yet.",
-        *filter(None, [options.get("new_clients")]),
-        f"New machines: keys and genesis, {files} (mode 0600, owner {owner}).",
-        f"New machines: {seeds[str(options.get('seed', 'follow'))]}{room}.",
-    ]
-    if {*joining} <= {*(options.get("following") or [])}:
-        steps = [f"New machines ({names}): prepared already. They follow the chain, and get what has changed since."]
+    source, steps = _sequencer_name(members), _preparation_steps(members, options)
     if options.get("state") == "replace":
         steps.append(
-            f"{names}: take its old place in the cluster, once a quorum of the others holds the whole Raft log. "
-            "Blocks are made all the time."
+            f"Rejoin {', '.join(_joining(members, options))} to the cluster, once a quorum of the other members has "
+            "the complete Raft log. Block production continues."
         )
         return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]
     if options.get("state") == "regroup":
         steps.append(
-            f"Members of the cluster that runs: leave it after one last block, and follow; {source} goes on alone. The "
-            "membership of a cluster cannot be changed, so other members are a new cluster. "
-            + " ".join(options["apart"])
+            f"Roll back to {source} as the single sequencer after one last block; the other members become full "
+            "nodes. The membership of a running cluster cannot be changed."
         )
-    timings = "".join(f", {key} {value}" for key, value in (options.get("timings") or {}).items())
-    reached = ", ".join(f"{member['name']} at {member.get('address')}" for member in members)
     steps += [
-        f"All members ({reached}): configuration and membership of the cluster, beside what runs, in {CONFIG_DIR}/"
-        f"{profile.get('unit')}/raft and {options.get('raft_dir')} (port "
-        f"{options.get('raft_port')}{timings} once each has restarted).",
-        f"{source}: a drop-in beside {unit}, with which one link tells how it starts. It goes on as before.",
-        accepted_transactions(profile, source, (options.get("choices") or {}).get("intake_ports") or []),
-        f"{source}: stop after one last block. All members prove that they hold the same one.",
-        f"{source}: POINT OF NO RETURN, one rename turns that link. Before it, {source} produces again by itself.",
-        "All members: start together, make the next block, compare blocks and hashes; followers restart one by one.",
+        "Write the Raft configuration and membership on all members (not active yet).",
+        f"Add a systemd drop-in to {profile.get('unit')}.service on {source} (no restart). With it, a symlink selects "
+        "the mode in which the node starts.",
+        f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "
+        "the symlink in one rename.",
+        "Start all members together, wait for the next block, and compare block hashes.",
+        "Restart the followers one at a time.",
     ]
     return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]

@@ -24,11 +24,12 @@ def restart_steps(inventory: Inventory) -> list[str]:
     leaders = [name for name, status in inventory.statuses("before").items() if (status or {}).get("leader")]
     order = [name for name in inventory.names if name not in leaders] + leaders
     program = str(inventory.setting("evnode_program") or "")
-    what = f"with the program {program}" if program else "with the settings of the inventory"
-    boots = ", and its host boots" if inventory.setting("evnode_reboot") else ""
+    what = f"with the binary {program}" if program else "with the settings from the inventory"
+    boots = ", rebooting each host" if inventory.setting("evnode_reboot") else ""
     return [
-        f"{', '.join(order)}: restart one after the other, {what}{boots}, each once all others are level.",
-        f"{order[-1]} leads, so another member has to take over from it. {_pause(inventory, _TO_ANOTHER)}",
+        f"Restart {', '.join(order)} one at a time, {what}{boots}. Each restart waits until all other members are in "
+        "sync.",
+        f"{order[-1]} is the leader, so its restart transfers leadership. {_pause(inventory, _TO_ANOTHER)}",
     ]
 
 
@@ -36,11 +37,11 @@ def rollback_steps(inventory: Inventory) -> list[str]:
     """Return the steps of ``--tags rollback``, with the expected pause."""
     others = ", ".join(name for name in inventory.names if name != inventory.sequencer)
     return [
-        f"{others}: leave the cluster after one last block, and follow the chain as full nodes.",
-        f"{inventory.sequencer}: makes the next block alone. {_pause(inventory, TO_SINGLE)}",
+        f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
+        f"{inventory.sequencer} will continue as the single sequencer. {_pause(inventory, TO_SINGLE)}",
     ]
 
 
 def _pause(inventory: Inventory, takes: Sequence[float]) -> str:
     low, high = expected_pause(inventory.chain["sequencer"], (takes[0], takes[1]))
-    return f"Expected time without a block: {low} to {high} s."
+    return f"Expected downtime: {low} to {high} s."

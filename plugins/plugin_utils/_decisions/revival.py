@@ -60,18 +60,21 @@ def revival(reports: Sequence[Report], members: Sequence[str]) -> Revival:
     if not stopped:
         return Revival(())
     if alone := [report.name for report in reports if _produces_alone(report)]:
-        return Revival((), f"{' and '.join(alone)} produces alone, or would: no member of a cluster may run beside it")
+        names = " and ".join(alone)
+        return Revival((), f"{names} is set up as a single sequencer, so starting a member could cause a split brain")
     acting = [report for report in reports if report.name in members and report.runs and report.mode == "raft"]
     needed = quorum(len(members))
     refused = {report.name: why for report in stopped if (why := _why_stopped(report, reports))}
     # Members that run are no quorum yet: a start can give an older state among them the votes that it lacks.
     outdated = {report.name: why for report in acting if (why := next(_outdated(report, reports), ""))}
     if len(acting) < needed and outdated:
-        return Revival((), f"{_listed(outdated)}. Stop it before another member starts", _newest(reports, members))
+        return Revival(
+            (), f"{_listed(outdated)}. Stop that node before you start another member", _newest(reports, members)
+        )
     start = tuple(report.name for report in stopped if report.name not in refused)
     if len(acting) + len(start) >= needed:
         return Revival(start, _listed(refused))
-    reason = f"a quorum is {needed} of {len(members)} members, and {len(acting) + len(start)} can run"
+    reason = f"a quorum is {needed} of {len(members)} members, but only {len(acting) + len(start)} can run"
     return Revival((), "; ".join(filter(None, [reason, _listed(refused)])), _newest(reports, members))
 
 
@@ -93,13 +96,13 @@ def _outdated(report: Report, reports: Sequence[Report]) -> Iterator[str]:
     """Yield the signs that the state of a member is older than one that it had before."""
     newest = max(other.cluster for other in reports)
     if report.cluster != newest:
-        yield f"belongs to cluster {report.cluster}, and the newest one is {newest}"
+        yield f"belongs to cluster {report.cluster}, but the current cluster is {newest}"
     if not report.log:
         yield "has an empty Raft log"
     for other in reports:
         recorded = other.recorded.get(report.name, 0) if other.cluster == newest else 0
         if report.log < recorded:
-            yield f"has a Raft log that ends at entry {report.log}; {other.name} has recorded entry {recorded} of it"
+            yield f"has an outdated Raft log: it ends at entry {report.log}, but {other.name} saw it reach {recorded}"
 
 
 def _newest(reports: Sequence[Report], members: Sequence[str]) -> str:

@@ -36,9 +36,9 @@ def replace(inventory: Inventory) -> Level:
     holders, lagging = _level(inventory)
     if len(holders) < quorum:
         raise RunningError(
-            f"Expected {quorum} other members to hold the whole Raft log before a blank one joins: beside members that "
-            f"lag it could sign blocks again. Found {len(holders)}; not level: {_named(lagging)}. {joining} was not "
-            "started. Wait until they have caught up, or mend them, and run again."
+            f"{joining} was not started: {quorum} other members must have the complete Raft log first, and the number "
+            f"that do is {len(holders)}. Not in sync: {_named(lagging)}. An empty member could form a quorum with "
+            "lagging ones and double-sign blocks. Wait until they have caught up, or fix them, and run again."
         )
     return {"holders": holders}
 
@@ -52,8 +52,9 @@ def margin(inventory: Inventory) -> Level:
     holders, lagging = _level(inventory)
     if len(holders) <= inventory.chain["cluster"]["quorum"]:
         raise RunningError(
-            f"Expected more than a quorum of members to be level, so that the leader may fail, found {len(holders)} of "
-            f"{len(inventory.names)}; not level: {_named(lagging)}. Nothing was done. Mend them, and run again."
+            f"Stopping the leader would leave no quorum of members in sync (in sync now: {len(holders)} of "
+            f"{len(inventory.names)}). Not in sync: {_named(lagging)}. Nothing was changed. Fix these members, and run "
+            "again."
         )
     return {"holders": holders, "leader": _leader(inventory)}
 
@@ -68,8 +69,8 @@ def lead(inventory: Inventory) -> Level:
     level_others = [name for name in holders if name != leader]
     if successor != leader and (successor in lagging or len(level_others) < quorum):
         raise RunningError(
-            f"Expected {successor} and a quorum of the members beside {leader} to be level, so that blocks are made "
-            f"without it; not level: {_named(lagging)}. {leader} still leads. Mend them, and run again."
+            f"Cannot transfer leadership: {successor} must be in sync, and so must a quorum that does not include "
+            f"{leader}. Not in sync: {_named(lagging)}. {leader} still leads. Fix these members, and run again."
         )
     return {"leader": leader, "successor": successor}
 
@@ -78,7 +79,8 @@ def _leader(inventory: Inventory) -> str:
     leaders = [name for name, status in inventory.statuses("level").items() if status.get("leader")]
     if len(leaders) != 1:
         raise RunningError(
-            f"Expected one member to lead, found {', '.join(leaders) or 'none'}. Nothing was done. Run again."
+            f"The cluster does not have exactly one leader (leaders: {', '.join(leaders) or 'none'}). An election may "
+            "be in progress. Nothing was changed. Run again."
         )
     return leaders[0]
 
@@ -91,8 +93,8 @@ def others(inventory: Inventory) -> None:
     # A member without a role does not count for the quorum, and its restart may restore it.
     if lagging and inventory.statuses("level")[member].get("raft"):
         raise RunningError(
-            f"Expected all other members to be level before {member} restarts; not level: {_named(lagging)}. {member} "
-            "was not restarted. Mend them, and run again."
+            f"{member} was not restarted, because all other members must be in sync first. Not in sync: "
+            f"{_named(lagging)}. Fix these members, and run again."
         )
 
 
@@ -121,14 +123,14 @@ def _named(lagging: Mapping[str, str]) -> str:
 def _lag(status: Status, raft_index: int, height: int) -> str:
     """Return what a member lacks to be level, empty if it is level."""
     if not status.get("raft") or not status.get("raft_index"):
-        return "no answer of a member"
+        return "does not respond as a Raft member"
     if status["raft_index"] < raft_index:
         return f"Raft index {status['raft_index']} of {raft_index}"
     if (status.get("height") or 0) < height - MAX_LAG:
         return f"height {status['height']} of {height}"
     client = status.get("execution")
     if client is None:
-        return "no answer of its execution client" if "execution" in (status.get("reasons") or {}) else ""
+        return "execution client does not respond" if "execution" in (status.get("reasons") or {}) else ""
     return f"execution client at height {client['height']} of {height}" if client["height"] < height - MAX_LAG else ""
 
 
@@ -139,8 +141,8 @@ def restarted(inventory: Inventory) -> Sentence:
     since = [time for height, time in times.items() if int(height) >= begin]
     longest_s = max((later - earlier for earlier, later in pairwise(since)), default=0) / 1e9
     program = str(inventory.setting("evnode_program") or "")
-    what = f"the program {program}" if program else "the settings of the inventory"
-    return {"sentence": f"Every member runs with {what}. The longest time without a block was {longest_s:.1f} s."}
+    what = f"the binary {program}" if program else "the settings from the inventory"
+    return {"sentence": f"All members run with {what}. Longest gap between blocks: {longest_s:.1f} s."}
 
 
 def drill(inventory: Inventory) -> Drilled:
@@ -154,8 +156,8 @@ def drill(inventory: Inventory) -> Drilled:
     times = {int(height): time / 1e9 for height, time in block_times(inventory.statuses("after")).items()}
     if last not in times:
         raise RunningError(
-            f"Expected to read all blocks since {last}, the last one before the fault, found those from "
-            f"{min(times, default=0)} on: it is unknown for how long no block was made. Run the drill again"
+            f"Cannot measure the downtime: the last block before the fault is {last}, but only the blocks from "
+            f"{min(times, default=0)} on were read. Run the drill again."
         )
     since = [time for height, time in times.items() if height >= last]
     leaders = {
@@ -170,7 +172,8 @@ def drill(inventory: Inventory) -> Drilled:
     }
     faults = [*inventory.values["earlier"], fault]
     lines = [
-        f"{one['led']} {one['kind']}: no block for {one['pause_s']:.1f} s, then {one['leads']} led" for one in faults
+        f"{one['led']} {one['kind']}: downtime {one['pause_s']:.1f} s, leader afterwards {one['leads']}"
+        for one in faults
     ]
     waits = _waits(inventory)
     return {
@@ -191,8 +194,8 @@ def _waits(inventory: Inventory) -> str:
     def span(shortest_ms: float) -> str:
         return f"{shortest_ms / 1000:g} to {shortest_ms / 500:g} s"
 
-    text = f"Followers waited {span(now_ms)} before they replaced a silent leader."
+    text = f"Followers waited {span(now_ms)} for an unresponsive leader before they started an election."
     if now_ms <= final_ms:
         return text
     # The drill has ended the node whose lease needed the longer time-outs.
-    return f"{text} Run the plain command: it shortens that to {span(final_ms)}."
+    return f"{text} To shorten this to {span(final_ms)}, run {inventory.values['commands']['migrate']}"

@@ -48,25 +48,30 @@ def members(statuses: Mapping[str, Status]) -> list[StatusRow]:
         outside = makers_of_blocks(status) if name == without_unit else []
         if outside:
             trouble = [
-                f"its node runs {running_as(node)}; --tags preflight says how it gets a unit" for node in outside
+                f"its node runs {running_as(node)}; run --tags preflight to see how to move it to a systemd unit"
+                for node in outside
             ]
         else:
-            trouble = [f"MAY BE A SECOND WRITER: {sentence}" for sentence in writers.get(name, [])]
+            trouble = [f"POSSIBLE SPLIT BRAIN: {sentence}" for sentence in writers.get(name, [])]
             trouble += [
-                f"looks like a node, and cannot read the signer: {sentence}" for sentence in other_nodes.get(name, [])
+                f"another process looks like a node, but cannot read the signing key: {sentence}"
+                for sentence in other_nodes.get(name, [])
             ]
         if beside := _cluster_beside(name, statuses):
             trouble.insert(0, beside)
         if client.get("syncing"):
-            trouble.append("its execution client fetches blocks from peers, and not from its node")
+            trouble.append("its execution client is syncing from peers instead of from its node")
         if client and tip - client["height"] > MAX_LAG:
-            trouble.append(f"its execution client is {tip - client['height']} blocks behind, so it cannot make blocks")
+            trouble.append(
+                f"its execution client is {tip - client['height']} blocks behind, so it cannot produce blocks"
+            )
         if "execution" in (status.get("reasons") or {}) and height is not None:
-            trouble.append(f"its execution client gives no answer: {status['reasons']['execution']}")
+            trouble.append(f"its execution client does not respond: {status['reasons']['execution']}")
         if status.get("raft") and "raft_index" in (status.get("reasons") or {}):
-            trouble.append(f"Raft does not answer there, so it counts for no quorum: {status['reasons']['raft_index']}")
+            reason = status["reasons"]["raft_index"]
+            trouble.append(f"Raft does not respond, so this member does not count towards the quorum: {reason}")
         for fork in (status.get("history") or {}).get("forks") or []:
-            trouble.append(f"the chain goes on with another block {fork['height']} than it has; see --tags verify")
+            trouble.append(f"has an orphaned block at height {fork['height']}; run --tags verify for details")
         if height is None and status.get("mode") != "absent" and not outside:
             reasons = status.get("reasons") or {}
             trouble.append(str(reasons.get("start") or reasons.get("height") or "no answer"))
@@ -95,8 +100,8 @@ def _cluster_beside(name: str, statuses: Mapping[str, Status]) -> str:
         return ""
     verb = "is in a cluster" if len(members) == 1 else "are in a cluster"
     return (
-        f"MAKES SECOND BLOCKS: it runs as a single sequencer, and {', '.join(members)} {verb}. Stop its unit at once; "
-        "--tags preflight says how it becomes a member again"
+        f"SPLIT BRAIN: it runs as a single sequencer while {', '.join(members)} {verb}. Stop its unit immediately, "
+        "then run --tags preflight to see how to make it a member again"
     )
 
 
@@ -106,27 +111,33 @@ def producing(rows: Sequence[StatusRow]) -> str:
     if len(makers) != 1:
         return ""
     (row,) = makers
-    role = "leads the cluster" if row["role"] == "leader" else "makes blocks alone"
-    return f"{row['member']} {role}, its newest block is {row['height']}."
+    role = "is the leader" if row["role"] == "leader" else "is the single sequencer"
+    return f"{row['member']} {role}, at height {row['height']}."
 
 
-def standstill(statuses: Mapping[str, Status]) -> str:
-    """Return why no member can be seen to make blocks: none answers, too few run, or none leads; empty if one may."""
+def standstill(statuses: Mapping[str, Status], command: str) -> str:
+    """Return why no member can be seen to make blocks: none answers, too few run, or none leads; empty if one may.
+
+    ``command``: the command that runs the playbook without tags.
+    """
     answers = {name: status or {} for name, status in statuses.items()}
     if not any(status.keys() - {"reasons"} for status in answers.values()):
-        return "No member could be asked, so it is not known whether the chain goes on."
+        return "No member could be queried, so it is unknown whether blocks are being produced."
     members = [name for name, status in answers.items() if status.get("mode") in ("raft", "lost")]
     if not members and not any(status.get("unit_active") or makers_of_blocks(status) for status in answers.values()):
-        return "The chain stands still: no node runs on a member that answers. Start the unit of the sequencer."
+        return "Block production has stopped: no node is running on any reachable host. Start the sequencer's unit."
     if not members or any(status.get("leader") for status in answers.values()):
         return ""
     running = [name for name in members if answers[name].get("unit_active")]
     needed = quorum(len(answers))
     if len(running) >= needed:
-        return f"No member leads, although {len(running)} of {len(answers)} run. An election takes some seconds."
+        return (
+            f"There is no leader, although {len(running)} of {len(answers)} members are running. An election takes a "
+            "few seconds."
+        )
     return (
-        f"The chain stands still: {len(running)} of {len(answers)} members run, and {needed} are needed. The plain "
-        "command starts those that are stopped, and gives them back what another tool has changed."
+        f"Block production has stopped: {len(running)} of {len(answers)} members are running, but a quorum is "
+        f"{needed}. To start the stopped members and restore files that another tool has changed, run {command}"
     )
 
 

@@ -1,5 +1,5 @@
 ---
-- name: Make the plan
+- name: Build the plan
   evnode.sequencer_ha.decide:
     about: plan
     needs: { chain: discovery_chain }
@@ -11,12 +11,7 @@
   run_once: true
   register: plan_made
 
-- name: Show what will be changed
+- name: Show the plan
   ansible.builtin.debug:
-    msg: "{{ plan_made.steps + plan_made.failures + [plan_made.settings] + plan_words }}"
-  vars:
-    plan_words: >-
-      {{ [] if not plan_made.pauses else plan_made.expected +
-         ['Every file before and after: the same command with --check --diff.',
-          'To allow exactly this plan: evnode_approved_plan=' ~ plan_made.fingerprint] }}
+    msg: "{{ plan_made.shown }}"
   run_once: true

@@ -22,6 +22,7 @@ from jinja2.nativetypes import NativeEnvironment
 from ansible_collections.evnode.sequencer_ha.plugins.action import decide, host_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import plan as planning
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import DECISIONS
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.rules import RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
 
@@ -111,8 +112,8 @@ def test_a_decision_that_is_unknown_or_lacks_its_inputs_is_refused() -> None:
     with pytest.raises(AnsibleError, match="value of about must be one of"):
         decided("everything", {})
     hosts = selves(node_1=PROFILE, node_2={}, node_3={})
-    assert "found no preflight_host, preflight_trips on any member" in preflight(hosts)["msg"]
-    assert "found no discovery_chain" in decided("plan", hosts)["msg"]
+    assert "no member has preflight_host, preflight_trips." in preflight(hosts)["msg"]
+    assert "no member has discovery_chain" in decided("plan", hosts)["msg"]
 
 
 def test_a_chain_with_one_sequencer_gets_its_first_cluster() -> None:
@@ -171,7 +172,7 @@ def test_only_a_lost_machine_is_called_wiped(handed_over: bool) -> None:
     for tags in (["all"], ["preflight", "plan"]):
         chain = decided("chain", hosts, ansible_run_tags=tags)
         if handed_over:
-            assert "found node-3, which runs in the cluster" in chain["msg"]
+            assert "is node-3, but that member is running in the cluster" in chain["msg"]
         else:
             assert chain["state"] == "cluster"
     assert decided("chain", hosts, ansible_run_tags=["rollback"])["state"] == "cluster"
@@ -285,8 +286,8 @@ def test_a_blank_member_joins_only_beside_a_quorum_that_is_level(second: t.Any, 
     decision = decided("replace", hosts, discovery_chain={**CHAIN, "joining": ["node-3"]})
     assert decision.get("holders") == holders
     if holders is None:
-        assert "Expected 2 other members to hold the whole Raft log" in decision["msg"]
-        assert "not level: node-2 (" in decision["msg"] and "node-3 was not started" in decision["msg"]
+        assert "2 other members must have the complete Raft log" in decision["msg"]
+        assert "Not in sync: node-2 (" in decision["msg"] and "node-3 was not started" in decision["msg"]
 
 
 def test_members_of_a_fast_chain_are_level_though_they_are_asked_one_after_the_other() -> None:
@@ -298,7 +299,7 @@ def test_members_of_a_fast_chain_are_level_though_they_are_asked_one_after_the_o
     assert decided("margin", hosts, discovery_chain=CHAIN)["holders"] == NAMES
     hosts["node-3"]["verification_level"]["status"]["raft_index"] = 1029
     refused = decided("margin", hosts, discovery_chain=CHAIN)["msg"]
-    assert "found 2 of 3; not level: node-3 (Raft index 1029 of 1030). Nothing was done" in refused
+    assert "2 of 3). Not in sync: node-3 (Raft index 1029 of 1030). Nothing was changed" in refused
 
 
 @pytest.mark.parametrize(
@@ -307,7 +308,7 @@ def test_members_of_a_fast_chain_are_level_though_they_are_asked_one_after_the_o
         ({"height": 396}, None),
         ({"height": 200}, "height 200 of 400"),
         ({"execution": {"height": 200}}, "execution client at height 200 of 400"),
-        ({"execution": None, "reasons": {"execution": "no answer"}}, "no answer of its execution client"),
+        ({"execution": None, "reasons": {"execution": "no answer"}}, "execution client does not respond"),
     ],
     ids=["level", "its node lags", "its client lags", "its client is silent"],
 )
@@ -316,7 +317,7 @@ def test_a_member_is_level_only_with_its_node_and_its_execution_client(change: t
     hosts = {"node-1": read_twice(leader=True), "node-2": read_twice(), "node-3": read_twice(**change)}
     decision = decided("margin", hosts, discovery_chain=CHAIN)
     assert (lag is None) == ("holders" in decision)
-    assert lag is None or f"found 2 of 3; not level: node-3 ({lag}). Nothing was done" in decision["msg"]
+    assert lag is None or f"2 of 3). Not in sync: node-3 ({lag}). Nothing was changed" in decision["msg"]
 
 
 @pytest.mark.parametrize(
@@ -328,7 +329,8 @@ def test_a_member_restarts_only_while_all_others_are_level(member: str, raft: bo
     hosts = {"node-1": read_twice(raft=raft), "node-2": read_twice(), "node-3": read_twice(height=200)}
     decision = decided("others", hosts, discovery_chain=CHAIN, restart_member=member)
     assert decision.get("failed", False) is refused
-    assert not refused or "not level: node-3 (height 200 of 400). node-1 was not restarted" in decision["msg"]
+    assert not refused or "Not in sync: node-3 (height 200 of 400)" in decision["msg"]
+    assert not refused or decision["msg"].startswith("node-1 was not restarted")
 
 
 @pytest.mark.parametrize(
@@ -354,19 +356,19 @@ def test_only_a_member_that_can_make_blocks_takes_the_leadership(
     }
     decision = decided("lead", hosts, discovery_chain=CHAIN)
     assert (decision.get("leader"), decision.get("successor")) == (("node-1", successor) if allowed else (None, None))
-    assert allowed or f"not level: {lagging[0]} (height 200 of 400). node-1 still leads" in decision["msg"]
+    assert allowed or f"Not in sync: {lagging[0]} (height 200 of 400). node-1 still leads" in decision["msg"]
 
 
 @pytest.mark.parametrize(
     ("leaders", "refusal"),
-    [(["node-2"], None), ([], "found none."), (["node-1", "node-3"], "found node-1, node-3.")],
+    [(["node-2"], None), ([], "none"), (["node-1", "node-3"], "node-1, node-3")],
     ids=["one", "none", "two"],
 )
 def test_a_drill_begins_where_one_member_leads(leaders: list[str], refusal: str | None) -> None:
     hosts = {name: read_twice(leader=name in leaders) for name in NAMES}
     decision = decided("margin", hosts, discovery_chain=CHAIN)
     assert decision.get("leader") == (None if refusal else leaders[0])
-    assert refusal is None or f"Expected one member to lead, {refusal} Nothing was done" in decision["msg"]
+    assert refusal is None or re.search(rf"one leader \(leaders: {refusal}\).* Nothing was changed", decision["msg"])
 
 
 def drilled(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str, t.Any]:
@@ -386,21 +388,21 @@ def drilled(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str, t.Any]
 def test_a_drill_reads_all_blocks_since_the_fault(first_read: int, pause: float | None) -> None:
     decision = drilled(first_read)
     assert decision.get("longest_s") == pause
-    assert pause or "Expected to read all blocks since 100" in decision["msg"]
+    assert pause or "the last block before the fault is 100" in decision["msg"]
 
 
 def test_a_drill_tells_how_long_followers_wait_and_whether_a_plain_run_shortens_it() -> None:
-    assert drilled()["lines"][-1] == "Followers waited 0.35 to 0.7 s before they replaced a silent leader."
+    cause = "for an unresponsive leader before they started an election."
+    assert drilled()["lines"][-1] == f"Followers waited 0.35 to 0.7 s {cause}"
     assert drilled(heartbeat_ms=2000)["lines"][-1] == (
-        "Followers waited 2 to 4 s before they replaced a silent leader. Run the plain command: it shortens that to "
-        "0.7 to 1.4 s."
+        f"Followers waited 2 to 4 s {cause} To shorten this to 0.7 to 1.4 s, run {typed_command()}"
     )
 
 
 def test_a_quorum_cannot_be_taken_out() -> None:
     five = {**RAFT, "membership": {f"node-{number}": f"10.0.0.{number}:5001" for number in (1, 6, 7, 8, 9)}}
     refused = decided("chain", selves(node_1=five, node_2={"mode": "absent"}, node_3={"mode": "absent"}))
-    assert refused["failed"] and "Refused, and nothing was changed: node-6, node-7, node-8" in refused["msg"]
+    assert refused["failed"] and "Cannot change the members of the cluster: node-6, node-7, node-8" in refused["msg"]
 
 
 @pytest.mark.parametrize(
@@ -413,7 +415,7 @@ def test_no_cutover_makes_a_cluster_of_a_number_that_preflight_refuses(tags: dic
     groups = members(count)
     hosts = selves(node_1=PROFILE, node_2={}, node_3={}, node_4={})
     refused = decided("chain", hosts, groups=groups, **tags)
-    assert refused["failed"] and f"odd number of members from 3, found {count}" in refused["msg"]
+    assert refused["failed"] and f"odd number of members, at least 3, but the inventory has {count}" in refused["msg"]
     # Preflight says it with all else that it finds.
     assert decided("chain", hosts, groups=groups)["state"] == "single"
 
@@ -421,7 +423,7 @@ def test_no_cutover_makes_a_cluster_of_a_number_that_preflight_refuses(tags: dic
 def test_nor_does_a_change_of_members() -> None:
     hosts = selves(node_1=RAFT, node_2=RAFT, node_3=RAFT, node_4={"mode": "absent"})
     refused = decided("chain", hosts, groups=members(4), ansible_run_tags=["cutover"])
-    assert refused["failed"] and "odd number of members from 3, found 4" in refused["msg"]
+    assert refused["failed"] and "odd number of members, at least 3, but the inventory has 4" in refused["msg"]
     assert decided("chain", hosts, groups=members(4), ansible_run_tags=["status"])["state"] == "committed"
 
 
@@ -504,8 +506,8 @@ def test_every_result_that_decisions_need_is_registered_by_a_task() -> None:
 def test_an_action_for_a_cluster_does_not_advise_to_make_one(tag: str) -> None:
     hosts = selves(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
     refused = decided("chain", hosts, ansible_run_tags=[tag])["msg"]
-    assert refused.startswith(f"Expected a cluster for the tag {tag}, found a single sequencer on node-1. Nothing was")
-    assert "plain command" not in refused
+    assert refused.startswith(f"--tags {tag} needs a cluster, but node-1 runs as a single sequencer. Nothing was")
+    assert typed_command() not in refused and "without tags" not in refused
     for tags in (["status"], ["cutover", "verify"], ["status", "verify"]):
         assert decided("chain", hosts, ansible_run_tags=tags)["state"] == "single"
 
@@ -640,7 +642,7 @@ def test_every_setting_has_rules() -> None:
 def test_there_is_no_plan_for_a_unit_without_a_node(about: str) -> None:
     problem = {"id": "unit_missing", "found": "systemd knows no unit evnode.service", "remedy": ""}
     hosts = selves(node_1={**PROFILE, "mode": "absent", "problems": [problem]}, node_2={}, node_3={})
-    assert "found: systemd knows no unit evnode.service" in decided(about, hosts, **chain_of(hosts))["msg"]
+    assert "unit: systemd knows no unit evnode.service" in decided(about, hosts, **chain_of(hosts))["msg"]
 
 
 def status(height: int, **more: t.Any) -> dict[str, t.Any]:
@@ -688,7 +690,7 @@ def test_verify_fails_where_the_leader_makes_no_block(interval_s: float, earlier
 
 def test_a_later_job_is_told_of_the_pause_too() -> None:
     hosts = {name: verified(6, leader=name == "node-1") for name in NAMES}
-    handover = {"short": "No block was made for 2.0 s, after block 5."}
+    handover = {"short": "Downtime: 2.0 s after block 5."}
     for outcome in ({}, {"raft_bootstrap_outcome": handover}):
         found = decided("verify", hosts, **outcome)
         summary = " ".join([found["producing"], *([handover["short"]] if outcome else [])])
@@ -699,16 +701,16 @@ def test_what_later_jobs_are_told_is_plain_text() -> None:
     receipt = {"outcome": "aborted", "reason": "no way\x1b[2K\udce9"}
     hosts = {"node-1": {"raft_bootstrap_handover": {"receipt": receipt}}}
     told = decided("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"]["data"]
-    assert told["evnode_summary"] == r"Called off before the commit: no way\x1b[2K\xe9."
+    assert told["evnode_summary"] == r"Aborted before the commit: no way\x1b[2K\xe9."
 
 
 def test_a_run_that_left_a_cluster_first_names_both_pauses() -> None:
     times = {"405": 0, "406": 25e8}
     receipt = {"outcome": "committed", "healthy": True, "n": 405, "hash": "aa", "block_time_ns": times}
     hosts = {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name in NAMES}
-    way_back = {"pause_s": 17.7, "short": "No block was made for 17.7 s, after block 389."}
+    way_back = {"pause_s": 17.7, "short": "Downtime: 17.7 s after block 389."}
     decision = decided("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}}, rollback_outcome=way_back)
-    both = "No block was made for 17.7 s, after block 389. No block was made for 2.5 s, after block 405."
+    both = "Downtime: 17.7 s after block 389. Downtime: 2.5 s after block 405."
     assert decision["short"] == decision["ansible_stats"]["data"]["evnode_summary"] == both
 
 
@@ -767,7 +769,7 @@ def test_a_way_back_is_refused_where_somebody_may_hold_more() -> None:
         hosts[name]["rollback_status"] = {"status": status(6), "receipt": {}}
     assert decided("rollback", hosts, **chain)["floor"] == 6
     hosts["node-3"]["rollback_status"] = {"unreachable": True, "msg": "gone"}
-    assert "Refused, and nothing was changed" in decided("rollback", hosts, **chain)["msg"]
+    assert re.fullmatch(r"Cannot roll back\..* Nothing was changed\.", decided("rollback", hosts, **chain)["msg"])
     # The cluster of this very run has made nothing that could be lost with it.
     assert decided("rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
 

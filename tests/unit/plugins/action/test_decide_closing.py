@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import typing as t
 
+import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import report
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from tests.unit.plugins.action.test_decide import NAMES, ROOT, decided, verified
 
 
@@ -52,3 +54,25 @@ def test_an_idle_lazy_chain_is_not_reported_as_stalled() -> None:
     )
     assert "30 s old" in stalled and "30 s old" not in lazy
     assert lazy.startswith("node-1 ") and lazy.endswith("3 of 3 members respond.")
+
+
+def handover(**parts: float) -> dict[str, dict[str, t.Any]]:
+    receipt = {"outcome": "committed", "healthy": True, "n": 5, "block_time_ns": {"5": 0, "6": 2e9}, "parts": parts}
+    return {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name in NAMES}
+
+
+@pytest.mark.parametrize(("refused_s", "clients"), [(9.8, " Clients were refused for 9.8 s."), (2.04, ""), (1.0, "")])
+def test_refused_clients_are_mentioned_if_that_took_longer_than_the_downtime(refused_s: float, clients: str) -> None:
+    cutover = decided("cutover", handover(clients_refused_s=refused_s), discovery_chain={"cluster": {"quorum": 2}})
+    assert cutover["ansible_stats"]["data"]["evnode_summary"] == f"Downtime: 2.0 s after block 5.{clients}"
+
+
+def test_a_rollback_says_where_the_signing_key_still_is() -> None:
+    rollback, change_of_members = (
+        decided("back", handover(), discovery_chain={"state": state, "acting": NAMES, "cluster": {}})["ansible_stats"]
+        for state in ("cluster", "regroup")
+    )
+    summary = rollback["data"]["evnode_summary"]
+    assert "Downtime: 2.0 s after block 5. The signing key is still on node-2, node-3." in summary
+    assert summary.endswith(typed_command("remove"))
+    assert change_of_members["data"]["evnode_summary"] == "Downtime: 2.0 s after block 5."

@@ -100,7 +100,8 @@ def outage(found: dict[str, t.Any] = RAFT, **reports: dict[str, t.Any]) -> dict[
 
 def test_a_stopped_member_starts_while_another_host_is_off() -> None:
     decision = outage(node_1={}, node_2={"runs": True})
-    assert (decision["start"], decision["sentence"]) == (["node-1"], "Started node-1, because another host is off.")
+    assert decision["start"] == ["node-1"]
+    assert decision["sentence"] == "Started node-1, because another host is unreachable."
 
 
 def test_members_that_had_all_lost_their_files_start_together() -> None:
@@ -110,6 +111,6 @@ def test_members_that_had_all_lost_their_files_start_together() -> None:
 def test_a_member_whose_log_was_longer_stays_stopped_and_the_host_to_wait_for_is_named() -> None:
     decision = outage(node_2={}, node_3={"recorded": {"node-1": 120, "node-2": 100}})
     assert decision["start"] == []
-    assert "node-3 has recorded entry 100" in decision["sentence"]
-    assert decision["sentence"].endswith("node-1 has to come back first.")
+    assert "node-3 saw it reach 100" in decision["sentence"]
+    assert decision["sentence"].endswith("Bring node-1 back first.")
     assert set(MEMBERSHIP) == set(NAMES)

@@ -46,7 +46,9 @@ def test_less_than_a_quorum_is_unhealthy():
     receipts = {name: receipt(healthy=name in MEMBERS[:2], height=10) for name in MEMBERS}
     outcome = _outcome.handover_outcome(receipts, "node-1", 3)
     assert outcome.verdict == "unhealthy"
-    assert outcome.reason == "not enough members hold block 11: node-3: is at 10; node-4: is at 10; node-5: is at 10"
+    assert outcome.reason == (
+        "too few members have block 11: node-3: is at height 10; node-4: is at height 10; node-5: is at height 10"
+    )
 
 
 def test_the_sequencers_host_alone_says_whether_it_was_committed():
@@ -70,8 +72,8 @@ def test_the_sequencers_host_alone_says_whether_it_was_committed():
     [
         (running(b10="h10", b11="h11"), ""),
         ({"unreachable": True, "msg": "timed out"}, "node-4 was unreachable: timed out"),
-        (running(b10="h10", b11="x11"), "node-4: block 11 is x11 there and h11 is on the others"),
-        (running(b10="x10", b11="h11"), "node-4: block 10 is x10 there and h10 is in the receipt of the handover"),
+        (running(b10="h10", b11="x11"), "node-4: block 11 has hash x11, but other members have h11"),
+        (running(b10="x10", b11="h11"), "node-4: block 10 has hash x10, but the cutover recorded h10"),
     ],
 )
 def test_what_stands_in_the_way_is_known_before_anything_is_stopped(told, words):
@@ -84,7 +86,7 @@ def test_the_operators_word_counts_for_the_host_that_is_to_produce():
     live = {"node-1": running(), "node-2": GONE}
     assert _outcome.rollback_obstacle(live, FREEZE, "node-1", "node-1") == ""
     refused = _outcome.rollback_obstacle(live, FREEZE, "node-1", "node-2")
-    assert "found node-2; the group evnode_sequencer names node-1" in refused
+    assert "is node-2, but the host in the group evnode_sequencer is node-1" in refused
 
 
 def test_members_that_the_inventory_leaves_out_are_no_quorum():
@@ -92,7 +94,7 @@ def test_members_that_the_inventory_leaves_out_are_no_quorum():
     assert _outcome.rollback_obstacle(live, FREEZE, "node-1", left_out=["node-4", "node-5"]) == ""
     del live["node-3"]
     refused = _outcome.rollback_obstacle(live, FREEZE, "node-1", left_out=["node-3", "node-4", "node-5"])
-    assert "node-3, node-4, node-5 of the cluster are not in the inventory. They are a quorum of its 5" in refused
+    assert "node-3, node-4, node-5 are missing from the inventory. They are a quorum of the cluster's 5" in refused
 
 
 def test_the_highest_block_is_one_that_somebody_told_of():
@@ -119,29 +121,30 @@ def test_the_last_sentence_says_who_produces():
         verdict: _outcome.cutover_sentence(outcome(verdict, "why"), {})
         for verdict in ("aborted", "unknown", "unhealthy")
     }
-    assert "has seen no new block since: why." in said["aborted"]
+    assert "why. The sequencer's host has seen no new block since." in said["aborted"]
     called_off = outcome("aborted", "why", ["node-1"])
-    goes_on = "Called off, the single sequencer produces as before: why. "
-    again = "To try again, run the same command again."
+    goes_on = "Cutover aborted: why. The single sequencer produces blocks as before. "
+    again = "To retry, run the same command again."
     assert _outcome.cutover_sentence(called_off, {}) == f"{goes_on}{again}"
-    stood_still = f"{goes_on}The longest time without a block was 7.2 s. {again}"
+    stood_still = f"{goes_on}Downtime: 7.2 s. {again}"
     assert _outcome.cutover_sentence(called_off, {"gap_s": 7.2, "repeats": 0}) == stood_still
-    assert "the last 2 handovers too, so repeating does not help" in _outcome.cutover_sentence(
-        called_off, {"repeats": 2}
-    )
+    assert "aborted the previous 2 attempts. Fix it before" in _outcome.cutover_sentence(called_off, {"repeats": 2})
     assert "run the same command again" in said["unknown"]
-    assert said["unhealthy"] == "The cluster made no block in time (why)."
+    assert said["unhealthy"] == "The cluster produced no block before the timeout (why)."
     assert _outcome.cutover_sentence(outcome("healthy", ""), {}) == ""
     back = _outcome.rollback_sentence(outcome("aborted", "node-2 unread", ["node-1"]), {})
-    assert "went back into the cluster, which produces: node-2 unread. To try again, run --tags rollback again" in back
+    assert back == (
+        "Rollback aborted: node-2 unread. The members rejoined the cluster, which is producing blocks. To retry, run "
+        "--tags rollback again."
+    )
     assert "has seen no new block since" in _outcome.rollback_sentence(outcome("aborted", "node-2 unread"), {})
-    assert "did not show a new block (late)" in _outcome.rollback_sentence(outcome("unhealthy", "late"), {})
+    assert "no new block after the rollback (late)" in _outcome.rollback_sentence(outcome("unhealthy", "late"), {})
 
 
 def test_the_summary_tells_how_long_no_block_was_made():
     told = {"outcome": "committed", "n": 10, "hash": "aa", "block_time_ns": {"10": 10**9, "11": 33 * 10**8}}
     shown = _outcome.handover_summary({**told, "parts": {"stop_s": 0.25}})
-    assert shown.endswith("and went on with 11. No block was made for 2.3 s. Parts: stop 0.25 s.")
+    assert shown.endswith("and resumed at 11. Downtime: 2.3 s. Phases: stop 0.25 s.")
     assert "node-3 lags" in _outcome.handover_summary({"outcome": "aborted", "reason": "node-3 lags"})
 
 

@@ -42,19 +42,50 @@ def changed(change: t.Callable[[dict[str, t.Any], list[dict[str, t.Any]], dict[s
     return planning.moved(plan().fingerprint, planning.plan(profile, members, options).fingerprint)
 
 
-def test_it_marks_the_point_of_no_return_once() -> None:
-    assert sum("POINT OF NO RETURN" in step for step in plan().steps) == 1
+def rows(profile: t.Any = None, **options: t.Any) -> dict[str, str]:
+    return {row[0]: row[1] for row in plan(profile, **options).rows}
+
+
+def test_one_step_is_the_cutover_and_its_commit() -> None:
+    (cutover,) = [step for step in plan().steps if "commit" in step]
+    assert cutover.startswith("6. Cutover: stop node-1")
+
+
+def test_the_fingerprint_of_a_released_version_stays_valid() -> None:
+    assert plan().fingerprint == (
+        "binary-719c8c25c0.chain-20b748c92f.choices-d4bf3f3e58.members-0b839eafcd.service-61d83b1fd0.settings-830bca70e5"
+    )
+
+
+@pytest.mark.parametrize(
+    ("options", "headline"),
+    [
+        ({}, "Migrate node-1 to a 3-member Raft cluster. Expected downtime: 2.0 to 3.5 s."),
+        ({"seed": "copy"}, "Expected downtime: 2.0 to 4.0 s for the checkpoint, then 2.0 to 3.5 s for the cutover."),
+        ({"state": "replace", "joining": ["node-3"]}, "Replace the lost host of node-3. No downtime is expected."),
+        ({"state": "replace", "joining": ["node-3"], "seed": "copy"}, "downtime only if node-1, which stops"),
+        ({"state": "cluster", "wiped": "node-3"}, "Stop passing evnode_wiped"),
+    ],
+)
+def test_the_headline_has_the_expected_downtime(options: dict[str, t.Any], headline: str) -> None:
+    assert headline in " ".join(plan(**options).headline)
+
+
+def test_nothing_is_installed_if_members_only_leave() -> None:
+    assert plan(state="regroup", joining=[]).steps[0].startswith("1. Roll back")
+    assert not {"New members", "Sync"} & rows(state="regroup", joining=[]).keys()
 
 
 def test_new_machines_that_follow_already_are_one_step() -> None:
     assert len(plan(following=["node-2", "node-3"]).steps) == len(plan().steps) - 2
-    assert "(node-2, node-3): prepared already" in plan(following=["node-2", "node-3"]).steps[0]
+    assert "already prepared" in plan(following=["node-2", "node-3"]).steps[0]
     assert plan(following=["node-2"]).steps == plan().steps
 
 
 def test_it_says_what_happens_when_something_fails() -> None:
-    before, window, after = plan().failures
-    assert "node-1 goes on as it is" in before and "node-1's own host" in window and "2 of 3 members" in after
+    before, window, after, later = plan().failures
+    assert "node-1 keeps producing" in before and "node-1 resumes" in window and "2 of 3 members" in after
+    assert "--tags rollback" in later
     assert plan(state="committed").failures == []
 
 
@@ -63,15 +94,17 @@ def test_a_cluster_has_nothing_to_do_and_no_pause() -> None:
     (only,) = cluster.steps
     assert only.startswith("Already migrated") and cluster.pauses == {} and cluster.failures == []
     # A word for one machine is not to stay.
-    assert plan(state="cluster", wiped="node-4").steps[1].startswith("node-4 is a member again. Leave evnode_wiped out")
+    assert (
+        plan(state="cluster", wiped="node-4").steps[1].startswith("node-4 is a member again. Stop passing evnode_wiped")
+    )
 
 
 def test_other_members_are_a_new_cluster_by_way_of_the_single_sequencer() -> None:
     regroup = plan(state="regroup")
-    assert sum("node-1 goes on alone" in step for step in regroup.steps) == 1
+    assert sum("Roll back to node-1" in step for step in regroup.steps) == 1
     assert [line.partition(":")[0] for line in regroup.expected] == [
-        "Expected downtime on the way to the single sequencer",
-        "Expected downtime on the way to the cluster",
+        "Expected downtime for the rollback",
+        "Expected downtime for the cutover",
     ]
 
 
@@ -140,27 +173,31 @@ def test_what_takes_longer_makes_it_longer() -> None:
 
 def test_a_lazy_chain_is_said_to_wait_for_transactions() -> None:
     lazy = {"effective": {"node.lazy_mode": {"value": True, "origin": "yaml"}}, "longest_interval_s": 120.0}
-    assert plan(lazy).expected[-1] == "Without transactions a lazy chain makes its next block after 120 s, as always."
+    note = "In lazy mode, without transactions, the next block follows after 120 s as usual."
+    assert plan(lazy).expected[-1] == plan(lazy).headline[-1] == note
 
 
 @pytest.mark.parametrize(
     ("profile", "ports", "sentence"),
     [
-        ({"client_ports": [9090]}, [], "Clients: refused at TCP port 9090 of all members"),
-        ({"client_ports": [9090]}, [80, 81], "Clients: refused at TCP port 80, 81 of all members"),
-        ({"execution": {"eth_url": "http://127.0.0.1:8545"}}, [], "Clients: node-1's execution client keeps"),
-        ({}, [], "Clients: what node-1 has accepted and not put into a block is lost"),
+        ({"client_ports": [9090]}, [], "Refused on TCP port 9090 of all members"),
+        ({"client_ports": [9090]}, [80, 81], "Refused on TCP port 80, 81 of all members"),
+        (
+            {"execution": {"eth_url": "http://127.0.0.1:8545"}},
+            [],
+            "Pending transactions stay in the execution client on node-1",
+        ),
+        ({}, [], "Pending transactions on node-1 are lost"),
     ],
 )
 def test_it_says_what_happens_to_accepted_transactions(profile: t.Any, ports: list[int], sentence: str) -> None:
-    steps = plan(profile, choices={**OPTIONS["choices"], "intake_ports": ports}).steps
-    assert sum(sentence in step for step in steps) == 1
+    assert rows(profile, choices={**OPTIONS["choices"], "intake_ports": ports})["Clients"].startswith(sentence)
 
 
 @pytest.mark.parametrize("seed", ["follow", "copy"])
 def test_what_is_carried_over_and_how_large(seed: str) -> None:
-    assert sum("(3 GiB each)" in step for step in plan(seed=seed, store_bytes=3 << 30).steps) == 1
-    assert not any("each)" in step for step in plan(seed=seed, store_bytes=None).steps)
+    assert "(3 GiB each)" in rows(seed=seed, store_bytes=3 << 30)["Sync"]
+    assert "each)" not in rows(seed=seed, store_bytes=None)["Sync"]
 
 
 @pytest.mark.parametrize(
@@ -176,14 +213,13 @@ def test_a_plan_says_how_long_both_ways_of_filling_take(
     height: int, options: dict[str, t.Any], following: str, copying: str
 ) -> None:
     options = {**options, "free_disk": 80 << 30, "free_memory": 7 << 30, "node_memory": 2 << 30}
-    (follows,), (copies,) = (
-        [step for step in plan({"node": {"height": height}}, seed=seed, **options).steps if words in step]
-        for seed, words in (("follow", "fetch the chain"), ("copy", "get a copy"))
-    )
-    assert f"This takes {following} or more, a copy of the store (evnode_seed: copy) about {copying}." in follows
-    assert f"This takes about {copying}, fetching all blocks (evnode_seed: follow) {following} or more." in copies
-    for step in (follows, copies):
-        assert step.endswith("Free on each of them: 80 GiB of disk, 7 GiB of memory; node-1's node uses 2 GiB.")
+    follows, copies = (rows({"node": {"height": height}}, seed=seed, **options) for seed in ("follow", "copy"))
+    assert follows["Sync"].endswith(f"at least {following}, no downtime")
+    assert follows["Alternative"] == f"copy the block store, about {copying} (evnode_seed: copy)"
+    assert copies["Sync"].endswith(f"about {copying}")
+    assert copies["Alternative"] == f"fetch all blocks, at least {following} (evnode_seed: follow)"
+    resources = "80 GiB of disk and 7 GiB of memory free on each new member; the node on node-1 uses 2 GiB of memory"
+    assert follows["Resources"] == copies["Resources"] == resources
 
 
 @pytest.mark.parametrize(
@@ -207,18 +243,17 @@ def test_auto_copies_where_fetching_all_blocks_takes_minutes(
 def test_a_copy_costs_a_stop_and_space_for_a_checkpoint() -> None:
     options = {"seed": "copy", "checkpoint_bytes": 3 << 30, "changing_bytes": 1 << 30}
     copy_of_node_1, other = plan(**options), plan(**options, seed_from="node-2")
-    checkpoint = "checkpoint of what has changed meanwhile, which takes 3 GiB on its disk"
-    assert any(checkpoint in step for step in copy_of_node_1.steps)
-    assert any("on the way to a checkpoint of the store: " in sentence for sentence in copy_of_node_1.expected)
-    assert list(other.pauses) == ["to the cluster"] and any("node-2 stops once" in step for step in other.steps)
+    assert rows(**options)["Checkpoint"].startswith("3 GiB of disk on node-1")
+    assert any("downtime for the checkpoint: " in sentence for sentence in copy_of_node_1.expected)
+    assert list(other.pauses) == ["to the cluster"] and any("Stop node-2 once" in step for step in other.steps)
     small, stop = plan(**{**options, "changing_bytes": 0}), "to a checkpoint of the store"
     assert copy_of_node_1.pauses[stop].high > small.pauses[stop].high + 10
 
 
 def test_environment_files_are_said_to_be_roots() -> None:
-    steps = plan({key: ["-/etc/default/chain"] for key in ("environment_files", "member_environment_files")}).steps
-    assert sum("/etc/default/chain (mode 0600, owner svc, of environment files root)" in step for step in steps) == 1
-    assert not any("environment files" in step for step in plan().steps)
+    files = rows({key: ["-/etc/default/chain"] for key in ("environment_files", "member_environment_files")})["Files"]
+    assert files.endswith("/etc/default/chain; mode 0600, owner svc (environment files: root)")
+    assert "environment files" not in rows()["Files"]
 
 
 def test_a_plan_that_is_passed_on_holds_no_checksum_of_a_token() -> None:

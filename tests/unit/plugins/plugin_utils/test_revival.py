@@ -39,10 +39,13 @@ def test_nothing_starts_where_everything_runs() -> None:
     [
         ({"mode": "follower"}, "node-2 is in mode follower"),
         ({"mode": "absent"}, "node-2 is in mode absent"),
-        ({"cluster": 1}, "node-2 belongs to cluster 1, and the newest one is 2"),
+        ({"cluster": 1}, "node-2 belongs to cluster 1, but the current cluster is 2"),
         ({"log": 0, "recorded": {}}, "node-2 has an empty Raft log"),
-        ({"log": 36}, "node-2 has a Raft log that ends at entry 36; node-2 has recorded entry 37 of it"),
-        ({"log": 36, "recorded": {}}, "node-2 has a Raft log that ends at entry 36; node-3 has recorded entry 37"),
+        ({"log": 36}, "node-2 has an outdated Raft log: it ends at entry 36, but node-2 saw it reach 37"),
+        (
+            {"log": 36, "recorded": {}},
+            "node-2 has an outdated Raft log: it ends at entry 36, but node-3 saw it reach 37",
+        ),
         ({"obstacles": ["a fence", "a half copy"]}, "node-2 has a fence and a half copy"),
     ],
 )
@@ -57,13 +60,13 @@ def test_a_quorum_that_needs_a_member_with_another_state_waits_for_the_host_that
 def test_the_others_start_where_they_are_a_quorum_without_it() -> None:
     found = revival([stopped(log=1), running(), running(name="node-1", runs=False)], MEMBERS)
     assert (found.start, found.awaited) == (("node-1",), "")
-    assert found.reason.startswith("node-2 has a Raft log that ends at entry 1")
+    assert found.reason.startswith("node-2 has an outdated Raft log: it ends at entry 1")
 
 
 def test_nothing_starts_beside_a_running_member_with_an_older_state() -> None:
     found = revival([stopped(), running(log=12)], MEMBERS)
     assert (found.start, found.awaited) == ((), "node-1")
-    assert "node-3 has a Raft log that ends at entry 12" in found.reason
+    assert "node-3 has an outdated Raft log: it ends at entry 12" in found.reason
 
 
 def test_a_member_that_lags_in_a_running_quorum_keeps_no_other_one_stopped() -> None:
@@ -75,7 +78,7 @@ def test_a_member_that_lags_in_a_running_quorum_keeps_no_other_one_stopped() -> 
 )
 def test_nothing_starts_beside_a_single_sequencer(alone: Report) -> None:
     found = revival([stopped(), alone, running(name="node-1")], MEMBERS)
-    assert found.start == () and found.reason.startswith("node-3 produces alone")
+    assert found.start == () and found.reason.startswith("node-3 is set up as a single sequencer")
 
 
 def test_the_host_with_the_longest_log_comes_back_first() -> None:
@@ -83,4 +86,4 @@ def test_the_host_with_the_longest_log_comes_back_first() -> None:
     recorded = {"node-1": 30, "node-4": 40, "node-5": 39}
     found = revival([stopped(recorded=recorded), running(recorded={})], members)
     assert (found.start, found.awaited) == ((), "node-4")
-    assert found.reason == "a quorum is 3 of 5 members, and 2 can run"
+    assert found.reason == "a quorum is 3 of 5 members, but only 2 can run"
