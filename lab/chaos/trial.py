@@ -80,7 +80,7 @@ _LEFT = {
 _SAID = {
     "The single sequencer produces": "single",
     ", the single sequencer produces": "single",
-    "the members went back into the cluster": "cluster",
+    "The members rejoined the cluster": "cluster",
     " leads.": "cluster",
 }
 

@@ -80,7 +80,7 @@ def workflow(lab: Settings, folder: Path) -> Workflow:
     made = Workflow(lab, folder / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
     code, shown = made.job("plan", "preflight,plan")
     assert code == 0, shown
-    assert "POINT OF NO RETURN" in shown
+    assert "Cutover: stop" in shown
     assert made.artifacts["evnode_approved_plan"] in "".join(shown.split())
     return made
 
@@ -108,11 +108,14 @@ def test_the_tarball_holds_the_collection_alone(tarball: Path) -> None:
 
 
 def printed(controller: Controller) -> list[str]:
-    """What the plan of a migration looks like on this controller's terminal, without figures."""
+    """What the plan of a migration looks like on this controller's terminal, without figures and the next command."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.tail()
     text = outcome.log.read_text(encoding="utf-8").replace(str(controller.folder), "")
-    return [" ".join(line.split()) for line in re.sub(r"[0-9][0-9.]*", "0", text).splitlines()]
+    text, commands = re.subn(r"(?m)^ +ansible-playbook .*migrate.*$", "", text)
+    assert commands == 1, text
+    # Words, not lines: the length of a figure decides where the plan wraps.
+    return re.sub(r"[0-9][0-9.]*", "0", text).split()
 
 
 def test_it_prints_the_same_lines_as_the_checkout(lab: Settings, folder: Path, installed: Controller) -> None:
@@ -132,7 +135,7 @@ def test_it_prints_the_same_lines_as_the_checkout(lab: Settings, folder: Path, i
     plain.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
     plain.environment["ANSIBLE_CALLBACKS_ENABLED"] = "evnode.sequencer_ha.report"
     lines = printed(plain)
-    assert "POINT OF NO RETURN" in " ".join(lines)
+    assert "Cutover: stop" in " ".join(lines)
     assert lines == printed(checkout)
 
 
@@ -143,7 +146,7 @@ def test_three_members_go_on_at_the_next_block(
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
     assert told["evnode_last_block"] == receipt["n"]
     assert told["evnode_leader"] in {host.name for host in lab.hosts}
-    assert f"No block was made for {told['evnode_pause_s']:.1f} s" in told["evnode_summary"]
+    assert f"Downtime: {told['evnode_pause_s']:.1f} s" in told["evnode_summary"]
     reached = "IPv6" if ":" in fleet.member_address(lab, lab.hosts[0]) else "IPv4, because this machine has no IPv6"
     note(f"members on {reached}")
 

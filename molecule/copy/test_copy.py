@@ -41,7 +41,7 @@ def approved(controller: Controller, fresh: Untouched) -> tuple[str, ...]:
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.errors()
     plan = controller.report()["plan"]
-    assert any("get a copy of the store" in step for step in plan["steps"]), "what the inventory's group sets"
+    assert any("Copy the block store" in step for step in plan["steps"]), "what the inventory's group sets"
     pause = plan["pauses"]["to the cluster"]
     assert 0 < pause["low"] < pause["high"]
     shown = "".join(outcome.text.split())
@@ -67,7 +67,9 @@ def test_only_the_plan_that_was_approved_is_done(
     # As people do it who want an approval before the cutover: what is skipped takes no check of the others away.
     stages = ("--skip-tags", "preflight,cutover,verify,finalize")
     moved = controller.run("moved", *stages, *approved, "-e", "evnode_seed=follow")
-    assert moved.code != 0 and "it differs in choices. Nothing was changed." in moved.text, moved.tail()
+    assert moved.code != 0 and "differs from the approved one in: choices. Nothing was changed." in moved.text, (
+        moved.tail()
+    )
     assert fresh.changes() == []
 
 

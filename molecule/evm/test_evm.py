@@ -109,7 +109,7 @@ def moved(lab: Settings, controller: Controller, prepared: int) -> Moved:
         # The stage verify is run with the status.
         outcome = controller.run("migrate", "--skip-tags", "verify")
         assert outcome.code == 0, outcome.errors()
-    assert "and of the data of the execution client (" in outcome.text
+    assert "and the execution client's data (" in " ".join(" ".join(controller.report()["plan"]["text"]).split())
     receipt = history.receipt(lab, lab.hosts[0])
     return Moved(receipt["n"], receipt["hash"], sender, identity_files, prepared)
 

@@ -129,7 +129,8 @@ def test_a_joiner_that_is_cut_off_before_the_commit(
             network.heal(lab, victim)
         outcome = run.wait()
     assert outcome.code != 0
-    assert "Called off, the single sequencer produces as before" in outcome.text, outcome.tail()
+    assert "Cutover aborted: " in outcome.text, outcome.tail()
+    assert "The single sequencer produces blocks as before" in outcome.text, outcome.tail()
     assert history.single_problems(lab, chain_so_far) == []
     receipt = history.receipt(lab, first)
     assert receipt["outcome"] == "aborted" and victim.name in receipt["reason"]

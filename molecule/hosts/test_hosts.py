@@ -122,7 +122,7 @@ def test_a_rollback_is_refused_while_node_1_lacks_its_configuration(cluster: Set
     changes.make(cluster, cluster.hosts[:1], changes.LOST_FOLDER)
     outcome = controller.run("rollback-refused", "--tags", "rollback")
     assert outcome.code != 0
-    assert "found none on node-1" in outcome.text and "Nothing was changed" in outcome.text
+    assert "configuration is missing on node-1" in outcome.text and "Nothing was changed" in outcome.text
     grows(cluster, cluster.hosts[1:])
     mended(cluster, controller, "mend-after-refused-rollback")
 
@@ -132,7 +132,7 @@ def test_a_stopped_member_starts_although_another_host_is_off(cluster: Settings,
     machine.execute(cluster.hosts[0], ["systemctl", "stop", f"{cluster.layout.unit}.service"])
     machine.power_cut(off)
     outcome = controller.run("outage")
-    assert outcome.code != 0 and "Started node-1, because another host is off." in outcome.text, outcome.tail()
+    assert outcome.code != 0 and "Started node-1, because another host is unreachable." in outcome.text, outcome.tail()
     grows(cluster, cluster.hosts[:2])
     fleet.power_on(cluster, [off])
     mended(cluster, controller, "mend-after-outage")

@@ -91,9 +91,9 @@ def test_a_rehearsal_changes_nothing_and_foretells(rehearsed: tuple[Outcome, lis
     outcome, changes = rehearsed
     assert outcome.code == 0, outcome.errors()
     assert changes == []
-    assert "POINT OF NO RETURN" in outcome.text
+    assert "Cutover: stop" in outcome.text
     assert outcome.count("changed") > 0
-    for foretold in ("raft_addr:", "AssertPathExists", "a drop-in beside", "Rollback removes this file"):
+    for foretold in ("raft_addr:", "AssertPathExists", "Add a systemd drop-in", "Rollback removes this file"):
         assert foretold in outcome.text
 
 
@@ -122,7 +122,7 @@ def test_the_chain_did_not_pause_before_the_cutover(
     assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
     # Block time is a second; room for a busy machine.
     assert max(before) < 3.0, f"{max(before):.2f} s between two blocks before the freeze"
-    assert f"No block was made for {pause:.1f} s" in migration.outcome.text
+    assert f"Downtime: {pause:.1f} s" in migration.outcome.text
     note(f"block {migration.n} to {migration.n + 1}: {pause:.3f} s; longest before: {max(before):.3f} s")
     note(f"whole run at -vvv: {migration.outcome.seconds:.0f} s")
 
@@ -268,7 +268,7 @@ def test_a_writer_beside_the_unit_is_named(lab: Settings, controller: Controller
     with fence.second_writer(lab, lab.hosts[0]):
         shown = controller.run("status", "--tags", "status")
         judged = controller.run("verify", "--tags", "verify")
-    for words in ("node-1: MAY BE A SECOND WRITER: process", "by-hand.service", "home /run/copy"):
+    for words in ("node-1: POSSIBLE SPLIT BRAIN: process", "by-hand.service", "home /run/copy"):
         assert words in shown.text
     for host in lab.hosts:
         assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", shown.text), shown.text
@@ -311,8 +311,8 @@ def test_a_way_back_is_refused_while_a_member_may_hold_blocks_that_no_other_has(
         outcome = controller.run("refused", "--tags", "rollback")
         assert before.changes() == []
     assert outcome.code != 0
-    reason = f"may hold blocks that no other has: {lab.hosts[-1].name}.*evnode_rollback_trust"
-    assert re.search(f"Refused, and nothing was changed:.*{reason}", outcome.text, re.DOTALL), outcome.tail()
+    reason = f"may have blocks that no other member has: {lab.hosts[-1].name}.*evnode_rollback_trust"
+    assert re.search(f"Cannot roll back.*{reason}.*Nothing was changed", outcome.text, re.DOTALL), outcome.tail()
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
 
 
@@ -322,7 +322,7 @@ def test_the_way_back_keeps_every_block(
     before = Untouched(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
     foretold = controller.run("back-foretold", "--tags", "rollback", "--check")
     assert foretold.code == 0, foretold.errors()
-    assert "node-1: makes the next block alone. Expected time without a block:" in foretold.text
+    assert "node-1 will continue as the single sequencer. Expected downtime:" in foretold.text
     assert before.changes() == []
     tip = history.height(lab, lab.hosts[0])
     assert tip and tip > migration.n

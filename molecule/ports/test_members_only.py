@@ -128,7 +128,7 @@ def test_a_machine_that_takes_the_place_of_a_lost_one(
     wiped = ("-e", f"evnode_wiped={lab.hosts[2].name}")
     foretold = controller.run("replace-foretold", "--tags", "plan", *wiped, inventory=inventory(3))
     assert (foretold.code, foretold.count("changed")) == (0, 0), foretold.errors()
-    assert f"{lab.hosts[2].name}: take its old place in the cluster" in foretold.text
+    assert f"Rejoin {lab.hosts[2].name} to the cluster" in foretold.text
     assert controller.report()["plan"]["pauses"] == {}
     leaders = history.leaders(lab)
     outcome = controller.run("replace", *wiped, inventory=inventory(3))

@@ -60,8 +60,8 @@ def test_every_member_gets_a_new_program(
     assert rehearsal.code == 0, rehearsal.errors()
     (leader,) = history.leaders(lab)
     order = [host.name for host in lab.hosts if host.name != leader] + [leader]
-    assert f"{', '.join(order)}: restart one after the other, with the program" in rehearsal.text
-    low, high = map(float, re.findall(r"without a block: ([\d.]+) to ([\d.]+) s", rehearsal.text)[0])
+    assert f"Restart {', '.join(order)} one at a time, with the binary" in rehearsal.text
+    low, high = map(float, re.findall(r"Expected downtime: ([\d.]+) to ([\d.]+) s", rehearsal.text)[0])
     begin = history.height(lab, lab.hosts[0]) or 0
     with balancer.clients(lab, folder):
         outcome = controller.run("upgrade", "--tags", "restart", "-e", f"evnode_program={program}")
@@ -73,7 +73,7 @@ def test_every_member_gets_a_new_program(
     pause = history.longest_pause_s(lab, lab.hosts[1], begin)
     note(f"upgrade: {pause:.2f} s without a block, announced {low} to {high} s, {outcome.seconds:.0f} s")
     assert restarted(lab) == order
-    assert f"Every member runs with the program {program}. The longest time without a block was" in outcome.text
+    assert f"All members run with the binary {program}. Longest gap between blocks:" in outcome.text
     again = controller.run("upgraded", "--tags", "restart", "-e", f"evnode_program={program}")
     assert (again.code, again.count("changed")) == (0, 0), again.tail()
 

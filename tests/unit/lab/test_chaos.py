@@ -69,7 +69,7 @@ def test_the_table_names_the_seed_and_what_was_violated() -> None:
     assert "2 cases (1 cluster, 1 single)" in summary(rows) and "seeds [4]" in summary(rows)
 
 
-CALLED_OFF = "Called off, the single sequencer produces as before: node-3 is away."
+CALLED_OFF = "Cutover aborted: node-3 is away. The single sequencer produces blocks as before."
 TASK = "TASK [rollback : Go on only where the single sequencer produces] ***"
 
 

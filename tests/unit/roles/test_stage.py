@@ -37,7 +37,7 @@ def test_a_run_on_some_members_is_refused_by_its_limit(tmp_path: Path) -> None:
     """The play that checks the request runs on localhost, which a limit leaves out."""
     hosts = {f"node-{number}": {"ansible_host": f"127.0.0.{number}"} for number in (1, 2, 3)}
     shown = play(tmp_path, [], hosts, "--limit", "node-2", begin=True, code=2)
-    assert "found --limit node-2" in shown
+    assert "--limit node-2 is not supported" in shown
 
 
 def test_a_setting_that_differs_between_members_is_named_without_its_value(tmp_path: Path) -> None:

@@ -39,7 +39,7 @@ def test_a_machine_that_runs_an_old_state_is_named_and_nothing_is_done(sequencer
     chain = chain_of(sequencer, newer, newer)
     assert (chain["state"], chain["joining"], chain["old"], chain["taken_out"]) == ("unknown", [], None, {})
     message = refusal(about, chain, rollback_status={})
-    for part in ("nothing was changed", "node-1 runs an old state", "Stop its unit at once", "-e evnode_wiped=node-1"):
+    for part in ("Nothing was changed", "node-1 runs an old state", "Stop its unit at once", "-e evnode_wiped=node-1"):
         assert part in message
 
 
@@ -67,7 +67,7 @@ def test_a_member_without_its_files_is_no_single_sequencer(profiles: tuple[dict[
     assert (chain["state"], chain["lost"], chain["cluster"]["number"]) == ("committed", lost, 1)
     assert (chain["taken_out"], chain["apart"]) == ({}, [])
     message = refusal("rollback", chain, rollback_status={"status": {}})
-    assert f"found none on {', '.join(lost)}" in message and "The plain command restores it" in message
+    assert f"missing on {', '.join(lost)}." in message and "To restore it, run ansible-playbook" in message
 
 
 def test_files_lost_after_a_rollback_decide_nothing() -> None:

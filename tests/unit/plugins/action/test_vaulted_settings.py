@@ -113,7 +113,7 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
         {"ansible.builtin.assert": {"that": arrived, "quiet": True}},
         decide("preflight"),
         decide("plan"),
-        {"ansible.builtin.debug": {"msg": ["{{ discovery_preflight.table }}", "{{ discovery_plan.steps }}"]}},
+        {"ansible.builtin.debug": {"msg": ["{{ discovery_preflight.table }}", "{{ discovery_plan.text }}"]}},
         {"evnode.sequencer_ha.member_config": member_config},
     ]
     shown = play(tmp_path, tasks, "--check", "--diff")
@@ -123,7 +123,7 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
         "address: <hidden>",
         "signing_addresses: a<hidden>",
         "--note=<hidden>",
-        "(port <hidden>",
+        "port <hidden>, heartbeat_timeout",
     ):
         assert line in shown.replace('"', "")
     assert "S3CR3T" not in shown

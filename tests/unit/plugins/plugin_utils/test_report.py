@@ -50,7 +50,7 @@ def stages(*failures: str) -> Stages:
         ({"cutover": {**MOVED, "verdict": "aborted", "pause_s": None}}, ["called off"], "The run failed"),
         ({"cutover": {**MOVED, "verdict": "unhealthy"}, "back": MOVED}, ["too late"], "The chain runs as a single"),
         (
-            {"plan": {"steps": ["1. Stop."], "failures": [], "expected": [], "fingerprint": "f"}},
+            {"plan": {"steps": ["1. Stop."], "text": ["  1. Stop."], "fingerprint": "f"}},
             [],
             "The chain was not",
         ),

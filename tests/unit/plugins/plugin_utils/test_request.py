@@ -108,7 +108,7 @@ OTHERS = """
         # Nearly a tag of the collection, and one that only the other playbook has.
         (["restarts"], "rebooted\n✓ T  Check the inventory\nDone"),
         (["rolback"], "There is no tag rolback. Did you mean rollback? Nothing was done.\nFAILED"),
-        (["chain", "--skip-tags", "preflight"], "✗ T  Read the running chain\nNot every member could be read"),
+        (["chain", "--skip-tags", "preflight"], "✗ T  Read the running chain\nSome members could not be queried"),
     ],
 )
 def test_a_playbook_that_imports_this_one_has_tags_of_its_own(tmp_path: Path, arguments: list[str], shown: str) -> None:
@@ -159,7 +159,7 @@ def test_no_run_goes_on_without_a_setting_that_was_misspelt(tmp_path: Path, give
     (tmp_path / "hosts").write_text("[evnode_members]\nnode-1 ansible_host=127.0.0.1 ansible_port=1\n")
     done = playbook.run(tmp_path, str(CHECKOUT / "migrate.yml"), "--tags", "restart", "-e", given)
     shown = " ".join(done.stdout.split())
-    refused = f"{found} Correct the name; nothing was done." if found else "Not every member could be read"
+    refused = f"{found} Correct the name; nothing was done." if found else "Some members could not be queried"
     assert refused in shown, done.stdout
 
 
