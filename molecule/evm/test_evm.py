@@ -93,7 +93,7 @@ def prepared(lab: Settings, controller: Controller, paused: int) -> int:
     before = chain.wait_for_blocks(lab, lab.hosts[0], above=paused + 3)
     checked = controller.run("check", "--check", "--tags", "preflight,plan,provision", *BY_PORT)
     assert checked.code == 0, checked.errors()
-    assert "New machines (node-2, node-3): the sequencer's execution client" in checked.text
+    assert "Install the sequencer's execution client on node-2, node-3:" in checked.text
     assert [traces(host) for host in lab.hosts[1:]] == [[], []]
     outcome = controller.run("prepare", "--tags", "provision,secrets,peer_ids", *BY_PORT)
     assert outcome.code == 0, outcome.errors()

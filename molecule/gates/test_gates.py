@@ -108,7 +108,9 @@ def test_a_member_that_cannot_be_sealed(lab: Settings, controller: Controller, c
     with read_only(victim, raft):
         outcome = controller.run("read-only", *CUTOVER)
     assert outcome.code != 0
-    assert "node-1 makes blocks" in outcome.text and "had not touched block production" in outcome.text, outcome.tail()
+    assert "node-1 is producing blocks" in outcome.text and "had not touched block production" in outcome.text, (
+        outcome.tail()
+    )
     assert f"fatal: [{victim.name}]" in outcome.text and f"fatal: [{lab.hosts[1].name}]" not in outcome.text
     assert "handover_open" not in history.events(lab, first)[known:]
     assert running(lab, first)["MainPID"] == pid

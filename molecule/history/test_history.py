@@ -55,4 +55,4 @@ def test_a_planted_block_is_found(lab: Settings, controller: Controller, folder:
     verified = controller.run("verify", "--tags", "verify")
     assert verified.code == 0, verified.errors()
     assert f"WARN {follower.name} [second-history]" in verified.text, verified.tail()
-    assert f"found another block {height}," in verified.text, verified.tail()
+    assert f"The chain continues from a different block {height}," in verified.text, verified.tail()

@@ -33,9 +33,9 @@ class Clients(t.NamedTuple):
             return ""
         source = self.source
         return (
-            f"New machines ({', '.join(self.hosts)}): the sequencer's execution client, {source['program']} in "
-            f"{source['unit']}.service, with account {source['user']}, data in {source['directories'][0]}, "
-            f"{', '.join(source['files'])}."
+            f"Install the sequencer's execution client on {', '.join(self.hosts)}: {source['program']} as "
+            f"{source['unit']}.service, with account {source['user']}, data directory {source['directories'][0]} "
+            f"and files {', '.join(source['files'])}."
         )
 
 

@@ -30,15 +30,17 @@ class Answer(t.NamedTuple):
 
 
 DISTANT_QUORUM = rule("distant-quorum", WARN)("""
-    If the leader dies with its block on the way, ev-node can make a block of the same height again. The guard of each
-    member has another one lead then. With three members that takes 5 to 10 s, and with a block time below half a second
-    it may come too late. A new leader looks at its Raft state once, 50 ms after its election, or after a quarter of
-    `raft.send_timeout` if that is shorter. The last block has to be committed by then, which takes two round trips to a
-    quorum and a write to disk: members may be about 20 ms apart. Evidence: the shortest of 20 round trips between
-    members, and the time of a write on the disks of their Raft directories, for each member that may die and each one
-    that may lead next.
-    Remedy: put members closer together, or at least as many as are a quorum without any one of them; a longer
-    node.block_time makes it rarer""")
+    If the leader fails while its last block is being replicated, the next leader can produce a second block at the same
+    height. The guard service then transfers leadership. With three members that takes 5 to 10 s, and with a block time
+    below 0.5 s it may be too late. A new leader reads its Raft state once, 50 ms after its election or after a quarter
+    of `raft.send_timeout`, whichever is shorter. The last block must be committed by then. That takes two round trips
+    to a quorum and one disk write, which limits the RTT between members to about 20 ms. Evidence: the minimum of 20 RTT
+    samples between members and the write latency of their Raft disks, for every combination of failed leader and new
+    leader.
+    Message: High latency to a quorum can cause an orphaned block after a failover. A new leader needs {expected}, but
+    it takes {found}.
+    Remedy: reduce the RTT between the members, at least between enough of them to form a quorum after any one fails. A
+    longer node.block_time makes the problem less likely""")
 
 
 def distance(evidence: Evidence) -> Iterator[Verdict]:
@@ -58,8 +60,8 @@ def distance(evidence: Evidence) -> Iterator[Verdict]:
         return
     (leader, dead), worst = max(late.items(), key=lambda item: item[1].total_ms)
     found = (
-        f"{worst.total_ms:.0f} ms if {dead} dies and {leader} leads: two round trips of {worst.trip_ms:.0f} ms to "
-        f"{worst.follower}, and {worst.write_ms:.0f} ms for a write to disk"
+        f"{worst.total_ms:.0f} ms if {dead} fails and {leader} is elected: two round trips of "
+        f"{worst.trip_ms:.0f} ms to {worst.follower}, and {worst.write_ms:.0f} ms for a disk write"
     )
     for name in dict.fromkeys(leader for leader, _dead in late):
         yield DISTANT_QUORUM(name, f"the last block committed within {limit_ms:g} ms of an election", found)

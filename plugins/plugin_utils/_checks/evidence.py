@@ -109,9 +109,9 @@ class Evidence(t.NamedTuple):
 def failure(host: HostFacts | None) -> str | None:
     """Return why the facts of a host are missing, None if they were read."""
     if not host:
-        return "no answer"
+        return "the host returned no result"
     if host.get("failed") or host.get("unreachable"):
-        return str(host.get("msg") or "no message")
+        return str(host.get("msg") or "no error message")
     return None
 
 
@@ -138,7 +138,7 @@ def named_pauses(verdicts: Iterable[Verdict], evidence: Evidence) -> Iterator[Ve
     block_time = float(evidence.sequencer.get("block_time_s") or 1.0)
     pause = math.ceil(_RESTART_S + float(evidence.sequencer.get("start_s") or 0) + 2 * block_time)
     for verdict in verdicts:
-        remedy = verdict.remedy.replace(_RESTART, f"{_RESTART} (no block for about {pause} s)", 1)
+        remedy = verdict.remedy.replace(_RESTART, f"{_RESTART} (about {pause} s of downtime)", 1)
         yield verdict._replace(remedy=remedy)
 
 

@@ -33,9 +33,10 @@ _SPARE_BYTES = 2**30
 
 
 EXECUTION_SHARED = rule("execution-shared", BLOCK)("""
-    Two nodes on one execution client stop each other. Members get the sequencer's flags, with their own address in the
-    place of the sequencer's. Another host would be the same client for all. Evidence: the URLs of the client in the
-    sequencer's flags. Remedy: run a client on the sequencer's own host, and one on every joiner""")
+    Two nodes that share an execution client halt each other. Members get the sequencer's flags, with the sequencer's
+    address replaced by their own. A client on any other host would therefore be shared by all members. Evidence: the
+    client's URLs in the sequencer's flags.
+    Remedy: run an execution client on the sequencer's own host, and one on every new member""")
 
 
 def execution(evidence: Evidence) -> Iterator[Verdict]:
@@ -51,7 +52,9 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
     )
     if shared:
         expected = "a client on the sequencer's own host: members get the same URL, with their own address"
-        yield EXECUTION_SHARED(source, expected, f"one at {', '.join(shared)}")
+        listed = ", ".join(shared)
+        message = f"The sequencer uses an execution client on another host ({listed}), which all members would share"
+        yield EXECUTION_SHARED(source, expected, f"one at {listed}", message=message)
         return
     origin = evidence.answering.get(source, {})
     expected_genesis = (origin.get("execution") or {}).get("genesis_hash")
@@ -69,10 +72,10 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
                 # An interrupted run stopped this client. The next run completes the copy and starts it.
                 continue
             url = at_member(str(sequencer_client["eth_url"]), name, evidence.members)
-            remedy = f"start an execution client of the chain's genesis on this host, answering at {url}"
+            remedy = f"start an execution client with the chain's genesis on this host, listening at {url}"
             if new_clients.reason:
-                remedy += f". This run does not install it, for {source} says: {new_clients.reason}"
-            reason = str(client.get("reason") or "it was not asked")
+                remedy += f". This run cannot install it from {source}: {new_clients.reason}"
+            reason = str(client.get("reason") or "it was not queried")
             yield EXECUTION_SILENT(name, "an answer of its execution client", reason, remedy)
             continue
         yield from _client(evidence, name, host, client, expected_genesis)
@@ -81,14 +84,18 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
 
 
 EXECUTION_REFUSED = rule("execution-refused", BLOCK)("""
-    The stage `provision` installs the sequencer's execution client on this host and writes over nothing.
-    Evidence: program, data directory, files and ports of that client, looked for on this host.""")
+    The `provision` stage installs the sequencer's execution client on this host, and never overwrites existing files.
+    Evidence: whether the client's binary, data directory, files or ports already exist or are in use on this host.
+    Message: The execution client cannot be installed here. The installation expects {expected}, but found {found}.
+    Remedy: move the conflicting file or directory away, free the port, or install the execution client on this host
+    manually""")
 EXECUTION_SPACE = rule("execution-space", BLOCK)("""
-    The client's data need space, often more than the store. Evidence: the free space where the client's data are: on a
-    joiner 1 GiB more than the sequencer's client takes, if the client is copied or new, on the host that is copied from
-    1 GiB more than a checkpoint takes. Remedy: free some space, or use a larger disk""")
-EXECUTION_NEW = rule("execution-new", OK)("""
-    There is no execution client, and the run can install the one of the sequencer.""")
+    The execution client's data is often larger than the block store. Evidence: the free space in the client's data
+    directory. A new member whose client is installed or copied needs the size of the sequencer's client data plus 1
+    GiB. The source of a copy needs the size of a checkpoint plus 1 GiB.
+    Message: Not enough disk space for the execution client. The run needs {expected}, but only {found} is available.
+    Remedy: free up disk space, or use a larger disk""")
+EXECUTION_NEW = rule("execution-new", OK)("The host has no execution client, and the run can install the sequencer's.")
 
 
 def _installation(clients: Clients, name: str) -> Iterator[Verdict]:
@@ -104,12 +111,13 @@ def _installation(clients: Clients, name: str) -> Iterator[Verdict]:
 
 
 EXECUTION_UNIT = rule("execution-unit", BLOCK)("""
-    To copy a client's data, the collection has to stop and start the client, and to know which of its files belong to
-    the host: locks, node keys and secrets. Evidence: the unit and the command line of the client on every member.
-    Remedy: correct evnode_execution_service, or leave it empty and let each node fill its client""")
+    To copy an execution client's data, the collection must stop and start the client, and must know which files are
+    specific to the host: locks, node keys and secrets. Evidence: the client's unit and command line on every member.
+    Remedy: correct evnode_execution_service, or leave it empty so that each node syncs its own execution client""")
 EXECUTION_KIND = rule("execution-kind", BLOCK)("""
-    A client cannot read the data of another kind of client. Evidence: the program in the client's unit.
-    Remedy: install the same client on every member: no other reads its data""")
+    An execution client cannot read the data directory of a different client. Evidence: the binary in the client's unit.
+    Message: This host runs {found}, which cannot read data copied from the sequencer's {expected}.
+    Remedy: install the same execution client on every member""")
 
 
 def _units(evidence: Evidence, origin: HostFacts, new_clients: Clients) -> Iterator[Verdict]:
@@ -125,9 +133,11 @@ def _units(evidence: Evidence, origin: HostFacts, new_clients: Clients) -> Itera
         needed = int(written or 0) + _SPARE_BYTES
         free = client.get("free_bytes")
         if not client or client.get("reason"):
-            reason = str(client.get("reason") or "it was not read")
-            expected = f"the unit {evidence.options['execution_service']}.service of a client whose data can be copied"
-            yield EXECUTION_UNIT(name, expected, reason)
+            reason = str(client.get("reason") or "the unit was not inspected")
+            service = evidence.options["execution_service"]
+            expected = f"the unit {service}.service of a client whose data can be copied"
+            message = f"The execution client's data cannot be copied using {service}.service: {reason}"
+            yield EXECUTION_UNIT(name, expected, reason, message=message)
         elif source.get("kind") and client["kind"] != source["kind"]:
             yield EXECUTION_KIND(name, str(source["kind"]), str(client["kind"]))
         elif free is not None and free < needed:
@@ -135,13 +145,15 @@ def _units(evidence: Evidence, origin: HostFacts, new_clients: Clients) -> Itera
 
 
 EXECUTION_GENESIS = rule("execution-genesis", BLOCK)("""
-    The client was initialized with the genesis of another chain. Evidence: the hash of block 0, compared with that of
-    the sequencer's client. Remedy: initialize this host's client with the genesis file of the sequencer's""")
+    The execution client was initialized with the genesis of a different chain. Evidence: the hash of block 0, compared
+    with that of the sequencer's client.
+    Remedy: initialize this host's execution client with the sequencer's genesis file""")
 EXECUTION_AHEAD = rule("execution-ahead", BLOCK)("""
-    A node rolls its client back to its own height without asking, and the blocks in this client may be the only copy:
-    move its data directory away unless nobody needs them. Evidence: blocks in the client of a joiner whose node has
-    none. Remedy: empty the client's data directory: the node has no block yet and would roll all of these back""")
-EXECUTION_READY = rule("execution-ready", OK)("The execution client answers, and has the chain's genesis.")
+    A node rolls its execution client back to its own height without confirmation. The client may hold the only copy of
+    those blocks. Evidence: the execution client of a new member has blocks, and its node has none.
+    Message: The execution client is at height {found}, but the node has no blocks yet and would roll all of them back.
+    Remedy: move the client's data directory away, or empty it if you do not need these blocks""")
+EXECUTION_READY = rule("execution-ready", OK)("The execution client responds, and has the chain's genesis.")
 
 
 def _client(
@@ -149,7 +161,8 @@ def _client(
 ) -> Iterator[Verdict]:
     genesis_hash = client["genesis_hash"]
     if expected_genesis and genesis_hash != expected_genesis:
-        yield EXECUTION_GENESIS(name, f"a client of genesis {expected_genesis}", str(genesis_hash))
+        message = f"The execution client has genesis hash {genesis_hash}, but the sequencer's has {expected_genesis}"
+        yield EXECUTION_GENESIS(name, f"a client of genesis {expected_genesis}", str(genesis_hash), message=message)
         return
     if evidence.complete:
         return
@@ -157,8 +170,10 @@ def _client(
     if name in evidence.sequencers:
         node_height = (evidence.sequencer.get("node") or {}).get("height")
         if node_height is not None and height < int(node_height) - _MAX_LAG:
-            remedy = "find out from both journals why the client does not take the node's blocks"
-            yield EXECUTION_BEHIND(name, f"a client at {node_height}, like its node", str(height), remedy)
+            remedy = "check the journals of the node and the execution client to see why blocks are not imported"
+            message = f"The execution client is at height {height}, behind its node at {node_height}"
+            expected = f"a client at {node_height}, like its node"
+            yield EXECUTION_BEHIND(name, expected, str(height), remedy, message=message)
             return
     elif not host.get("home_has_blocks") and height > 0:
         yield EXECUTION_AHEAD(name, "a client without blocks, like its node", str(height))
@@ -167,10 +182,12 @@ def _client(
 
 
 EXECUTION_FLAGS = rule("execution-flags", BLOCK)("""
-    A member with another genesis hash or fee recipient computes another state from the same block. With another
-    address, its node would use a client that was not checked.
-    Evidence: `evnode_application_flags` of the member, compared with the flags of the running sequencer.
-    Remedy: leave these in evnode_application_flags as on the sequencer: each of them makes another chain""")
+    A member with a different genesis hash or fee recipient computes a different state from the same block. With a
+    different URL, its node would use an execution client that was not checked. Evidence: the member's
+    `evnode_application_flags`, compared with the flags of the running sequencer.
+    Message: The execution client settings in evnode_application_flags differ from the sequencer's. This member has
+    {found}, but needs {expected}.
+    Remedy: use the sequencer's values in evnode_application_flags. Different values can fork the chain""")
 
 
 def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[Verdict]:
@@ -194,9 +211,12 @@ def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> It
 
 
 JWT_DIFFERS = rule("jwt-differs", BLOCK)("""
-    The joiner gets the sequencer's JWT secret, and a client that was started with another one refuses it.
-    Evidence: an answer of the client's Engine API to a JWT that the sequencer's host has made, and the file on both
-    hosts, compared by a keyed checksum.""")
+    A new member gets the sequencer's JWT secret, and an execution client that was started with a different secret
+    rejects it. Evidence: the response of the client's Engine API to a JWT created on the sequencer's host, and a keyed
+    checksum of the secret file on both hosts.
+    Message: The execution client rejects the sequencer's JWT secret: {found}.
+    Remedy: configure this host's execution client with the sequencer's JWT secret and restart it, or remove the secret
+    file if it is unused""")
 
 
 def _secrets(evidence: Evidence, origin: HostFacts, clients: Clients) -> Iterator[Verdict]:
@@ -212,6 +232,10 @@ def _secrets(evidence: Evidence, origin: HostFacts, clients: Clients) -> Iterato
         member_mark = host.get("jwt_mark")
         if sequencer_mark and member_mark and member_mark != sequencer_mark:
             jwt_file = evidence.sequencer.get("jwt_file")
-            remedy = f"give this host's client the sequencer's secret and restart it, or remove an unused {jwt_file}"
+            remedy = (
+                "configure this host's execution client with the sequencer's secret and restart it, or remove "
+                f"{jwt_file} if it is unused"
+            )
             expected = f"the sequencer's secret in {jwt_file}, or none yet"
-            yield JWT_DIFFERS(name, expected, "another one, which would be overwritten", remedy)
+            message = f"The JWT secret in {jwt_file} differs from the sequencer's, and would be overwritten"
+            yield JWT_DIFFERS(name, expected, "a different secret", remedy, message=message)

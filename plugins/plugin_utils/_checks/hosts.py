@@ -42,28 +42,42 @@ _LEAST_INODES = 1000
 
 
 NO_SUDO = rule("no-sudo", BLOCK)("""
-    Units, accounts and key files need root. Evidence: a first task with `become`.""")
+    Installing units, accounts and key files requires root. Evidence: the first task that uses `become`.
+    Message: Ansible could not become root: {found}.
+    Remedy: give the login user passwordless sudo, or pass --ask-become-pass""")
 NO_SYSTEMD = rule("no-systemd", BLOCK)("""
-    A leader that loses its lease ends by design, and systemd starts it again. Evidence: `systemctl --version`.""")
+    A leader that loses its lease exits by design, and relies on systemd to restart it. Evidence: `systemctl --version`.
+    Message: This host does not run systemd. Members need {expected} to supervise the node.
+    Remedy: use a host that runs systemd""")
 SYSTEMD_TOO_OLD = rule("systemd-too-old", BLOCK)(f"""
-    The units of the handover use features of systemd {_LEAST_SYSTEMD}, and those that copy a store features of systemd
-    {_LEAST_FOR_COPIES}. Evidence: `systemctl --version`.""")
+    The handover units need systemd {_LEAST_SYSTEMD}, and the units that copy a block store need systemd
+    {_LEAST_FOR_COPIES}. Evidence: `systemctl --version`.
+    Message: This host has {{found}}, but {{expected}} is required.
+    Remedy: upgrade the host. With systemd {_LEAST_SYSTEMD} or newer you can set evnode_seed: follow instead""")
 SYSTEMD = rule("systemd", OK)("The host's systemd is new enough.")
 PYTHON = rule("python", OK)("The host's Python is new enough.")
 OTHER_ARCHITECTURE = rule("other-architecture", BLOCK)("""
-    All members run the sequencer's own binary. Evidence: `uname -m` of each host.
-    Remedy: members run the sequencer's binary: use a machine of the same architecture""")
+    All members run a copy of the sequencer's binary. Evidence: `uname -m` on each host.
+    Message: This host is {found}, so it cannot run the binary of the sequencer, which is {expected}.
+    Remedy: use a host with the same CPU architecture as the sequencer""")
 NO_NETWORK_NAMESPACE = rule("no-network-namespace", BLOCK)("""
-    Before the cutover each member writes the membership of the cluster into its Raft log. A second process of the node
-    does this in a network namespace without links, where nothing can reach it. Evidence: an attempt to make such a
-    namespace. Remedy: allow it: a container or a security policy that keeps root from it cannot hold a member""")
+    Before the cutover, each member writes the cluster membership to its Raft log. A second node process does this in an
+    isolated network namespace, where nothing can connect to it. Evidence: an attempt to create such a namespace.
+    Message: Root cannot create a network namespace, which is needed to write the cluster membership to the Raft log:
+    {found}.
+    Remedy: allow root to create network namespaces. A member cannot run in a container or under a security policy that
+    forbids this""")
 NETWORK_FILE_SYSTEM = rule("network-file-system", BLOCK)("""
-    The lock of the store and the Raft log rely on a local disk. Over NFS or CIFS two nodes may open one store, and data
-    that counts as written may not be on the disk. Evidence: the file systems of store and Raft directory.
-    Remedy: move it to a local disk: the store's lock and Raft's log rely on one""")
+    The block store's lock and the Raft log need a local disk. On NFS or CIFS, two nodes can open the same block store,
+    and acknowledged writes may not be on disk. Evidence: the file system types of the block store and the Raft
+    directory.
+    Message: The block store's lock and the Raft log need {expected}, but it is on {found}.
+    Remedy: move the directory to a local disk""")
 REBOOT_PENDING = rule("reboot-pending", WARN)("""
     Automatic upgrades may reboot the host during the migration. Evidence: `/run/reboot-required`, which Debian and
-    Ubuntu write. Remedy: reboot it before the migration, and keep automatic reboots away from that night""")
+    Ubuntu create.
+    Message: A package upgrade is waiting for a reboot of this host.
+    Remedy: reboot the host before the migration, and disable automatic reboots until the migration is complete""")
 
 
 def platform(evidence: Evidence) -> Iterator[Verdict]:
@@ -71,12 +85,11 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
     origin = evidence.answering.get(evidence.sequencers[0], {}) if evidence.sequencers else {}
     for name, host in evidence.answering.items():
         if host.get("root") is False:
-            remedy = "allow the login user sudo, and run the play with become"
-            yield NO_SUDO(name, "root by become", "an ordinary user", remedy)
+            remedy = "give the login user sudo access, and run the play with become"
+            yield NO_SUDO(name, "root by become", "tasks run as an unprivileged user", remedy)
         version, least = host.get("systemd_version"), _LEAST_FOR_COPIES if evidence.seed_source else _LEAST_SYSTEMD
         if version is None:
-            remedy = "members need systemd: their nodes are supervised from the first start"
-            yield NO_SYSTEMD(name, f"systemd {least} or newer", "none", remedy)
+            yield NO_SYSTEMD(name, f"systemd {least} or newer", "none")
         elif int(version) < least:
             remedy = (
                 "upgrade the host" if int(version) < _LEAST_SYSTEMD else "upgrade the host, or set evnode_seed: follow"
@@ -88,7 +101,7 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
         if origin.get("architecture") and host.get("architecture") != origin["architecture"]:
             yield OTHER_ARCHITECTURE(name, str(origin["architecture"]), str(host.get("architecture")))
         if host.get("isolation_problem"):
-            expected = "the right to make a network namespace, in which the membership is written into the Raft log"
+            expected = "permission to create a network namespace"
             yield NO_NETWORK_NAMESPACE(name, expected, str(host["isolation_problem"]))
         yield from missing_tools(evidence, name)
         yield from missing_features(evidence, name)
@@ -103,11 +116,11 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
 
 
 SLOW_DISK = rule("slow-disk", BLOCK)("""
-    A member writes its vote and each block to its disk before it answers, and the sender waits no longer than
-    `raft.send_timeout`. Evidence: 100 writes of 4 KiB with `fdatasync` on the disk of the Raft directory, or as many as
-    half a second allows. All but one have to take less than half of `raft.send_timeout`.
-    Remedy: use a faster disk for the Raft log, or a longer raft.send_timeout in evnode_config_overrides""")
-DISK_SPEED = rule("disk-speed", OK)("The disk of the Raft log is fast enough for the timings.")
+    A member writes each vote and each block to disk before it replies, and the sender times out after
+    `raft.send_timeout`. Evidence: up to 100 writes of 4 KiB with `fdatasync` on the disk of the Raft directory, for at
+    most 0.5 s. All but one must take less than half of `raft.send_timeout`.
+    Remedy: put the Raft directory on a faster disk, or increase raft.send_timeout in evnode_config_overrides""")
+DISK_SPEED = rule("disk-speed", OK)("The disk of the Raft log is fast enough for the Raft timeouts.")
 
 
 def disk_speed(evidence: Evidence) -> Iterator[Verdict]:
@@ -123,48 +136,56 @@ def disk_speed(evidence: Evidence) -> Iterator[Verdict]:
     times = {name: host["sync_ms"] for name, host in evidence.answering.items() if host.get("sync_ms") is not None}
     slow = {name: time for name, time in times.items() if time > limit_ms}
     if slow:
-        yield SLOW_DISK(", ".join(slow), expected, ", ".join(f"{time:g} ms" for time in slow.values()))
+        latencies = ", ".join(f"{time:g} ms" for time in slow.values())
+        message = f"The disk of the Raft log is too slow. A write takes {latencies}, and the limit is {limit_ms:g} ms"
+        yield SLOW_DISK(", ".join(slow), expected, latencies, message=message)
     for name, time in times.items():
         if name not in slow:
             yield DISK_SPEED(name, expected, f"{time:g} ms")
 
 
 SWAPPING = rule("swapping", WARN)(f"""
-    A leader that waits for swapped-out memory misses its heartbeats, loses the lease and ends.
-    Evidence: more than {size(_MAX_SWAPPED)} swapped out (`/proc/meminfo`).
-    Remedy: free memory or turn swap off: a leader that waits for its own memory loses its lease and ends""")
+    A leader that waits for swapped-out memory misses its heartbeats, loses its lease and exits. Evidence: more than
+    {size(_MAX_SWAPPED)} of swap in use, according to `/proc/meminfo`.
+    Message: This host has {{found}}. A leader that waits for swap can lose its lease and exit.
+    Remedy: free up memory, or disable swap""")
 AUTOMATIC_UPGRADES = rule("automatic-upgrades", WARN)("""
-    An upgrade may restart node or host. Evidence: active units of unattended-upgrades, dnf-automatic or
-    transactional-update. Remedy: stop them for the night of the migration: an upgrade may restart the node, or the
-    host""")
+    An automatic upgrade may restart the node or reboot the host. Evidence: active units of unattended-upgrades,
+    dnf-automatic or transactional-update.
+    Message: Automatic upgrades are enabled ({found}), and may restart the node or reboot the host.
+    Remedy: stop these units until the migration is complete""")
 SELINUX = rule("selinux", WARN)("""
-    SELinux enforces its policy on this host and not on the sequencer, so nothing shows whether the policy lets systemd
-    run the program and the node write to its Raft directory. Evidence: `/sys/fs/selinux/enforce` of each host.
-    Remedy: give the home, the Raft directory and the program the labels that let systemd run and the node write""")
+    SELinux is enforcing on this host but not on the sequencer, so it is unknown whether the policy allows systemd to
+    run the binary and the node to write to its Raft directory. Evidence: `/sys/fs/selinux/enforce` on each host.
+    Message: SELinux is enforcing on this host but not on the sequencer, so the node is untested under its policy.
+    Remedy: label the node's home, the Raft directory and the binary so that systemd can run the node and the node can
+    write its data""")
 
 
 def _system(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
     swapped = (host.get("memory") or {}).get("swapped") or 0
     if swapped > _MAX_SWAPPED:
-        yield SWAPPING(name, "next to nothing swapped out", f"{size(swapped)} swapped out")
+        yield SWAPPING(name, "almost nothing swapped out", f"{size(swapped)} swapped out")
     if host.get("upgrades"):
-        yield AUTOMATIC_UPGRADES(name, "no upgrades but those that a person starts", ", ".join(host["upgrades"]))
+        yield AUTOMATIC_UPGRADES(name, "no automatic upgrades", ", ".join(host["upgrades"]))
     if host.get("selinux") and not origin.get("selinux"):
         yield SELINUX(name, "no SELinux, like the sequencer", "SELinux enforces its policy")
 
 
 READ_ONLY = rule("read-only", BLOCK)("""
-    A migration that cannot write all of its files stops half-way. A kernel that has remounted a file system read-only
-    has seen errors on the disk. Evidence: the mounts of the home, the store, the Raft directory, the collection's own
-    directories, `/etc/systemd/system`, and of the program where it is still to be installed.
-    Remedy: mount it read-write; if the kernel made it read-only, look for errors of the disk first""")
+    A migration that cannot write all of its files fails partway. If the kernel remounted a file system read-only, the
+    disk has errors. Evidence: the mounts of the node's home, the block store, the Raft directory, the collection's own
+    directories, `/etc/systemd/system`, and the binary's directory if it is not installed yet.
+    Message: The file system is mounted read-only at {found}.
+    Remedy: remount it read-write. If the kernel made it read-only, check the disk for errors first""")
 NO_EXEC = rule("no-exec", BLOCK)("""
-    The node's program could not be started. Evidence: the mount on which the program is, or will be.
-    Remedy: mount it without noexec, or let the sequencer's unit run the program from elsewhere""")
+    The node's binary cannot be executed from a `noexec` mount. Evidence: the mount that holds, or will hold, the
+    binary.
+    Remedy: remount it without noexec, or change the sequencer's unit to run the binary from another file system""")
 FEW_INODES = rule("few-inodes", BLOCK)(f"""
-    Without free inodes no file can be created, however much space is free. Evidence: fewer than {_LEAST_INODES} free
-    inodes on the file system of the store. File systems without a fixed number, such as Btrfs, pass.
-    Remedy: remove files, or use a file system with more inodes""")
+    Without free inodes no file can be created, regardless of free space. Evidence: fewer than {_LEAST_INODES} free
+    inodes on the file system of the block store. File systems without a fixed inode count, such as Btrfs, always pass.
+    Remedy: delete files, or use a file system with more inodes""")
 
 
 def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]:
@@ -173,19 +194,22 @@ def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]
         yield READ_ONLY(name, "a file system to write to", ", ".join(read_only_paths))
     if host.get("no_exec"):
         binary = str(evidence.sequencer.get("binary") or "the binary")
-        yield NO_EXEC(name, f"{binary} on a file system of programs", "mounted noexec")
+        message = f"The file system for {binary} is mounted noexec, so the node cannot be started"
+        yield NO_EXEC(name, f"{binary} on a file system that allows execution", "mounted noexec", message=message)
     inodes = host.get("free_inodes")
     if inodes is not None and inodes < _LEAST_INODES:
-        yield FEW_INODES(name, f"{_LEAST_INODES} files more at {evidence.sequencer.get('db_path')}", f"{inodes} more")
+        expected = f"{_LEAST_INODES} free inodes at {evidence.sequencer.get('db_path')}"
+        message = f"The run needs {expected}, but the file system has only {inodes}"
+        yield FEW_INODES(name, expected, str(inodes), message=message)
 
 
 MEMORY_FULL = rule("memory-full", BLOCK)("""
-    A joiner needs as much memory as the sequencer's node, while it is filled and as a member.
-    Evidence: `MemAvailable` of the joiner, with what its own node uses, and `RssAnon` of the sequencer's node.
-    Remedy: free memory, or use a larger machine: the kernel would end the node there""")
+    A new member needs as much memory as the sequencer's node, both during the initial sync and afterwards. Evidence:
+    `MemAvailable` on the new member plus what its own node uses, compared with `RssAnon` of the sequencer's node.
+    Remedy: free up memory, or use a larger host. Otherwise the kernel would kill the node""")
 LITTLE_MEMORY = rule("little-memory", WARN)("""
-    Any member may have to lead. Evidence: `MemTotal`, less than half of the sequencer's.
-    Remedy: any member may have to lead: give it about as much memory as the sequencer has""")
+    Any member can become the leader. Evidence: `MemTotal` is less than half of the sequencer's.
+    Remedy: give this host about as much memory as the sequencer, because any member can become the leader""")
 
 
 def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
@@ -193,17 +217,22 @@ def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts) -
     if needed and memory.get("available") is not None and name in evidence.joiners and not evidence.complete:
         free = memory["available"] + (memory.get("node") or 0)
         if free < needed:
-            yield MEMORY_FULL(name, f"{size(needed)} of memory free, which the sequencer's node uses", size(free))
+            message = f"Only {size(free)} of memory is available, and the sequencer's node uses {size(needed)}"
+            yield MEMORY_FULL(name, f"{size(needed)} of available memory", size(free), message=message)
     member_total, sequencer_total = memory.get("total"), (origin.get("memory") or {}).get("total")
     if member_total and sequencer_total and member_total < sequencer_total / 2:
-        yield LITTLE_MEMORY(name, f"about {size(sequencer_total)} like the sequencer", size(member_total))
+        total, wanted = size(member_total), size(sequencer_total)
+        message = f"This host has {total} of memory, less than half of the sequencer's {wanted}"
+        yield LITTLE_MEMORY(name, f"about {wanted} like the sequencer", total, message=message)
 
 
 PORT_FREE = rule("port-free", OK)("The member can listen on its port.")
 PORT_TAKEN = rule("port-taken", BLOCK)("""
-    The member could not listen on this port, or not always: the clusters of a chain use two ports in turn, also where
-    nobody listens on one of them now. Evidence: the table of sockets, the process that holds the port, and the
-    configurations of other chains in `/etc/evnode-ha`.""")
+    The member needs this port, either now or later: successive clusters of a chain alternate between two ports, so both
+    are reserved even if nothing listens on one of them. Evidence: the listening sockets and their processes, and the
+    configurations of other chains in `/etc/evnode-ha`.
+    Remedy: move the other process to a different port. For a Raft or handover port before the migration, you can
+    instead set evnode_raft_port so that it and the next port are free on all members""")
 
 
 def own_ports(evidence: Evidence) -> Iterator[Verdict]:
@@ -233,14 +262,15 @@ def own_ports(evidence: Evidence) -> Iterator[Verdict]:
 
 def _port_taken(evidence: Evidence, name: str, purpose: str, port: int, owner: str) -> Verdict:
     if purpose == "P2P":
-        remedy = "let that program use another port: members listen where the sequencer does"
+        remedy = "move that process to a different port. Members use the same P2P port as the sequencer"
     elif evidence.migrated:
-        remedy = "let that program use another port: the clusters of this chain use this one and its neighbour in turn"
+        remedy = "move that process to a different port. This chain alternates between its Raft and handover ports"
     else:
         remedy = "set evnode_raft_port so that it and the next port are free on all members"
         free = _free_raft_port(evidence)
         remedy += f", {free} for example" if free else ""
-    return PORT_TAKEN(name, f"{purpose} port {port} free", owner, remedy)
+    message = f"The {purpose} port {port} is not available: {owner}"
+    return PORT_TAKEN(name, f"{purpose} port {port} free", owner, remedy, message=message)
 
 
 def _ports_of_other_chains(evidence: Evidence, name: str) -> dict[int, str]:
@@ -279,15 +309,19 @@ def _ports_of_node(evidence: Evidence) -> set[int]:
 
 
 DISK_FULL = rule("disk-full", BLOCK)("""
-    A full disk stops a node in the middle of a write. Evidence: the space that an ordinary user may still fill on the
-    file system of the store. Every member needs 256 MiB. A joiner without blocks also needs the size of the sequencer's
-    store (without holes). The host that stores are copied from needs room for a checkpoint: what was written to the
-    store in the last hour, and nothing on file systems where copies share their blocks.
-    Remedy: free some space, or use a larger disk""")
+    A full disk stops a node in the middle of a write. Evidence: the space available to unprivileged users on the file
+    system of the block store. Every member needs 256 MiB. A new member without blocks also needs the allocated size of
+    the sequencer's block store. The source of a copy needs space for a checkpoint: as much as was written to the block
+    store in the last hour, or nothing if the file system supports reflinks.
+    Message: Not enough disk space. The run needs {expected}, but only {found} is available.
+    Remedy: free up disk space, or use a larger disk""")
 DISK_SMALL = rule("disk-small", WARN)("""
-    After the migration less space would be left than another store takes, or less than 1 GiB.
-    Evidence: as for `disk-full`. Remedy: there is room for the migration and little more: plan for a larger disk""")
-DISK = rule("disk", OK)("The disk has room for the store.")
+    After the migration, the free space would be less than the size of the block store, or less than 1 GiB. Evidence:
+    the same as for `disk-full`.
+    Message: Disk space is enough for the migration, but leaves little room for growth: {found} is available, and
+    {expected} is recommended.
+    Remedy: plan for a larger disk""")
+DISK = rule("disk", OK)("The disk has enough space for the block store.")
 
 
 def space(evidence: Evidence) -> Iterator[Verdict]:
@@ -315,14 +349,19 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
 
 REACHABLE = rule("reachable", OK)("The facts of the host could be read.")
 PYTHON_TOO_OLD = rule("python-too-old", BLOCK)("""
-    The modules need Python 3.9 on the members. Evidence: the interpreter that Ansible uses there.
-    Remedy: install a newer Python, and set ansible_python_interpreter to it""")
+    The collection's modules need Python 3.9 or newer on the members. Evidence: the interpreter that Ansible uses on the
+    host.
+    Message: Ansible uses {found} on this host, but {expected} is required.
+    Remedy: install a newer Python, and point ansible_python_interpreter to it""")
 UNREACHABLE = rule("unreachable", BLOCK)("""
-    A member that cannot be reached now would be missing in the quorum. Evidence: the connection over ssh.
-    Remedy: check ansible_host, ssh and the network, then run preflight again""")
+    A member that is unreachable could not be set up, and would be missing from the quorum. Evidence: Ansible's SSH
+    connection.
+    Remedy: check ansible_host, SSH access and the network, then run preflight again. If the host is lost for good, see
+    docs/operate/members.md#replace-a-lost-host""")
 HOST_UNREAD = rule("host-unread", BLOCK)("""
-    A host whose facts cannot be read cannot be checked. Evidence: the message of the task that failed.
-    Remedy: correct what the message says, then run preflight again""")
+    The host cannot be checked without its facts. Evidence: the error message of the failed task.
+    Message: Gathering facts from this host failed: {found}.
+    Remedy: fix the reported error, then run preflight again""")
 
 
 def reachable(evidence: Evidence) -> Iterator[Verdict]:
@@ -336,24 +375,27 @@ def reachable(evidence: Evidence) -> Iterator[Verdict]:
         elif _UNKNOWN_PROMPT in reason:
             # Ansible reports such a host as unreachable.
             remedy = (
-                "set ansible_become_exe to a sudo that Ansible can answer, sudo.ws beside sudo-rs, or allow it without"
+                "set ansible_become_exe to a sudo whose password prompt Ansible recognizes (sudo.ws on hosts with "
+                "sudo-rs), or allow passwordless sudo"
             )
-            yield NO_SUDO(name, "a prompt of sudo that Ansible knows", reason, f"{remedy} a password")
+            yield NO_SUDO(name, "a sudo prompt that Ansible recognizes", reason, remedy)
         elif _OLD_PYTHON in reason:
             yield PYTHON_TOO_OLD(name, "Python 3.9 or newer", reason.rpartition("found ")[2])
         elif host and host.get("unreachable"):
-            yield UNREACHABLE(name, "an answer over ssh", reason)
+            message = f"The SSH connection failed: {reason.removeprefix('was unreachable: ')}"
+            yield UNREACHABLE(name, "an SSH connection", reason, message=message)
         elif _NO_SUDO.search(reason):
-            remedy = "allow the login user sudo without a password, or give --ask-become-pass"
-            yield NO_SUDO(name, "root by become", reason, remedy)
+            yield NO_SUDO(name, "root by become", reason)
         else:
             yield HOST_UNREAD(name, "facts of the host", reason)
 
 
 SLOW_TASKS = rule("slow-tasks", WARN)(f"""
-    A run has about fifty tasks, and each waits for the slowest member.
-    Evidence: the time that the task which reads the host takes, seen from the controller: more than {_TASK_S:g} s.
-    Remedy: find out what is slow (name resolution of sshd, sudo, the disk, the way): a run has fifty tasks""")
+    A run has about fifty tasks, and each waits for the slowest member. Evidence: the task that gathers facts takes more
+    than {_TASK_S:g} s, measured on the controller.
+    Message: Gathering facts took {{found}}, more than the expected {_TASK_S:g} s. A run has about fifty tasks, and each
+    waits for the slowest host.
+    Remedy: look for slow DNS lookups in sshd, slow sudo, a slow disk or a slow network""")
 
 
 def tasks(evidence: Evidence) -> Iterator[Verdict]:
@@ -370,9 +412,10 @@ def tasks(evidence: Evidence) -> Iterator[Verdict]:
 
 
 FEW_FORKS = rule("few-forks", BLOCK, WARN)("""
-    The handover is one task that lasts until every member has taken part. With four forks, Ansible would never start it
-    on the fifth member. `warn` where the chain is a cluster already. Evidence: `ansible_forks`, compared with the
-    number of members. Remedy: set forks in ansible.cfg, or --forks: the cutover needs all members at the same time""")
+    The handover is a single task that must run on all members at the same time. With four forks, Ansible would never
+    start it on a fifth member. This is only a warning if the chain already runs as a cluster. Evidence:
+    `ansible_forks`, compared with the number of members.
+    Remedy: increase forks in ansible.cfg, or pass --forks""")
 
 
 def forks(evidence: Evidence) -> Iterator[Verdict]:
@@ -381,18 +424,22 @@ def forks(evidence: Evidence) -> Iterator[Verdict]:
     forks = int(evidence.options.get("forks") or count)
     if forks < count:
         severity = WARN if evidence.migrated else BLOCK
-        yield FEW_FORKS("all", f"at least {count} forks of Ansible", str(forks), severity=severity)
+        message = f"Ansible runs with forks={forks}, but a handover must run on all {count} members at the same time"
+        yield FEW_FORKS("all", f"at least {count} forks", str(forks), severity=severity, message=message)
 
 
 CLOCK_UNSYNCHRONIZED = rule("clock-unsynchronized", WARN)("""
-    The time of a block is that of its leader's clock.
-    Evidence: the error that the kernel expects of its clock (`adjtimex`): 16 s and more count as unsynchronized.
-    Remedy: run chrony, systemd-timesyncd or another NTP client: a block's time is its leader's clock""")
-CLOCKS = rule("clocks", OK)("The clocks agree, as far as can be told.")
+    Block timestamps come from the leader's clock. Evidence: the kernel's estimate of its clock error (`adjtimex`). An
+    error of 16 s or more counts as unsynchronized.
+    Message: The system clock is not synchronized. Block timestamps come from the leader's clock.
+    Remedy: run chrony, systemd-timesyncd or another NTP client""")
+CLOCKS = rule("clocks", OK)("No clock offset between the members was detected.")
 CLOCK_OFFSET = rule("clock-offset", BLOCK, WARN)("""
-    `block` where two clocks differ by more than half a block time, `warn` from a tenth. A leader whose clock is behind
-    the time of the last block makes no block until its clock has reached it. Evidence: the clock of each host, compared
-    with the controller's before and after it was read. Only the difference that is certain counts.""")
+    A leader whose clock is behind the timestamp of the last block produces no blocks until its clock catches up. An
+    offset of more than half the block time is an error, and more than a tenth is a warning. Evidence: each host's
+    clock, compared with the controller's before and after it was read. Measurement uncertainty is subtracted from the
+    offset.
+    Remedy: synchronize the clocks with NTP. A leader whose clock is behind the last block cannot produce blocks""")
 
 
 def clocks(evidence: Evidence) -> Iterator[Verdict]:
@@ -411,8 +458,7 @@ def clocks(evidence: Evidence) -> Iterator[Verdict]:
     }
     expected = f"clocks less than {limit_s:g} s apart"
     if bounds and not offsets:
-        yield CLOCKS("all", expected, "as far as can be told")
-    remedy = "synchronize the clocks: a leader whose clock is behind the last block cannot go on"
+        yield CLOCKS("all", expected, "no offset detected")
     while offsets:
         # Start with the clock that differs from most others: one verdict then covers all offsets to it.
         ((name, count),) = Counter(name for pair in offsets for name in pair).most_common(1)
@@ -421,7 +467,9 @@ def clocks(evidence: Evidence) -> Iterator[Verdict]:
         peers = ", ".join(peer for pair in pairs for peer in pair if peer != name)
         difference = f"at least {longest:.2f} s apart" + (f" from {peers}" if count > 1 else "")
         member = name if count > 1 else ", ".join(pairs[0])
-        yield CLOCK_OFFSET(member, expected, difference, remedy, severity=BLOCK if longest > limit_s else WARN)
+        subject = f"This host's clock differs from the clocks of {peers}" if count > 1 else "The two clocks differ"
+        message = f"{subject} by at least {longest:.2f} s. The limit is {limit_s:g} s"
+        yield CLOCK_OFFSET(member, expected, difference, severity=BLOCK if longest > limit_s else WARN, message=message)
 
 
 def clock_bounds(host: HostFacts) -> tuple[float, float] | None:

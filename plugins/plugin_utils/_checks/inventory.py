@@ -22,26 +22,40 @@ if t.TYPE_CHECKING:
 
 ONE_SEQUENCER = rule("one-sequencer", OK)("The inventory has one sequencer.")
 SEVERAL_SEQUENCERS = rule("several-sequencers", BLOCK)("""
-    Only one store can be the one that the cluster continues. Evidence: the group `evnode_sequencer`.""")
+    The cluster can continue from only one block store. Evidence: the group `evnode_sequencer`.
+    Message: The group evnode_sequencer must have exactly one host, but has {found}.
+    Remedy: put only the host that currently produces blocks in the group evnode_sequencer""")
 NO_SEQUENCER = rule("no-sequencer", BLOCK)("""
-    The collection learns from this group where the chain runs. Evidence: the group `evnode_sequencer`.""")
+    This group tells the collection which host runs the chain. Evidence: the group `evnode_sequencer`.
+    Message: The group evnode_sequencer is empty.
+    Remedy: add the host that currently produces blocks to the group evnode_sequencer""")
 HOST_IN_BOTH_GROUPS = rule("host-in-both-groups", BLOCK)("""
-    A joiner's store may be overwritten, the sequencer's must not be.
-    Evidence: the groups `evnode_sequencer` and `evnode_joiners`. Remedy: leave the host in one of the two groups""")
+    A joiner's block store may be overwritten, but the sequencer's must never be. Evidence: the groups
+    `evnode_sequencer` and `evnode_joiners`.
+    Message: This host is in both evnode_sequencer and evnode_joiners.
+    Remedy: remove the host from one of the two groups""")
 HOST_IN_NO_GROUP = rule("host-in-no-group", BLOCK)("""
-    The host would count for the quorum, and no stage would set it up. Evidence: the group `evnode_members`.
-    Remedy: put the host into evnode_joiners, or take it out of evnode_members""")
+    The host would count towards the quorum, but no stage would set it up. Evidence: the group `evnode_members`.
+    Message: This host is in evnode_members, but in neither evnode_sequencer nor evnode_joiners.
+    Remedy: add the host to evnode_joiners, or remove it from evnode_members""")
 TOO_FEW_MEMBERS = rule("too-few-members", BLOCK)("""
-    With one or two members any failure stops the chain, so the cluster would be no safer than the single sequencer.
-    Evidence: the number of members. Remedy: add joiners: with fewer than three members no failure is survived""")
+    With one or two members, any failure stops block production, so the cluster would be no more available than the
+    single sequencer. Evidence: the number of members.
+    Message: A cluster needs at least 3 members to tolerate a failure, but the inventory has {found}.
+    Remedy: add hosts to evnode_joiners""")
 EVEN_MEMBERS = rule("even-members", BLOCK)("""
-    Four members survive the loss of one, as three do, and one of four fails more often. A cutover without preflight
-    refuses it too. Evidence: the number of members.
-    Remedy: add or remove one joiner: an even member makes failures likelier and survives no more of them""")
-MEMBER_COUNT = rule("member-count", OK)("The inventory has an odd number of members, three or more.")
+    Four members tolerate one failure, just as three do, and a failure is more likely with four. A cutover also refuses
+    an even number if preflight is skipped. Evidence: the number of members.
+    Message: The inventory has {found} members. An even number tolerates no more failures than one member fewer, and
+    makes a failure more likely.
+    Remedy: add or remove one host in evnode_joiners""")
+MEMBER_COUNT = rule("member-count", OK)("The inventory has an odd number of members, and at least three.")
 SEED_SOURCE = rule("seed-source", BLOCK)("""
-    A member that does not hold the chain yet cannot be copied from. Evidence: `evnode_seed_from`, and the mode of that
-    member. Remedy: name a member that follows the chain, or leave evnode_seed_from empty to copy from the sequencer""")
+    The block store can only be copied from a member that already has the chain. Evidence: `evnode_seed_from`, and the
+    mode of that member.
+    Message: The host in evnode_seed_from ({found}) is not a follower or Raft member, so the block store cannot be
+    copied from it.
+    Remedy: set evnode_seed_from to a member that is in sync, or leave it empty to copy from the sequencer""")
 
 
 def inventory(evidence: Evidence) -> Iterator[Verdict]:
@@ -51,12 +65,11 @@ def inventory(evidence: Evidence) -> Iterator[Verdict]:
     if len(sequencers) == 1:
         yield ONE_SEQUENCER(sequencers[0], "one host in evnode_sequencer", "one")
     else:
-        remedy = "leave exactly the machine that produces blocks today in the group evnode_sequencer"
         expected, listed = "exactly one host in evnode_sequencer", ", ".join(sequencers)
         if sequencers:
-            yield SEVERAL_SEQUENCERS(listed, expected, listed, remedy)
+            yield SEVERAL_SEQUENCERS(listed, expected, listed)
         else:
-            yield NO_SEQUENCER("all", expected, "none", remedy)
+            yield NO_SEQUENCER("all", expected, "none")
     in_both_groups = sorted(set(sequencers) & set(evidence.joiners))
     for name in in_both_groups:
         yield HOST_IN_BOTH_GROUPS(name, "a sequencer or a joiner", "both")
@@ -74,23 +87,28 @@ def inventory(evidence: Evidence) -> Iterator[Verdict]:
     if source and source not in evidence.sequencers:
         mode = (evidence.hosts.get(source) or {}).get("mode")
         if mode not in ("follower", "raft"):
-            source_mode = f"{source}, mode {mode}" if source in names else f"{source}, no member"
+            source_mode = f"{source}, mode {mode}" if source in names else f"{source}, not in the inventory"
             yield SEED_SOURCE(source, "a member that holds the chain", source_mode)
 
 
 UNKNOWN_SETTING = rule("unknown-setting", BLOCK)("""
-    A variable that begins with `evnode_` and is no setting would be ignored. Evidence: the inventory and `-e`.
-    Remedy: correct its name, or delete it; docs/reference/settings.md has every setting""")
+    A variable that starts with `evnode_` but is not a known setting would be silently ignored. Evidence: the inventory
+    and `-e`.
+    Message: {found} is not a setting of this collection.
+    Remedy: correct its name, or remove it. See docs/reference/settings.md for all settings""")
 RAFT_PORT_RANGE = rule("raft-port-range", BLOCK)("""
-    The cluster uses this port and the next one. Evidence: `evnode_raft_port`.""")
+    The cluster uses this port and the next one. Evidence: `evnode_raft_port`.
+    Remedy: set evnode_raft_port to a port number in the range that the check result shows""")
 SETTING_RANGE = rule("setting-range", BLOCK)("""
-    A negative time or a port above 65535 would fail in a later stage. Evidence: the value of the setting.""")
+    A value such as a negative duration or a port above 65535 would fail in a later stage. Evidence: the value of the
+    setting.
+    Remedy: set it to a number in the range that the check result shows""")
 
 
 def settings(evidence: Evidence) -> Iterator[Verdict]:
     """Check that every setting exists and that numbers are within their range."""
     for name in evidence.options.get("unknown") or []:
-        yield UNKNOWN_SETTING("all", "settings that there are", name)
+        yield UNKNOWN_SETTING("all", "known settings", name)
     for name, value in (evidence.options.get("numbers") or {}).items():
         least, most = RULES[name].limits or (-math.inf, math.inf)
         try:
@@ -98,16 +116,19 @@ def settings(evidence: Evidence) -> Iterator[Verdict]:
         except (TypeError, ValueError):
             is_fitting = False
         if not is_fitting:
-            expected = f"{name} from {least} to {most}" if math.isfinite(most) else f"{name} of {least} or more"
+            allowed = f"from {least} to {most}" if math.isfinite(most) else f"of {least} or more"
+            message = f"{name} is {value!r}, but must be a number {allowed}"
             issue = RAFT_PORT_RANGE if name == "evnode_raft_port" else SETTING_RANGE
-            yield issue("all", expected, repr(value), f"correct {name}")
+            yield issue("all", f"{name} {allowed}", repr(value), f"correct {name}", message=message)
     yield from _ports_twice(evidence)
 
 
 PORT_USED_TWICE = rule("port-used-twice", BLOCK)("""
-    Two programs cannot listen on one port, and a port that is closed to clients is closed to members too. Evidence:
-    `evnode_watch_port`, `evnode_copy_port` and `evnode_intake_ports`, compared with those of Raft, handover and
-    node.""")
+    Two processes cannot listen on the same port, and a port that is closed to clients is also closed to members.
+    Evidence: `evnode_watch_port`, `evnode_copy_port` and `evnode_intake_ports`, compared with the Raft, handover, P2P
+    and RPC ports.
+    Remedy: set evnode_watch_port and evnode_copy_port to unused ports, and remove the Raft, handover and P2P ports from
+    evnode_intake_ports""")
 
 
 def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
@@ -123,49 +144,61 @@ def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
         port = int(numbers.get(name) or 0) if str(numbers.get(name) or 0).isdigit() else 0
         for purpose, used_port in used_ports.items():
             if port and port == used_port:
-                remedy = f"set {name} to a port that nothing else uses"
-                yield PORT_USED_TWICE("all", f"{name} beside the {purpose} port", str(port), remedy)
+                remedy = f"set {name} to an unused port"
+                message = f"{name} is {port}, which is already the {purpose} port"
+                yield PORT_USED_TWICE("all", f"{name} beside the {purpose} port", str(port), remedy, message=message)
     closed = {str(port) for port in evidence.options.get("intake_ports") or []}
     for purpose in ("Raft", "handover", "P2P"):
         if str(used_ports[purpose]) in closed:
-            remedy = "leave it out of evnode_intake_ports: members need it during the cutover"
-            yield PORT_USED_TWICE("all", f"the {purpose} port open", f"{used_ports[purpose]} is closed", remedy)
-
-
-_KEY_COPIED = "a node key was copied: remove config/node_key.json on the joiner"
+            remedy = "remove it from evnode_intake_ports"
+            found = f"{used_ports[purpose]} is closed"
+            message = (
+                f"evnode_intake_ports would close the {purpose} port {used_ports[purpose]}, which the members need "
+                "during the cutover"
+            )
+            yield PORT_USED_TWICE("all", f"the {purpose} port open", found, remedy, message=message)
 
 
 DUPLICATE_ADDRESS = rule("duplicate-address", BLOCK)("""
-    Raft tells its members apart by their addresses, and the list of peers cannot be corrected after the first start.
-    Evidence: `evnode_address` of each member.""")
+    Raft identifies members by their addresses, and the peer list cannot be corrected after the first start. Evidence:
+    `evnode_address` of each member.
+    Remedy: set evnode_address of each member to its own private address""")
 DISTINCT_ADDRESS = rule("distinct-address", OK)("No two members have the same address.")
 DUPLICATE_NODE_ID = rule("duplicate-node-id", BLOCK)("""
-    Two members with one Raft id vote as one and replace each other. Evidence: `evnode_node_id` of each member.""")
-DISTINCT_NODE_ID = rule("distinct-node-id", OK)("No two members have the same Raft id.")
+    Two members with the same Raft node id count as one voter and replace each other. Evidence: `evnode_node_id` of each
+    member.
+    Remedy: give each member its own evnode_node_id""")
+DISTINCT_NODE_ID = rule("distinct-node-id", OK)("No two members have the same Raft node id.")
 DUPLICATE_PEER_ID = rule("duplicate-peer-id", BLOCK)("""
-    Nodes with one peer id refuse to connect to each other, and a member that falls behind cannot catch up. This happens
-    when a whole home is copied. The stage `provision` makes a new key where `config/node_key.json` is missing.
-    Evidence: the peer id derived from `config/node_key.json` on each host.""")
+    Nodes with the same peer id refuse to connect to each other, so a member that falls behind cannot catch up. This
+    happens when a whole home directory is copied. The `provision` stage generates a new key if `config/node_key.json`
+    is missing. Evidence: the peer id derived from `config/node_key.json` on each host.
+    Remedy: remove the copied config/node_key.json on the joiner. The next run generates a new one""")
 DISTINCT_PEER_ID = rule("distinct-peer-id", OK)("No two members have the same peer id.")
 BAD_NODE_ID = rule("bad-node-id", BLOCK)("""
-    `raft.peers` holds `id@host:port`, so `@`, `,` or a blank would split the entry. Evidence: `evnode_node_id`.
-    Remedy: set evnode_node_id to letters, digits, '.', '_' and '-', beginning with a letter or a digit""")
+    Entries of `raft.peers` have the form `id@host:port`, so an id cannot contain `@`, `,` or whitespace. Evidence:
+    `evnode_node_id`.
+    Message: {found} is not a valid Raft node id.
+    Remedy: use only letters, digits, '.', '_' and '-' in evnode_node_id, and start with a letter or a digit""")
 BAD_ADDRESS = rule("bad-address", BLOCK)("""
     A Raft member refuses to start on `0.0.0.0`. Other members cannot reach a loopback, multicast or link-local address,
-    and a DNS name may resolve to loopback on its own host. For a DNS name the collection therefore takes the host's
-    only private address or, where it has several, the one in the network that all members share. Where that leaves none
-    or several, it has to be set. Evidence: `evnode_address`, and the addresses of the host.""")
+    and a DNS name may resolve to loopback on its own host. For a DNS name, the collection therefore uses the host's
+    only private address or, if it has several, the one in the network that all members share. If that does not give
+    exactly one address, you have to set it. Evidence: `evnode_address`, and the addresses of the host.
+    Message: The member's address is {found}.
+    Remedy: set evnode_address to the private IP address at which the other members reach this host""")
 PUBLIC_ADDRESS = rule("public-address", WARN)("""
-    The Raft port has no authentication: whoever reaches it can vote. Evidence: `evnode_address`.
-    Remedy: the Raft port has no authentication: close it to everybody but the members, or use private addresses""")
+    The Raft port has no authentication, so anyone who can reach it can vote. Evidence: `evnode_address`.
+    Message: {found} is a public IP address, and the Raft port has no authentication.
+    Remedy: use private addresses, or restrict the Raft port to the members in your firewall""")
 
 
 def identities(evidence: Evidence) -> Iterator[Verdict]:
     """Check that addresses, node ids and peer ids are valid and differ between members."""
-    for key, duplicate, distinct, remedy in (
-        ("address", DUPLICATE_ADDRESS, DISTINCT_ADDRESS, "give each member its own private address (evnode_address)"),
-        ("node_id", DUPLICATE_NODE_ID, DISTINCT_NODE_ID, "give each member its own evnode_node_id"),
-        ("peer_id", DUPLICATE_PEER_ID, DISTINCT_PEER_ID, _KEY_COPIED),
+    for key, duplicate, distinct, label in (
+        ("address", DUPLICATE_ADDRESS, DISTINCT_ADDRESS, "address"),
+        ("node_id", DUPLICATE_NODE_ID, DISTINCT_NODE_ID, "Raft node id"),
+        ("peer_id", DUPLICATE_PEER_ID, DISTINCT_PEER_ID, "P2P peer id"),
     ):
         groups: dict[str, list[str]] = {}
         for member in evidence.members:
@@ -176,9 +209,10 @@ def identities(evidence: Evidence) -> Iterator[Verdict]:
                 groups.setdefault(str(identifier), []).append(name)
         shared = {value: names for value, names in groups.items() if len(names) > 1}
         for value, names in shared.items():
-            yield duplicate(", ".join(names), f"another {key} for each member", f"both {value}", remedy)
+            message = f"These members have the same {label}, {value}"
+            yield duplicate(", ".join(names), f"a different {key} for each member", f"both {value}", message=message)
         if groups and not shared:
-            yield distinct("all", f"another {key} for each member", "so it is")
+            yield distinct("all", f"a different {key} for each member", "all different")
     for member in evidence.members:
         name = str(member["name"])
         if not NODE_ID.match(str(member.get("node_id") or "")):
@@ -187,7 +221,7 @@ def identities(evidence: Evidence) -> Iterator[Verdict]:
         if name not in evidence.answering and not is_address(str(member.get("address"))):
             continue  # the address is looked up on the host once that can be read
         if problem:
-            remedy = "set evnode_address to the private IP address under which the other members reach this host"
+            remedy = BAD_ADDRESS.remedy
             host_addresses = evidence.answering.get(name, {}).get("addresses") or []
             if candidates := [address for address in map(str, host_addresses) if not address_problem(address)]:
                 remedy = (
@@ -200,9 +234,10 @@ def identities(evidence: Evidence) -> Iterator[Verdict]:
 
 
 ADDRESS_NOT_ON_HOST = rule("address-not-on-host", BLOCK)("""
-    The member would have to listen on an address that its host does not have. The host may be behind NAT, or the
-    inventory may have a typing error. Evidence: the addresses of the host's interfaces.""")
-ADDRESS_ON_HOST = rule("address-on-host", OK)("The host has the address of the member.")
+    A member cannot listen on an address that its host does not have. The host may be behind NAT, or the inventory may
+    have a typo. Evidence: the addresses of the host's interfaces.
+    Remedy: set evnode_address to one of the host's own addresses""")
+ADDRESS_ON_HOST = rule("address-on-host", OK)("The member's address is configured on its host.")
 
 
 def addresses(evidence: Evidence) -> Iterator[Verdict]:
@@ -218,6 +253,7 @@ def addresses(evidence: Evidence) -> Iterator[Verdict]:
         ):
             candidates = [item for item in host_addresses if not address_problem(item)]
             remedy = f"set evnode_address to one of the host's own addresses: {', '.join(candidates) or 'none found'}"
-            yield ADDRESS_NOT_ON_HOST(name, f"{address} on the host", "it is not", remedy)
+            message = f"The member's address {address} is not configured on any interface of this host"
+            yield ADDRESS_NOT_ON_HOST(name, f"{address} on the host", "it is not", remedy, message=message)
         else:
             yield ADDRESS_ON_HOST(name, f"{address} on the host", "it is")

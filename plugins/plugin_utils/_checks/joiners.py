@@ -21,14 +21,20 @@ if t.TYPE_CHECKING:
 
 
 OLD_MEMBER = rule("old-member", WARN)("""
-    The host was a member of a cluster that no longer exists, and was away when it ended.
-    Evidence: the mode of the host. Remedy: nothing has to be done: the stage sync has it follow the chain""")
+    The host was a member of a cluster that no longer exists, and was offline when that cluster was dissolved. Evidence:
+    the mode of the host.
+    Message: This host is still configured as a member of a cluster that no longer exists.
+    Remedy: no action is needed. The sync stage reconfigures it as a follower""")
 UNIT_NAME_TAKEN = rule("unit-name-taken", BLOCK)("""
-    The joiner's unit gets the name of the sequencer's, and the host has another one. Evidence: systemd.
-    Remedy: use a machine of its own: the joiner's unit would take that name. Remove the unit if nobody needs it""")
+    A new member's unit gets the same name as the sequencer's, and this host already has a unit with that name.
+    Evidence: the units known to systemd.
+    Remedy: remove that unit if it is not needed, or use a different host""")
 HALF_COPIED = rule("half-copied", BLOCK)("""
-    A copy to this host was broken off. A store of which a part is missing may open, and lacks blocks.
-    Evidence: the mark that a copy writes at its start and removes at its end.""")
+    A copy to this host was interrupted. An incomplete block store may open normally although blocks are missing.
+    Evidence: the marker file that exists while a copy is in progress.
+    Message: An interrupted copy left incomplete data in {found}.
+    Remedy: run again with evnode_seed: copy, or empty the affected directories and remove the marker file .copying that
+    the check result shows""")
 
 
 def joiners(evidence: Evidence) -> Iterator[Verdict]:
@@ -46,28 +52,35 @@ def joiners(evidence: Evidence) -> Iterator[Verdict]:
         if mode == "raft" and (evidence.migrated or evidence.options.get("state") == "unknown"):
             continue  # a member that stays, or one of a cluster whose state could not be read
         if mode == "raft":
-            yield OLD_MEMBER(name, "a host that is no member", "a member of a cluster that is no more")
+            yield OLD_MEMBER(name, "a host that is not a member", "a member of a former cluster")
         if foreign and host.get("unit_exists"):
-            state = "which runs" if host.get("unit_active") else "which is stopped"
-            yield UNIT_NAME_TAKEN(name, "no unit of the sequencer's name", f"one, {state}")
+            state = "running" if host.get("unit_active") else "stopped"
+            message = f"This host already has a {state} {profile.get('unit')}.service. The new member needs that name"
+            yield UNIT_NAME_TAKEN(name, "no unit with the sequencer's name", f"a {state} unit", message=message)
         if host.get("half_copies") and evidence.options.get("seed", "follow") == "follow":
             copy_mark = f"/var/lib/evnode-ha/{profile.get('unit')}/.copying"
-            remedy = f"run with evnode_seed: copy again, or empty these directories and remove {copy_mark}"
-            yield HALF_COPIED(name, "no copy that was begun and not ended", ", ".join(host["half_copies"]), remedy)
+            remedy = f"run again with evnode_seed: copy, or empty these directories and remove {copy_mark}"
+            yield HALF_COPIED(name, "no interrupted copy", ", ".join(host["half_copies"]), remedy)
         yield from _home(name, host, profile, foreign=foreign)
         yield _binary(name, host, profile)
         yield from _environment(name, host, origin)
 
 
 DIRECTORY_REFUSED = rule("directory-refused", BLOCK)("""
-    The node's account has to own its home with everything in it, its store and its Raft directory. The collection gives
-    an existing directory of root to the account only where it is empty, and never one of the system. On the sequencer
-    the account, or root, has to be able to replace `evnode.yaml`.
-    Evidence: owners, modes and links of these directories and of those above them.""")
+    The service account must own the node's home with all its contents, the block store and the Raft directory. The
+    collection changes the owner of an existing root-owned directory only if it is empty and is not a system directory.
+    On the sequencer, the service account or root must be able to replace `evnode.yaml`. Evidence: owners, modes and
+    symlinks of these directories and their parents.
+    Message: A directory cannot be used for the node. The run expects {expected}, but found {found}.
+    Remedy: change the directory's owner to the service account, move the directory away, or configure a different
+    one""")
 FILE_REFUSED = rule("file-refused", BLOCK)("""
-    The collection does not replace a key that belongs to another account. It installs the program only where root alone
-    can change every directory above it, because others could replace it there.
-    Evidence: owners and modes of the files and of the directories above them, on a host that is to become a member.""")
+    The collection does not replace a key file that belongs to another account. It installs the binary only if all
+    parent directories are writable by root alone, because another account could otherwise replace the binary. Evidence:
+    owners and modes of these files and their parent directories on each new member.
+    Message: A file cannot be installed on this host. The run expects {expected}, but found {found}.
+    Remedy: move the existing file away or change its owner to the service account, and make the binary's parent
+    directories writable by root only""")
 
 
 def places(evidence: Evidence) -> Iterator[Verdict]:
@@ -86,58 +99,67 @@ def beside(evidence: Evidence) -> Iterator[Verdict]:
         name: {"strays": host.get("strays") or [], "chain_id": chain_id} for name, host in evidence.answering.items()
     }
     problems = {str(problem["id"]) for problem in evidence.sequencer.get("problems") or []}
-    remedy = "end it, and find out what starts it, or it will write beside the cluster"
+    remedy = "stop that process and disable whatever starts it, or it can cause a split brain"
     if problems & {"rpc_silent", "chain_stalled"}:
-        remedy = "find out which of the two nodes makes the chain's blocks before you end one"
+        remedy = "find out which of the two nodes produces the chain's blocks before you stop either"
     yield from second_nodes(hosts, "node of this chain", remedy)
 
 
 OTHER_CHAIN = rule("other-chain", BLOCK)("""
-    The home holds another chain. Evidence: the checksum of the genesis in the home.""")
+    The node's home directory contains a different chain. Evidence: the checksum of the genesis file in the home.
+    Remedy: move the node's home directory away on this host""")
 UNKNOWN_CHAIN = rule("unknown-chain", BLOCK)("""
-    The home holds blocks and no genesis, so their chain is unknown. Evidence: the home of the node.""")
+    The node's home directory contains blocks but no genesis file, so their chain is unknown. Evidence: the contents of
+    the home.
+    Remedy: move the node's home directory away on this host""")
 HOME_IN_USE = rule("home-in-use", WARN)("""
-    The home holds blocks of this chain already. They are kept, and the joiner goes on from there. Evidence: the home of
-    the node. Remedy: they are kept and followed from; move the home away if this host is to start from nothing""")
-HOME = rule("home", OK)("The joiner's home holds no other chain.")
+    The node's home directory already contains blocks of this chain. They are kept, and the new member syncs from there.
+    Evidence: the contents of the home.
+    Remedy: no action is needed. To sync this host from scratch instead, move the directory away""")
+HOME = rule("home", OK)("The new member's home directory contains no other chain.")
 
 
 def _home(name: str, host: HostFacts, profile: Profile, *, foreign: bool) -> Iterator[Verdict]:
     genesis, sequencer_genesis = host.get("home_genesis_sha256"), profile.get("genesis_sha256")
     home = str(profile.get("home") or "the home")
     if genesis and sequencer_genesis and genesis != sequencer_genesis:
-        other_genesis = f"another genesis (chain {host.get('home_chain_id') or 'unknown'})"
+        other_genesis = f"a different genesis (chain {host.get('home_chain_id') or 'unknown'})"
+        message = f"{home} belongs to another chain: it has {other_genesis}"
         remedy = f"move {home} away on this host"
-        yield OTHER_CHAIN(name, f"no other chain in {home}", other_genesis, remedy)
+        yield OTHER_CHAIN(name, f"no other chain in {home}", other_genesis, remedy, message=message)
     elif host.get("home_has_blocks") and not genesis:
-        remedy = f"move {home} away on this host: nobody can tell which chain its blocks belong to"
-        yield UNKNOWN_CHAIN(name, f"no other chain in {home}", "blocks without a genesis", remedy)
+        remedy = f"move {home} away on this host"
+        message = f"{home} contains blocks but no genesis file, so it is unknown which chain they belong to"
+        yield UNKNOWN_CHAIN(name, f"no other chain in {home}", "blocks without a genesis", remedy, message=message)
     elif host.get("home_has_blocks") and foreign:
-        yield HOME_IN_USE(name, f"an empty {home}", "blocks of this chain")
+        message = f"{home} already contains blocks of this chain. They are kept, and the sync continues from there"
+        yield HOME_IN_USE(name, f"an empty {home}", "blocks of this chain", message=message)
     else:
         yield HOME(name, f"no other chain in {home}", "none")
 
 
 BINARY_DIFFERS = rule("binary-differs", BLOCK)("""
-    All members have to run one version: the formats of state, headers and Raft messages change between versions.
-    Evidence: the checksum of the program.""")
-BINARY = rule("binary", OK)("The joiner has the sequencer's program or none.")
+    All members must run the same version, because the formats of state, headers and Raft messages change between
+    versions. Evidence: the checksum of the binary.
+    Remedy: remove the binary on this host. The provision stage then copies the sequencer's binary""")
+BINARY = rule("binary", OK)("The new member has the sequencer's binary, or none yet.")
 
 
 def _binary(name: str, host: HostFacts, profile: Profile) -> Verdict:
     checksum, sequencer_checksum = host.get("binary_sha256"), profile.get("binary_sha256")
     binary = str(profile.get("binary") or "the binary")
     if checksum and sequencer_checksum and checksum != sequencer_checksum:
-        remedy = f"remove {binary} on this host; provisioning copies the sequencer's own binary there"
+        remedy = f"remove {binary} on this host. The provision stage then copies the sequencer's binary"
         expected = f"{binary} with checksum {str(sequencer_checksum)[:12]} or none"
-        return BINARY_DIFFERS(name, expected, str(checksum)[:12], remedy)
+        message = f"{binary} differs from the sequencer's binary (SHA-256 {checksum:.12}, not {sequencer_checksum:.12})"
+        return BINARY_DIFFERS(name, expected, str(checksum)[:12], remedy, message=message)
     return BINARY(name, f"the sequencer's {binary} or none", "equal" if checksum else "none yet")
 
 
 ENVIRONMENT_FILE_DIFFERS = rule("environment-file-differs", BLOCK)("""
-    Joiners get the sequencer's environment files. One that the host uses for its own purposes, such as
-    `/etc/environment`, is not replaced. Evidence: the contents of the files that `EnvironmentFile=` of the sequencer's
-    unit names, on both hosts. Remedy: make both equal, or give the sequencer's unit an environment file of its own""")
+    New members get the sequencer's environment files. An existing file with other contents, such as `/etc/environment`,
+    is never overwritten. Evidence: the contents of each `EnvironmentFile=` of the sequencer's unit, on both hosts.
+    Remedy: make the file identical on both hosts, or give the sequencer's unit its own environment file""")
 
 
 def _environment(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
@@ -145,14 +167,18 @@ def _environment(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verd
     for path, sequencer_mark in (origin.get("environment_files") or {}).items():
         if member_marks.get(path) and member_marks[path] != sequencer_mark:
             expected = f"the sequencer's {path}, or none" if sequencer_mark else f"no {path}, as on the sequencer"
-            yield ENVIRONMENT_FILE_DIFFERS(name, expected, "another content")
+            difference = "differs from the sequencer's" if sequencer_mark else "exists here, but not on the sequencer"
+            message = f"The environment file {path} {difference}"
+            yield ENVIRONMENT_FILE_DIFFERS(name, expected, "different contents", message=message)
 
 
-RAFT_DIR_EMPTY = rule("raft-dir-empty", OK)("The Raft directory holds nothing.")
-RAFT_DIR_SEALED = rule("raft-dir-sealed", OK)("The Raft directory holds only what this collection has written.")
+RAFT_DIR_EMPTY = rule("raft-dir-empty", OK)("The Raft directory is empty.")
+RAFT_DIR_SEALED = rule("raft-dir-sealed", OK)("The Raft directory contains only what this collection wrote.")
 RAFT_DIR_NOT_EMPTY = rule("raft-dir-not-empty", BLOCK)("""
-    With the Raft state of another cluster a member cannot start, or helps to elect a leader with an old store.
-    Evidence: the directory, and the record of what this collection has written there.""")
+    With Raft state from another cluster, a member either cannot start or helps to elect a leader with an outdated block
+    store. Evidence: the contents of the directory, and the collection's record of what it wrote there.
+    Remedy: find out which cluster the data belongs to. If none uses it, move the Raft directory away and run preflight
+    again""")
 
 
 def raft_dirs(evidence: Evidence) -> Iterator[Verdict]:
@@ -170,8 +196,9 @@ def raft_dirs(evidence: Evidence) -> Iterator[Verdict]:
             yield RAFT_DIR_SEALED(name, f"an empty {raft_dir}, or one that this collection sealed", "sealed")
         else:
             remedy = (
-                f"find out whose it is; if no cluster uses it, move {raft_dir} away on this host "
+                f"find out which cluster the data belongs to. If none uses it, move {raft_dir} away on this host "
                 "and run preflight again"
             )
             entry_names = ", ".join(str(entry) for entry in entries[:4])
-            yield RAFT_DIR_NOT_EMPTY(name, f"an empty {raft_dir}", entry_names, remedy)
+            message = f"Unexpected Raft data in {raft_dir}: {entry_names}"
+            yield RAFT_DIR_NOT_EMPTY(name, f"an empty {raft_dir}", entry_names, remedy, message=message)

@@ -25,9 +25,10 @@ _RTT_WARN_MS = 100.0
 
 
 NETWORK_UNREAD = rule("network-unread", BLOCK)("""
-    This host has not tried its connections, so nothing is known about ports, packet loss, packet sizes and the way to
-    the DA node. Evidence: the message of the task that measures them.
-    Remedy: correct what the message says, then run preflight again: ports, packet loss and the DA node count""")
+    The network tests did not run on this host, so its ports, packet loss, path MTU and connection to the DA node are
+    unchecked. Evidence: the error message of the failed task.
+    Message: The network tests (ports, packet loss, DA node) could not run on this host: {found}.
+    Remedy: fix the reported error, then run preflight again""")
 
 
 def measured(evidence: Evidence) -> Iterator[Verdict]:
@@ -38,23 +39,31 @@ def measured(evidence: Evidence) -> Iterator[Verdict]:
 
 
 NO_ROUTE = rule("no-route", BLOCK)("""
-    Each pair of members needs a connection in both directions, for Raft and for P2P. Evidence: 20 TCP connections to
-    the Raft port. A refused one counts as an answer. Remedy: find out why there is no route between these two hosts""")
+    Raft and P2P need connectivity between every pair of members, in both directions. Evidence: 20 TCP connection
+    attempts to the Raft port. A refused connection counts as a response.
+    Message: TCP connection attempts got no response: {found}.
+    Remedy: check the routes and firewalls between these two hosts""")
 PACKET_LOSS = rule("packet-loss", BLOCK, WARN)(f"""
-    `block` from {_LOSS_BLOCK_RATIO:.0%}, else `warn`. Each lost heartbeat brings an election nearer, and a leader that
-    loses its lease ends. Evidence: the same 20 connections.
-    Remedy: repair the network between these two: each lost heartbeat brings an election nearer""")
+    Lost heartbeats trigger elections, and a leader that loses its lease exits. A loss of {_LOSS_BLOCK_RATIO:.0%} or
+    more is an error, and any other loss is a warning. Evidence: the same 20 connection attempts as for `no-route`.
+    Message: Packet loss between these hosts: {{found}}. Lost heartbeats can trigger elections.
+    Remedy: fix the network between these two hosts""")
 PATH_MTU = rule("path-mtu", BLOCK)("""
-    Small packets arrive and full ones do not: connections open, and hang with the first full packet.
-    Evidence: `ping` with packets of the route's full size that must not be fragmented.
-    Remedy: let ICMP 'fragmentation needed' pass, or lower the interfaces' MTU to what the way carries""")
+    Small packets arrive but full-size packets are dropped, so connections open and then hang. Evidence: `ping` with
+    packets of the route's MTU and the Don't Fragment flag.
+    Remedy: allow ICMP 'fragmentation needed' messages, or lower the interface MTU to the path MTU""")
 JITTER = rule("jitter", WARN)(f"""
-    The Raft timings are computed from the longest round trip, and jitter makes it a poor forecast. `raft.*_timeout` in
-    `evnode_config_overrides` replaces them. Evidence: the mean difference between successive round trips, above
-    {_JITTER_WARN_MS:g} ms. Remedy: find out what delays packets between these two, or use longer Raft timings""")
+    The Raft timeouts are derived from the maximum measured RTT, which is unreliable if jitter is high. `raft.*_timeout`
+    in `evnode_config_overrides` overrides them. Evidence: the mean difference between successive RTT samples is above
+    {_JITTER_WARN_MS:g} ms.
+    Message: Network jitter is {{found}}, above the recommended maximum of {_JITTER_WARN_MS:g} ms.
+    Remedy: find out what delays packets between these two hosts, or increase raft.*_timeout in
+    evnode_config_overrides""")
 LONG_WAY = rule("long-way", WARN)(f"""
-    Each block waits for the answer of a quorum. Evidence: the longest round trip, above {_RTT_WARN_MS:g} ms.
-    Remedy: members this far apart make slow blocks: each one waits for a quorum""")
+    Every block waits for acknowledgement from a quorum. Evidence: the maximum RTT is above {_RTT_WARN_MS:g} ms.
+    Message: The RTT is up to {{found}}, above the recommended maximum of {_RTT_WARN_MS:g} ms. Every block waits for a
+    quorum.
+    Remedy: place the members closer together, or accept slower block production""")
 
 
 def mesh(evidence: Evidence) -> Iterator[Verdict]:
@@ -78,7 +87,8 @@ def mesh(evidence: Evidence) -> Iterator[Verdict]:
                 yield PACKET_LOSS(pair, "no packet lost", f"{loss:.0%} lost", severity=severity)
             if peer.get("full_size") is False:
                 expected = f"an answer to packets of {peer.get('mtu')} bytes, the route's own size"
-                yield PATH_MTU(pair, expected, "small ones pass, full ones vanish")
+                message = f"Small packets arrive, but packets of the route's MTU ({peer.get('mtu')} bytes) are dropped"
+                yield PATH_MTU(pair, expected, "only small packets arrive", message=message)
             if jitter > _JITTER_WARN_MS:
                 yield JITTER(pair, f"jitter below {_JITTER_WARN_MS:g} ms", f"{jitter:g} ms")
             if float(peer.get("max_ms") or 0) > _RTT_WARN_MS:
@@ -88,28 +98,29 @@ def mesh(evidence: Evidence) -> Iterator[Verdict]:
 
 
 RAFT_TIMINGS = rule("raft-timings", BLOCK, OK)("""
-    A member refuses to start with some timings, such as a lease longer than the heartbeat, or an election time-out
-    shorter than it. The verdict `ok` lists the timings that members get.
-    Evidence: the round trips between all members, and `raft.*_timeout` in `evnode_config_overrides`.""")
+    A member refuses to start with inconsistent timeouts, such as a leader lease longer than the heartbeat timeout, or
+    an election timeout shorter than it. If the check passes, its result lists the timeouts that the members get.
+    Evidence: the RTT between all members, and `raft.*_timeout` in `evnode_config_overrides`.
+    Message: The Raft timeouts are invalid: {found}.
+    Remedy: correct raft.*_timeout in evnode_config_overrides""")
 
 
 def _timing(evidence: Evidence) -> Verdict:
     try:
         member_timings = raft_timings(evidence)
     except TimingError as exc:
-        remedy = "correct the raft.*_timeout in evnode_config_overrides"
-        return RAFT_TIMINGS("all", "timings that a Raft member accepts", str(exc), remedy)
+        return RAFT_TIMINGS("all", "timings that a Raft member accepts", str(exc))
     listed = ", ".join(f"{name} {value}" for name, value in member_timings.items())
     return RAFT_TIMINGS("all", f"timings for a round trip of {longest_trip_ms(evidence):g} ms", listed, severity=OK)
 
 
-PORT_REACHED = rule("port-reached", OK)("The first host reaches the port of the second.")
+PORT_REACHED = rule("port-reached", OK)("The first host can reach the port on the second.")
 PORT_FILTERED = rule("port-filtered", BLOCK)("""
-    A firewall drops or refuses the connection, so a member could not take part.
-    Evidence: a TCP connection from each member to the Raft ports and the P2P port of each other one, from a source port
-    that only root can use, as in a handover. With `evnode_seed: copy`, new members also try `evnode_copy_port` of the
-    source. If no node uses the port, preflight listens there for a moment. A Raft port at which a member listens, and
-    which refuses the connection, counts as closed.""")
+    A firewall drops or rejects connections that the members need. Evidence: a TCP connection from each member to the
+    Raft ports and the P2P port of every other member, from a privileged source port as in a handover. With
+    `evnode_seed: copy`, new members also test `evnode_copy_port` on the source. If no node uses a port, preflight
+    briefly listens on it. A refused connection to a Raft port on which a member is listening counts as blocked.
+    Remedy: open the Raft, handover, P2P and copy ports between the members in all firewalls""")
 
 
 def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
@@ -122,7 +133,7 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
                 yield _data_availability(evidence, name, answer)
             elif target in targets and _is_reached(evidence, answer):
                 pair, port = f"{name} -> {target}", answer.get("port")
-                yield PORT_REACHED(pair, f"a way to port {port}", str(answer["state"]))
+                yield PORT_REACHED(pair, f"a connection to port {port}", str(answer["state"]))
     # A firewall often blocks several ports for several hosts. Equal results become one verdict.
     alike: dict[tuple[str, str, str], list[str]] = {}
     for (name, target), answers in _closed_ports(evidence).items():
@@ -132,14 +143,21 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
     for (target, ports, reasons), names in alike.items():
         sources = ", ".join(names)
         remedy = f"open TCP {_ports(ports)} from {sources} to {target} in the firewalls between them"
-        yield PORT_FILTERED(f"{sources} -> {target}", f"a way to {_ports(ports)}", reasons, remedy)
+        message = f"Connections to TCP {_ports(ports)} on {target} are blocked ({reasons})"
+        yield PORT_FILTERED(
+            f"{sources} -> {target}", f"a connection to {_ports(ports)}", reasons, remedy, message=message
+        )
     yield from _random_copy_port(evidence)
 
 
 COPY_PORT_FILTERED = rule("copy-port-filtered", BLOCK)("""
     With the default `evnode_copy_port: 0`, the source of a copy listens on a random port, which a firewall such as ufw
     or firewalld blocks. Evidence: a TCP connection from each new member to an unused port of the source, on which
-    preflight listens for a moment. A fixed `evnode_copy_port` is checked by `port-filtered`.""")
+    preflight briefly listens. A fixed `evnode_copy_port` is checked by `port-filtered`.
+    Message: The block store would be copied over a random port (evnode_copy_port is 0), and a firewall blocks such
+    ports.
+    Remedy: set evnode_copy_port to an unused port and open it from the new members to the source, or set evnode_seed:
+    follow""")
 
 
 def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
@@ -209,9 +227,12 @@ def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]
 
 
 RAFT_PORT_OPEN = rule("raft-port-open", WARN)("""
-    The Raft transport has neither encryption nor authentication: whoever reaches the port can speak as a member.
-    Evidence: a connection from the controller while preflight listens, unless the controller is a member itself.
-    Remedy: with evnode_close_raft_ports: true a run closes the cluster's port itself; else allow it to members only""")
+    The Raft transport has no encryption or authentication, so anyone who can reach the port can impersonate a member.
+    Evidence: a connection from the controller while preflight listens on the port. This is skipped if the controller is
+    a member.
+    Message: Raft has no authentication, and is reachable from outside the cluster: {found}.
+    Remedy: with evnode_close_raft_ports: true, the run restricts the cluster's Raft port to the members. Otherwise do
+    that in your own firewall""")
 
 
 def open_to_others(evidence: Evidence) -> Iterator[Verdict]:
@@ -228,30 +249,37 @@ def open_to_others(evidence: Evidence) -> Iterator[Verdict]:
         yield RAFT_PORT_OPEN(", ".join(reached), "Raft ports for members only", open_ports)
 
 
-DA_REACHED = rule("da-reached", OK)("The host reaches the DA node.")
+DA_REACHED = rule("da-reached", OK)("The host can reach the DA node.")
 DA_UNREACHABLE = rule("da-unreachable", BLOCK, WARN)("""
-    `block` where the sequencer reaches the address, `warn` where it does not either, because of a proxy or a DA node
-    that is down. Any member may have to lead, and the leader publishes to the DA layer. Evidence: a TCP connection from
-    each member to `da.address` of the sequencer, or to that in `evnode_config_overrides`.
-    Remedy: open the way, run one on this host, or name another in evnode_config_overrides: each leader needs one""")
+    Any member can become the leader, and the leader publishes to the DA layer. This is an error if the sequencer can
+    reach the DA node. It is a warning if the sequencer cannot either, for example because of a proxy or because the DA
+    node is down. Evidence: a TCP connection from each member to `da.address`, taken from `evnode_config_overrides` or
+    from the sequencer.
+    Remedy: allow the connection, run a DA node on this host, or set a different da.address in evnode_config_overrides.
+    Any member can become the leader and then needs the DA node""")
 
 
 DA_SILENT = rule("da-silent", BLOCK)("""
-    The sequencer goes on while its DA node hangs, and a node that starts then makes no block for minutes. A cutover
-    starts nodes. Evidence: an HTTP request to `da.address` from each member, to which any answer counts.
-    Remedy: restart the DA node, or name another in evnode_config_overrides, and run again""")
+    A running sequencer keeps producing blocks while its DA node hangs, but a node that starts in that state produces
+    none for minutes, and a cutover restarts the nodes. Evidence: an HTTP request to `da.address` from each member. Any
+    response counts.
+    Remedy: restart the DA node, or set a different da.address in evnode_config_overrides, then run again""")
 
 
 def _data_availability(evidence: Evidence, name: str, answer: PortAnswer) -> Verdict:
     da_address = f"{answer.get('address')}:{answer.get('port')}"
-    expected = f"a way to the chain's DA node at {da_address}"
+    expected = f"a connection to the chain's DA node at {da_address}"
     if answer.get("state") == "open":
         return DA_REACHED(name, expected, "open")
     if answer.get("state") == "silent":
-        return DA_SILENT(name, f"an answer of the chain's DA node at {da_address}", str(answer.get("reason")))
+        reason = str(answer.get("reason"))
+        message = f"The DA node at {da_address} accepts connections but does not respond: {reason}"
+        return DA_SILENT(name, f"a response from the chain's DA node at {da_address}", reason, message=message)
     sequencer_answers = [
         reply for origin in evidence.sequencers for reply in evidence.ports.get(origin) or [] if reply.get("peer") == DA
     ]
     # Behind a proxy, or while the DA node is down, the sequencer cannot connect either and still makes blocks.
     severity = BLOCK if any(reply.get("state") == "open" for reply in sequencer_answers) else WARN
-    return DA_UNREACHABLE(name, expected, f"{answer.get('state')}: {answer.get('reason')}", severity=severity)
+    reason = f"{answer.get('state')}: {answer.get('reason')}"
+    message = f"This host cannot connect to the DA node at {da_address} ({reason})"
+    return DA_UNREACHABLE(name, expected, reason, severity=severity, message=message)

@@ -25,14 +25,19 @@ if t.TYPE_CHECKING:
 _LISTENERS = ("rpc.address", "instrumentation.prometheus_listen_addr", "instrumentation.pprof_listen_addr")
 
 OTHER_LISTENER = rule("other-listener", BLOCK)("""
-    Members listen at their own address in the place of `evnode_address` of the sequencer. Another address of its host
-    cannot be replaced, and no other host has it. Evidence: the addresses of the host's interfaces, looked for in the
-    listeners of node and application. Remedy: let the sequencer listen at its private address, at 127.0.0.1 or at
-    0.0.0.0, or set another value for the members in evnode_config_overrides or evnode_application_flags""")
+    In listen addresses, the collection replaces the sequencer's `evnode_address` with each member's own. It cannot
+    replace any other address of the sequencer's host, and the other members cannot bind to it. Evidence: the listen
+    addresses of the node and the application, compared with the addresses of the host's interfaces.
+    Message: The sequencer listens on an address that only this host has, so the other members could not use the same
+    configuration: {found}.
+    Remedy: make the sequencer listen on its evnode_address, 127.0.0.1 or 0.0.0.0, or set a different value for the
+    members in evnode_config_overrides or evnode_application_flags""")
 SERVICE_ON_SEQUENCER = rule("service-on-sequencer", WARN)("""
-    Members use the same service, and none of them can while that host is off. Evidence: URLs with an address of the
-    sequencer's host in `da.address` and in the application's flags. Remedy: if each member is to have its own, set
-    da.address in evnode_config_overrides, or the flag in evnode_application_flags of each member""")
+    All members would use a service on the sequencer's host, which makes that host a single point of failure. Evidence:
+    URLs with an address of the sequencer's host in `da.address` and in the application's flags.
+    Message: All members would depend on a service on this host, and lose it if the host goes down: {found}.
+    Remedy: to give each member its own instance, set da.address in evnode_config_overrides, or set the flag in
+    evnode_application_flags of each member""")
 
 
 def own_addresses(evidence: Evidence) -> Iterator[Verdict]:

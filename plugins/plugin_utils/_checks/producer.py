@@ -24,53 +24,57 @@ if t.TYPE_CHECKING:
     from .._model.strays import Beside, Stray
     from .evidence import Evidence
 
-_EXPECTED = "the unit whose node makes the chain's blocks"
-_STEPS = "docs/reference/checks.md#no-unit has the steps"
-_ADOPT = (
-    "move it into a unit with --tags adopt (no block for one block time and a second), and leave it running until then"
+_EXPECTED = "the unit whose node produces the chain's blocks"
+_STEPS = "See docs/reference/checks.md#no-unit"
+_ADOPT = "leave the node running, and move it into a unit with --tags adopt (downtime: one block time plus 1 s)"
+_BY_HAND = (
+    "leave the node running until you have written a unit for it. The only containers that --tags adopt supports "
+    "are those of the system-wide Docker daemon"
 )
-_BY_HAND = "leave it running until its unit is prepared: --tags adopt moves containers of the system's Docker only"
 _REMEDIES = {
-    origin.SUPERVISOR: "take it out of the configuration of {manager}, start the same command in a terminal or tmux, "
-    "and move it into a unit with --tags adopt",
-    origin.USER_UNIT: "leave it running, and write that unit again in /etc/systemd/system, with User=",
+    origin.SUPERVISOR: "remove the node from the configuration of {manager}, start the same command in a terminal or "
+    "tmux, and move it into a unit with --tags adopt",
+    origin.USER_UNIT: "leave the node running, and recreate its unit in /etc/systemd/system with a User= line",
 }
 """By how the node was started, where the general remedy is not enough."""
 
 
 NO_UNIT = rule("no-unit", BLOCK)("""
-    The node that makes the blocks runs in no systemd unit of the system. Members are made from such a unit, so the
-    sequencer needs one first. Where `evnode_service` does not name the unit whose node makes the blocks, this,
-    `unit-missing`, `not-evnode` or `unit-inactive` is the only verdict about it, and all checks that compare with the
-    sequencer are skipped. Evidence: every node process of the host with its parents, its cgroup and its terminal, and
-    `docker inspect` or `podman inspect`, which have 10 s to answer and may write 1 MiB.
+    The node that produces blocks does not run in a systemd system unit. The members' units are derived from the
+    sequencer's, so it needs one first. If `evnode_service` is not the unit that produces blocks, preflight reports only
+    one of `no-unit`, `unit-missing`, `not-evnode` and `unit-inactive`, and skips all checks that compare with the
+    sequencer. Evidence: every node process on the host with its parents, cgroup and terminal, and `docker inspect` or
+    `podman inspect` (limited to 10 s and 1 MiB of output).
+    Remedy: leave the node running, and move it into a systemd unit with --tags adopt
 
-    The verdict and `--tags status` say how the node was started. Before the node is stopped, keep that from starting
-    it again, because two nodes with one key can sign one height twice:
+    The check result and `--tags status` show how the node was started. Before you stop the node, make sure that nothing
+    restarts it, because two nodes with the same key can double-sign. Check the following:
 
-    * a container: its restart policy, `docker compose up`, or the unit that the verdict names
-    * a terminal or a login: whoever typed the command
-    * tmux, screen or zellij: a loop in the script that runs there
-    * supervisord, pm2, runit, s6, monit, circus, daemontools, god, cron or at: that program, at once or at boot
-    * a unit of a user's own systemd: `systemctl --user`
-    * a process that nothing supervises: the script that left it behind
+    * Container: its restart policy, `docker compose up`, or the unit shown in the check result.
+    * Terminal or login session: the person who started it.
+    * tmux, screen or zellij: a restart loop in the script that runs there.
+    * supervisord, pm2, runit, s6, monit, circus, daemontools, god, cron or at: its configuration, which can restart the
+      node immediately or at boot.
+    * systemd user unit: `systemctl --user`.
+    * Unsupervised process: the script that started it.
 
     Leave the node running, and [move it into a unit](../migrate/docker.md) with `--tags adopt`. The downtime is a few
-    seconds. Take a node under a supervisor out of the supervisor's configuration first, and start the same command in
-    a terminal. These are the steps by hand, where the tag is refused:
+    seconds. If the node runs under a supervisor, first remove it from the supervisor's configuration and start the same
+    command in a terminal. If `--tags adopt` does not support your setup, move the node manually:
 
-    1. Copy the program (`/proc/<pid>/exe`), create an account, and write a unit with the node's command line. Every
-       path and address in it has to exist on the host itself.
-    2. Keep the old node from starting again (`docker update --restart=no <container>`), and stop it with enough time to
-       end cleanly (`docker stop --time 30 <container>`).
-    3. Move its home, give it to the account, and start the unit. The chain goes on with the next block. Never copy the
-       home: two stores can sign one height twice.""")
+    1. Copy the binary (`/proc/<pid>/exe`), create a service account, and write a unit with the node's command line.
+       Every path and address in it must exist on the host itself.
+    2. Prevent the old node from restarting (`docker update --restart=no <container>`), and stop it with enough time for
+       a clean shutdown (`docker stop --time 30 <container>`).
+    3. Move its home directory, change the owner to the service account, and start the unit. Block production continues
+       with the next block. Never copy the home directory: two block stores can lead to double-signing.""")
 
 
 SEQUENCER_OUTDATED = rule("sequencer-outdated", BLOCK)("""
-    The host in `evnode_sequencer` runs a state from before a cluster that lives on, for example after a snapshot of the
-    machine was restored. Its node makes blocks at heights that the cluster has made. No command takes the members out
-    of their cluster then. Evidence: the mode and the number of the newest cluster on every host.""")
+    The host in `evnode_sequencer` runs with state from before a cluster that still exists, for example after a VM
+    snapshot was restored. Its node double-signs heights that the cluster has already produced. In this state, no
+    command removes the members from their cluster. Evidence: the mode and the latest cluster number on every host.
+    Remedy: stop the node's unit on this host immediately, then follow docs/operate/backup.md#restored-hosts""")
 
 
 def producer(evidence: Evidence) -> Iterator[Verdict]:
@@ -95,11 +99,11 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
     supervised = [unit.removesuffix(".service") for unit in map(_system_unit, nodes) if unit]
     issue = rule_of(cause)
     if len(supervised) == 1:
-        unit_state += f"; a node runs in {supervised[0]}.service"
+        unit_state += f", but a node is running in {supervised[0]}.service"
         yield issue(name, _EXPECTED, unit_state, f"set evnode_service: {supervised[0]}")
     elif supervised:
-        unit_state += f"; nodes run in {', '.join(supervised)}"
-        yield issue(name, _EXPECTED, unit_state, "set evnode_service to the one that makes the blocks")
+        unit_state += f", but nodes are running in {', '.join(supervised)}"
+        yield issue(name, _EXPECTED, unit_state, "set evnode_service to the unit that produces blocks")
     elif nodes:
         processes = ", ".join(running_as(node) for node in nodes)
         start = nodes[0].get("origin") or {}
@@ -107,25 +111,30 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
         is_adoptable = container["engine"] == "docker" and not container["engine_user"]
         remedy = _REMEDIES.get(str(start.get("kind")), _ADOPT if is_adoptable else _BY_HAND)
         remedy = remedy.format(manager=start.get("manager"))
-        yield NO_UNIT(name, _EXPECTED, f"{unit_state}; a node runs {processes}", f"{remedy}. {_STEPS}")
+        yield NO_UNIT(name, _EXPECTED, f"{unit_state}, but a node is running {processes}", f"{remedy}. {_STEPS}")
     elif other_hosts := _on_other_hosts(evidence, by_unit=issue != NOT_EVNODE):
-        unit_state += f", and no node runs on this host; one may run on {', '.join(other_hosts)}"
-        remedy = "put the host that makes the blocks into evnode_sequencer; leave its node running"
+        unit_state += f". No node is running on this host, but one may be running on {', '.join(other_hosts)}"
+        remedy = "put the host that produces blocks in evnode_sequencer, and leave its node running"
         yield issue(name, _EXPECTED, unit_state, remedy)
     elif issue != UNIT_INACTIVE:
         remedy = "set evnode_service to the name of the sequencer's unit, and start that unit if it is stopped"
-        yield issue(name, _EXPECTED, f"{unit_state}, and no node runs on this host", remedy)
+        yield issue(name, _EXPECTED, f"{unit_state}. No node is running on this host", remedy)
 
 
 NODE_KEY_REPLACED = rule("node-key-replaced", BLOCK)("""
-    Joiners connect to the sequencer by the peer id of its key file, and the running node has another one. Evidence: the
-    node's answer and `config/node_key.json`. Remedy: put its old node_key.json back, or restart the sequencer""")
+    New members connect to the sequencer using the peer id of its key file, but the running node has a different peer
+    id. Evidence: the node's RPC response and `config/node_key.json`.
+    Remedy: restore the previous node_key.json, or restart the sequencer""")
 STORE_ELSEWHERE = rule("store-elsewhere", BLOCK)("""
-    The running node does not use the store that its settings name, so a member would start on another one.
-    Evidence: the files that the node has open, compared with `db_path`.""")
+    The running node does not use the block store that is configured, so as a member it would start with a different
+    one. Evidence: the node's open files, compared with `db_path`.
+    Remedy: set db_path to the block store that the node uses, or restart the sequencer to apply the configured
+    value""")
 P2P_ELSEWHERE = rule("p2p-elsewhere", BLOCK)("""
-    Nothing listens on the configured P2P port, so joiners could not fetch the chain. Evidence:
-    `p2p.listen_address`.""")
+    Nothing listens on the configured P2P port, so new members could not sync from the sequencer. Evidence:
+    `p2p.listen_address`, and the listening sockets.
+    Remedy: set p2p.listen_address to the address that the node uses, or restart the sequencer to apply the configured
+    value""")
 
 
 def places(evidence: Evidence) -> Iterator[Verdict]:
@@ -134,18 +143,18 @@ def places(evidence: Evidence) -> Iterator[Verdict]:
     host, profile = evidence.answering.get(name, {}), evidence.sequencer
     if evidence.migrated or not host.get("unit_pid"):
         return
-    remedy = "correct that setting, or restart the sequencer if it is to be used"
     running_peer_id, key_file_peer_id = host.get("running_peer_id"), profile.get("peer_id")
     if running_peer_id and key_file_peer_id and running_peer_id != key_file_peer_id:
-        peer_ids = f"the running node has the peer id {running_peer_id}, its key file that of {key_file_peer_id}"
+        peer_ids = f"The running node has peer id {running_peer_id}, but its key file is for {key_file_peer_id}"
         yield NODE_KEY_REPLACED(name, "the key file that the node was started with", peer_ids)
     if host.get("store_open") is False:
-        open_files = f"it has no file open in {profile.get('db_path')}"
-        yield STORE_ELSEWHERE(name, "a node that runs on the store of its settings", open_files, remedy)
+        open_files = f"The running node has no open files in its configured block store, {profile.get('db_path')}"
+        yield STORE_ELSEWHERE(name, "a node that runs on the store of its settings", open_files)
     port = str((profile.get("ports") or {}).get("p2p"))
     # The facts of a host list TCP ports only.
     if (host.get("listening") or {}).get(port) is False and "/udp/" not in str(value(profile, "p2p.listen_address")):
-        yield P2P_ELSEWHERE(name, "a node on the P2P port of its settings", f"nothing listens on port {port}", remedy)
+        not_listening = f"Nothing listens on port {port}, the sequencer's configured P2P port"
+        yield P2P_ELSEWHERE(name, "a node on the P2P port of its settings", not_listening)
 
 
 def makers_of_blocks(host: Beside) -> list[Stray]:

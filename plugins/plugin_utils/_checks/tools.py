@@ -41,11 +41,13 @@ _DEAD_CONNECTIONS = Need(("ss",), "to close dead connections; without it, a fail
 _PATH_MTU = Need(("ping",), "to check the path MTU", WARN)
 
 TOOL_MISSING = rule("tool-missing", BLOCK, WARN)("""
-    A tool that this run needs on the host is not installed. The result lists the tools and their packages. `block` if a
-    stage would fail: tools of systemd, coreutils, util-linux and `ip` always, `useradd` and `groupadd` on new members,
-    OpenSSH, `tar` and `xargs` with `evnode_seed: copy`, `nft` with `evnode_intake_ports`. `warn` if a protection or a
-    check would be missing: `nft` with `evnode_close_raft_ports`, `ss` and `ping`.
-    Evidence: the `bin` and `sbin` directories in `/`, `/usr` and `/usr/local`.""")
+    A tool that this run needs is not installed on the host. It is an error if a stage would fail. The tools of systemd,
+    coreutils and util-linux and `ip` are always required, `useradd` and `groupadd` on new members, OpenSSH, `tar` and
+    `xargs` with `evnode_seed: copy`, and `nft` with `evnode_intake_ports`. It is a warning if only a protection or a
+    check would be missing: `nft` with `evnode_close_raft_ports`, `ss` and `ping`. Evidence: the `bin` and `sbin`
+    directories in `/`, `/usr` and `/usr/local`.
+    Message: Not installed on this host: {expected}.
+    Remedy: install the missing packages. The check result prints the apt or dnf command""")
 
 
 def missing_tools(evidence: Evidence, name: str) -> Iterator[Verdict]:

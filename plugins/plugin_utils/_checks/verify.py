@@ -25,6 +25,7 @@ if t.TYPE_CHECKING:
     from .._model.verdicts import Rule
 
 _ALL = "all"
+_NO_MAJORITY = "one value on a majority"
 # A block that was made this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
 _SHORT = 16
@@ -52,9 +53,9 @@ def verify(chain: Chain) -> list[Verdict]:
     answering = {member: status for member, status in chain.statuses.items() if member not in silent}
     verdicts: list[Verdict] = []
     verdicts += _answers(chain, answering, silent)
-    remedy = "find out whether it makes the chain's blocks before you end it: no member of the cluster leads"
+    remedy = "the cluster has no leader, so find out whether this process produces the blocks before you stop it"
     if any(status.get("leader") for status in answering.values()):
-        remedy = "end it, and find out what started it: with the chain's key it forks the chain"
+        remedy = "stop that process, and find out what started it. With the signing key it can fork the chain"
     verdicts += second_nodes(chain.statuses, "node", remedy)
     if answering:
         for check in _CHECKS:
@@ -69,19 +70,21 @@ def producing(chain: Chain, earlier: Mapping[str, Status]) -> str:
     """
     answering = {member: status for member, status in chain.statuses.items() if not _silent(status)}
     leaders = [member for member, status in answering.items() if status.get("leader")]
-    answer_count = f"{len(answering)} of {len(chain.statuses)} members answer"
+    answer_count = f"{len(answering)} of {len(chain.statuses)} members respond"
     if len(leaders) == 1:
         height, before = answering[leaders[0]]["height"], (earlier.get(leaders[0]) or {}).get("height")
         if before is not None and int(height) > int(before):
-            return f"The cluster produces: {leaders[0]} leads, its height is {height}, and {answer_count}."
-    return (
-        f"Nobody was seen to make a block as the leader of the cluster, and {answer_count}: status shows who produces."
-    )
+            return (
+                f"The cluster is producing blocks: {leaders[0]} is the leader at height {height}, and {answer_count}."
+            )
+    return f"No cluster leader was seen producing blocks, and {answer_count}. Run --tags status for details."
 
 
 NO_BLOCK = rule("no-block", BLOCK)("""
-    One member leads, and makes no block. Evidence: the leader's height, read twice, and the age of its newest block.
-    Remedy: see the log of its node, and docs/troubleshoot/outage.md#leader-produces-no-blocks""")
+    The cluster has a leader, but it does not produce blocks. Evidence: the leader's height, read twice, and the age of
+    its latest block.
+    Message: This member is the leader but is not producing blocks: {found}.
+    Remedy: check the node's journal, and see docs/troubleshoot/outage.md#leader-produces-no-blocks""")
 
 
 def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[Verdict]:
@@ -96,7 +99,7 @@ def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -
             continue
         age_s = _age_s(status)
         if age_s is not None and age_s > 2 * interval_s:
-            newest_block = f"the newest is {status['height']}, {age_s:.0f} s old"
+            newest_block = f"the latest block, {status['height']}, is {age_s:.0f} s old"
             verdicts.append(NO_BLOCK(member, "new blocks of the leader", newest_block))
     return verdicts
 
@@ -116,19 +119,27 @@ def producer(statuses: Mapping[str, Status], earlier: Mapping[str, Status], sequ
         height, age_s = int(status["height"]), _age_s(status)
         is_fresh = age_s is not None and age_s <= 2 * interval_s
         if height > int((earlier.get(member) or {}).get("height") or height) or is_fresh:
-            role = " as the leader of the cluster" if status.get("leader") else ""
-            return f"{member} makes blocks{role}, the newest is {height}."
+            role = " as the cluster leader" if status.get("leader") else ""
+            return f"{member} is producing blocks{role} (height {height})."
         age = f", which is {age_s:.0f} s old" if age_s is not None else ""
-        return f"{member} should make blocks and was not seen to: its newest is {height}{age}. See the log of its node."
-    reason = _silent(statuses.get(sequencer)) or "it only follows the chain"
-    return f"No member was seen to make a block; {sequencer}: {reason}. See --tags status, and the log of its node."
+        return (
+            f"{member} should be producing blocks, but no new block was seen. Its latest block is {height}{age}. "
+            "Check the node's journal."
+        )
+    reason = _silent(statuses.get(sequencer)) or "it is only a follower"
+    return (
+        f"No member was seen producing blocks ({sequencer}: {reason}). Run --tags status, and check the node's journal."
+    )
 
 
 MEMBER_SILENT = rule("member-silent", BLOCK)("""
-    A member whose node does not answer cannot take over when the leader fails. Evidence: the RPC of the node.
-    Remedy: look at the unit's journal on this host, then run verify again""")
+    A member whose node does not respond cannot take over if the leader fails. Evidence: the node's RPC.
+    Message: The node's status could not be read: {found}.
+    Remedy: check the journal of the node's unit on this host, then run verify again""")
 QUORUM = rule("quorum", BLOCK, OK)("""
-    Fewer members than a quorum make no block. Evidence: the members that answer.""")
+    Without a quorum, the cluster cannot produce blocks. Evidence: the number of members that respond.
+    Remedy: start the members that are down. The cluster cannot produce blocks without a quorum. See
+    docs/troubleshoot/outage.md#quorum-lost""")
 
 
 def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str, str]) -> list[Verdict]:
@@ -136,16 +147,17 @@ def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str,
     has_quorum = len(answering) >= chain.quorum
     for member, reason in silent.items():
         if dead_end := ((chain.statuses.get(member) or {}).get("reasons") or {}).get("start"):
-            remedy = f"replace its machine, and run with -e evnode_wiped={member}: see docs/operate/members.md"
-            verdicts.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy))
+            remedy = f"replace the host, then run with -e evnode_wiped={member}. See docs/operate/members.md"
+            message = f"The node cannot start: {dead_end}"
+            verdicts.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
         else:
             verdicts.append(MEMBER_SILENT(member, "an answer of the node", reason))
     if has_quorum:
         verdicts.append(QUORUM(_ALL, f"at least {chain.quorum} members", f"{len(answering)} answer", severity=OK))
     else:
         answer_count = f"{len(answering)} of {len(chain.statuses)} answer"
-        remedy = "start the members that are down; without a quorum no block is made"
-        verdicts.append(QUORUM(_ALL, f"at least {chain.quorum} members that answer", answer_count, remedy))
+        message = f"Only {len(answering)} of {len(chain.statuses)} members respond, and a quorum needs {chain.quorum}"
+        verdicts.append(QUORUM(_ALL, f"at least {chain.quorum} members that answer", answer_count, message=message))
     return verdicts
 
 
@@ -169,9 +181,12 @@ def nodes_beside(statuses: Mapping[str, Beside], *, may_sign: bool) -> dict[str,
 
 
 SECOND_NODE = rule("second-node", BLOCK, WARN, OK)("""
-    A node process of this chain runs beside the unit, and with the chain's key it is a second writer. `warn` where its
-    account cannot read the signer. Evidence: the program, the flags and the home of every process on the member,
-    containers included. The verdict names what started it.""")
+    Another node process for this chain runs outside the unit. If it has the signing key, it can double-sign. This is
+    only a warning if its account cannot read the key. Evidence: the binary, flags and home of every process on the
+    member, including containers. The result shows what started the process.
+    Message: Another node that may produce blocks for this chain is running outside the unit: {found}.
+    Remedy: find out which node produces the chain's blocks. Then stop the extra process, and disable whatever started
+    it""")
 
 
 def second_nodes(statuses: Mapping[str, Beside], what: str, remedy: str) -> list[Verdict]:
@@ -182,7 +197,7 @@ def second_nodes(statuses: Mapping[str, Beside], what: str, remedy: str) -> list
         for member, processes in nodes_beside(statuses, may_sign=True).items()
         for process in processes
     ]
-    harmless = "ask who started it: its account cannot read the signer, so it makes no block unless it has a copy"
+    harmless = "find out who started it. Its account cannot read the signing key, so it can only sign with a copy"
     verdicts += [
         SECOND_NODE(member, expected, process, harmless, severity=WARN)
         for member, processes in nodes_beside(statuses, may_sign=False).items()
@@ -192,12 +207,15 @@ def second_nodes(statuses: Mapping[str, Beside], what: str, remedy: str) -> list
 
 
 HEIGHT_WENT_BACK = rule("height-went-back", BLOCK)("""
-    A member below block N, the last one before the cutover, has lost blocks or never had them. As the leader it would
-    make them again. Evidence: the height of each member.
-    Remedy: this member has lost blocks or has not caught up; do not let it lead, copy its store again""")
+    A member whose height is below the last block before the cutover has lost blocks or never had them. As the leader,
+    it would double-sign those heights. Evidence: the height of each member.
+    Remedy: do not let this member become the leader. Copy its block store again: see
+    docs/operate/members.md#rebuild-a-member""")
 SEAM = rule("seam", BLOCK, WARN, OK)("""
-    Block N, the last one before the cutover, or the parent of N+1 has another hash than at the cutover: the chain has
-    two histories. `warn` while there is no N+1 yet. Evidence: both blocks on every member.""")
+    The continuity check. Block N is the last block before the cutover. If its hash, or the parent hash of block N+1,
+    differs from the hash recorded at the cutover, the chain has forked. This is a warning while block N+1 does not
+    exist yet. Evidence: blocks N and N+1 on every member.
+    Remedy: keep this member's data, and follow docs/troubleshoot/fork.md#fork""")
 
 
 def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -209,7 +227,13 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     for member, status in answering.items():
         height = int(status["height"])
         if height < last_height:
-            verdicts.append(HEIGHT_WENT_BACK(member, f"height {last_height} or more", f"height {height}"))
+            message = (
+                f"This member is at height {height}, but the last block before the cutover was {last_height}. It has "
+                "lost blocks or has not caught up"
+            )
+            verdicts.append(
+                HEIGHT_WENT_BACK(member, f"height {last_height} or more", f"height {height}", message=message)
+            )
             continue
         block_hash = bare_hex((_header(status, last_height) or {}).get("hash"))
         if block_hash is None and height == last_height:
@@ -217,26 +241,32 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
         parent = bare_hex((_header(status, last_height + 1) or {}).get("parent"))
         if height > last_height and parent is None:
             verdicts += _unreadable(SEAM, member, last_height + 1, status)
-        for name, value in (("the parent of block N+1", parent), ("block N", block_hash)):
+        for name, value in ((f"the parent of block {last_height + 1}", parent), (f"block {last_height}", block_hash)):
             if value is not None and value != last_hash:
-                remedy = "two histories exist: keep this member's data, and follow docs/troubleshoot/fork.md#fork"
-                verdicts.append(SEAM(member, f"{name} with hash {last_hash} (N={last_height})", value, remedy))
+                message = (
+                    f"The chain has forked at the cutover: {name} has hash {value}, but the last block before the "
+                    f"cutover had {last_hash}"
+                )
+                verdicts.append(SEAM(member, f"{name} with hash {last_hash}", value, message=message))
         if parent == last_hash and block_hash in (None, last_hash):
             verdicts.append(SEAM(member, f"block {last_height + 1} on top of {last_hash}", "it is", severity=OK))
         elif height == last_height and block_hash == last_hash:
             remedy = "wait for the next block, then run verify again"
+            message = f"The continuity check needs block {height + 1}, but this member is still at height {height}"
             verdicts.append(
-                SEAM(member, f"a block {last_height + 1}", f"still at {last_height}", remedy, severity=WARN)
+                SEAM(member, f"a block {height + 1}", f"still at {height}", remedy, severity=WARN, message=message)
             )
     return verdicts
 
 
 HASH_UNKNOWN = rule("hash-unknown", BLOCK)("""
-    A block that cannot be read cannot be compared. Evidence: the same blocks as for `hash-differs`.""")
+    A block that cannot be read cannot be compared between members. Evidence: the same blocks as for `hash-differs`.
+    Remedy: run verify again. If the block is still unreadable, the block store may be pruned or damaged""")
 HASH_DIFFERS = rule("hash-differs", BLOCK)("""
-    Members hold different blocks at one height: a fork. Evidence: the blocks around the cutover and the newest ones, on
-    every member. Remedy: two histories exist: keep this member's data, and follow docs/troubleshoot/fork.md#fork""")
-HASH_EQUAL = rule("hash-equal", OK)("The members that hold this block have the same one.")
+    Members have different blocks at the same height, which means that the chain has forked. Evidence: the blocks around
+    the cutover and the latest blocks, on every member.
+    Remedy: keep this member's data, and follow docs/troubleshoot/fork.md#fork""")
+HASH_EQUAL = rule("hash-equal", OK)("All members that have this block agree on its hash.")
 
 
 def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -260,23 +290,28 @@ def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict
             values = {member: digest.lower() for member, digest in member_digests.items() if digest is not None}
             for member, digest, majority in _minority(values):
                 differs = True
-                verdicts.append(HASH_DIFFERS(member, f"{label} {majority} at height {height}", digest))
+                message = f"The chain has forked: block {height} has {label} {digest} here, {_but_majority(majority)}"
+                verdicts.append(HASH_DIFFERS(member, f"{label} {majority} at height {height}", digest, message=message))
         if present and not differs:
             verdicts.append(HASH_EQUAL(", ".join(present), f"one hash at height {height}", "one"))
     return verdicts
 
 
 SECOND_HISTORY = rule("second-history", WARN)("""
-    A leader died with its block on the way, and the next one made another block of the same height. This member has
-    the one on which no later block stands. It goes on like the others, and serves a block to full nodes that the chain
-    does not have. Evidence: on every member, the parent hash in each block, compared with the hash of the block before.
-    The verdict names the height, both hashes, and the members that have the block of the chain.""")
+    A leader failed while its last block was being replicated, and the next leader produced a different block at the
+    same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is not part of
+    the chain. Evidence: on every member, the parent hash of each block, compared with the hash of the previous block.
+    The result shows the height, both hashes, and the members that have the canonical block.
+    Remedy: while another member is the leader, wipe this member and run the playbook with evnode_wiped set to its name.
+    See docs/troubleshoot/fork.md#orphaned-block""")
 HISTORY_UNREAD = rule("history-unread", WARN)("""
-    Nobody knows whether this member has a block on which no later one stands. Evidence: as for `second-history`.
-    Remedy: run verify again; if it stays so, this version of the node computes the hash of a header in another way""")
+    It is unknown whether this member has an orphaned block. Evidence: the same as for `second-history`.
+    Message: This member could not be checked for orphaned blocks: {found}.
+    Remedy: run verify again. If the warning persists, this ev-node version computes header hashes differently""")
 ONE_HISTORY = rule("one-history", OK)("""
-    Each block stands on the one before, in the store of the member. The verdict names the first block that was
-    compared. The watch service of a member compares all, and a run beyond that the newest 1,000 at most.""")
+    Every block in the member's block store builds on the previous one. The result shows the first block that was
+    compared. The member's watch service compares all blocks, and a run compares at most the latest 1,000 beyond
+    that.""")
 
 
 def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -310,23 +345,32 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
         verdicts.append(
             SECOND_HISTORY(
                 ", ".join(members),
-                f"block {height} with hash {parent_hash[:_SHORT]}, on which the chain goes on{source}",
+                f"block {height} with hash {parent_hash[:_SHORT]}, on which the chain continues{source}",
                 f"another block {height}, {block_hash[:_SHORT]} (compared from block {first} on)",
-                f"while another member leads, wipe {members[0]}, then run with -e evnode_wiped={members[0]}: see "
-                "docs/troubleshoot/fork.md#orphaned-block",
+                f"while another member is the leader, wipe {members[0]}, then run with "
+                f"-e evnode_wiped={members[0]}. See docs/troubleshoot/fork.md#orphaned-block",
+                message=f"Block {height} ({block_hash[:_SHORT]}) is orphaned. The chain continues from a different "
+                f"block {height}, {parent_hash[:_SHORT]}{source}. Blocks were compared from height {first}",
             )
         )
     return verdicts
 
 
 RAFT_OFF = rule("raft-off", BLOCK)("""
-    A member that runs without Raft is a second writer, unless too few others run for a leader. Evidence: the answers of
-    the nodes.""")
+    A member that runs without Raft causes a split brain, unless too few other members are running to elect a leader.
+    Evidence: the nodes' RPC responses.
+    Message: This member's node is running with Raft disabled.
+    Remedy: if the other members have a leader, stop this member's unit immediately and run the playbook again without
+    tags. Otherwise use --tags status to find the member with the latest blocks before you start any other""")
 LEADER = rule("leader", BLOCK, OK)("""
-    Without a leader no block is made. An old one steps down within its lease. Evidence: the members that say so.""")
+    Without a leader, the cluster produces no blocks. A former leader steps down when its lease expires. Evidence: the
+    members that report being the leader.
+    Remedy: wait for the election to finish, then run verify again. If there is still no leader, see
+    docs/troubleshoot/outage.md#no-leader""")
 NODE_ID_SHARED = rule("node-id-shared", BLOCK)("""
-    Two members with one Raft id vote as one and replace each other in the cluster.
-    Evidence: the node ids of the members that answer. Remedy: give each member a node id of its own""")
+    Two members with the same Raft node id count as one voter and replace each other in the cluster. Evidence: the node
+    ids of the members that respond.
+    Remedy: give each member its own node id""")
 
 
 def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -336,30 +380,38 @@ def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     could_lead = sum(status.get("raft") is not False for status in (answering.get(name, {}) for name in chain.statuses))
     for member, status in answering.items():
         if status.get("raft") is False:
-            remedy = "stop its unit at once, then run the plain command: the others can make the same blocks again"
+            remedy = (
+                "stop its unit immediately, then run the playbook again without tags. It can double-sign heights that "
+                "the other members produce"
+            )
             if not leaders and could_lead < chain.quorum:
                 remedy = (
-                    "start no other member before you know which one has the newest blocks, because too few others run "
-                    "for a leader: see --tags status"
+                    "too few other members are running to elect a leader. Do not start any of them until you know "
+                    "which member has the latest blocks: run --tags status"
                 )
             verdicts.append(RAFT_OFF(member, "a member in Raft mode", "Raft is off", remedy))
     if len(leaders) == 1:
         verdicts.append(LEADER(leaders[0], "exactly one leader", "one", severity=OK))
     elif not leaders:
-        remedy = "wait for an election and run verify again; if it persists, see docs/troubleshoot/outage.md#no-leader"
-        verdicts.append(LEADER(_ALL, "exactly one leader", "none", remedy))
+        verdicts.append(LEADER(_ALL, "exactly one leader", "none", message="The cluster has no leader"))
     else:
-        remedy = "an old leader steps down within its lease: run verify again; if it stays so, stop the lower one"
-        verdicts.append(LEADER(", ".join(leaders), "exactly one leader", f"{len(leaders)}", remedy))
+        remedy = (
+            "run verify again, because a former leader steps down when its lease expires. If the error persists, stop "
+            "the one with the lower height"
+        )
+        message = f"{len(leaders)} members report that they are the leader"
+        verdicts.append(LEADER(", ".join(leaders), "exactly one leader", f"{len(leaders)}", remedy, message=message))
     node_ids = {member: status["node_id"] for member, status in answering.items() if status.get("node_id")}
     for node_id, members in _shared(node_ids).items():
-        verdicts.append(NODE_ID_SHARED(", ".join(members), "different node ids", f"both {node_id}"))
+        message = f"These members have the same Raft node id, {node_id}"
+        verdicts.append(NODE_ID_SHARED(", ".join(members), "different node ids", f"both {node_id}", message=message))
     return verdicts
 
 
 FOLLOWER_LAGS = rule("follower-lags", BLOCK, OK)(f"""
-    A member that does not catch up must not lead.
-    Evidence: its height, more than {MAX_LAG} blocks behind the newest one that existed when it was read.""")
+    A member that does not catch up must not become the leader. Evidence: its height is more than {MAX_LAG} blocks
+    behind the latest block that existed when it was read.
+    Remedy: search its journal for 'failed to sync'. Do not let it become the leader until it has caught up""")
 
 
 def _applying(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -373,21 +425,27 @@ def _applying(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
         height, read_ns = int(status["height"]), (status["read_at"] - _PROPAGATION_S) * 1e9
         top = max([height, *(int(block_height) for block_height, time_ns in times.items() if time_ns <= read_ns)])
         if top - height > MAX_LAG:
-            remedy = "look for 'failed to sync' in its journal; a member that does not catch up must not lead"
+            message = f"This member is at height {height}, {top - height} blocks behind {top}. The limit is {MAX_LAG}"
             lag, expected = f"height {height}, {top - height} behind", f"at most {MAX_LAG} blocks behind {top}"
-            verdicts.append(FOLLOWER_LAGS(member, expected, lag, remedy))
-    return verdicts or [FOLLOWER_LAGS(_ALL, f"members at most {MAX_LAG} blocks behind", "so it is", severity=OK)]
+            verdicts.append(FOLLOWER_LAGS(member, expected, lag, message=message))
+    return verdicts or [FOLLOWER_LAGS(_ALL, f"members at most {MAX_LAG} blocks behind", "all in sync", severity=OK)]
 
 
 EXECUTION_SILENT = rule("execution-silent", BLOCK)("""
-    Without its client a member neither makes nor follows blocks. Evidence: the client's JSON-RPC, on its own host.""")
+    Without its execution client, a member can neither produce nor sync blocks. Evidence: the client's JSON-RPC, queried
+    on its own host.
+    Message: The execution client does not respond: {found}.
+    Remedy: check the execution client's unit and journal. Without it, this member can neither produce nor sync
+    blocks""")
 EXECUTION_DIFFERS = rule("execution-differs", BLOCK)("""
-    An execution client holds another block than the others. Evidence: the hashes of blocks at equal heights.
-    Remedy: while another member leads, stop this one and its client, and copy both from one that agrees""")
+    An execution client has a different block than the others. Evidence: the block hashes at the same heights.
+    Remedy: while another member is the leader, stop this node and its execution client, and copy the data of both from
+    a member that agrees with the majority""")
 EXECUTION_BEHIND = rule("execution-behind", BLOCK)(f"""
-    The client does not take the blocks of its node. Evidence: the newest block of the client, compared with that of the
-    node: more than one behind in preflight, more than {MAX_LAG} in `verify`.""")
-EXECUTION_EQUAL = rule("execution-equal", OK)("All execution clients hold the same blocks.")
+    The execution client is not importing its node's blocks. Evidence: the client's latest block, compared with the
+    node's. The limit is one block in preflight, and {MAX_LAG} blocks in `verify`.
+    Remedy: check the Engine API connection and the JWT secret between the node and its execution client""")
+EXECUTION_EQUAL = rule("execution-equal", OK)("All execution clients have the same blocks.")
 
 
 def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -397,8 +455,7 @@ def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     for member, status in answering.items():
         reason = (status.get("reasons") or {}).get("execution")
         if reason:
-            remedy = "look at the client's unit and journal: without it this member makes no block and follows none"
-            verdicts.append(EXECUTION_SILENT(member, "an answer of its execution client", str(reason), remedy))
+            verdicts.append(EXECUTION_SILENT(member, "an answer of its execution client", str(reason)))
     if not clients:
         return verdicts
     heights = sorted({height for client in clients.values() for height in client.get("hashes") or {}}, key=int)
@@ -409,20 +466,25 @@ def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
             if (client.get("hashes") or {}).get(height)
         }
         for member, member_hash, expected in _minority(values):
-            verdicts.append(EXECUTION_DIFFERS(member, f"execution block {expected} at {height}", member_hash))
+            message = f"The execution client has hash {member_hash} for block {height}, {_but_majority(expected)}"
+            verdicts.append(
+                EXECUTION_DIFFERS(member, f"execution block {expected} at {height}", member_hash, message=message)
+            )
     for member, client in clients.items():
         behind = int(answering[member]["height"]) - int(client["height"])
         if behind > MAX_LAG:
             client_height = f"execution client at {client['height']}"
-            remedy = "check the engine connection and the JWT between the node and its execution client"
-            verdicts.append(EXECUTION_BEHIND(member, f"height {answering[member]['height']}", client_height, remedy))
+            node_height = answering[member]["height"]
+            message = f"The execution client is at height {client['height']}, behind its node at {node_height}"
+            verdicts.append(EXECUTION_BEHIND(member, f"height {node_height}", client_height, message=message))
     return verdicts or [EXECUTION_EQUAL(", ".join(clients), "equal execution clients", "equal")]
 
 
 TIME_GOES_BACK = rule("time-goes-back", BLOCK)("""
-    A block is not later than the one before. A leader whose clock is behind cannot make blocks. Evidence: the times in
-    the newest headers. Remedy: check the clocks of all members; a leader whose clock is behind cannot make blocks""")
-TIME_GROWS = rule("time-grows", OK)("Each block is later than the one before.")
+    Each block's timestamp must be later than the previous one, so a leader whose clock is behind cannot produce blocks.
+    Evidence: the timestamps in the latest headers.
+    Remedy: check the clocks of all members. A leader whose clock is behind cannot produce blocks""")
+TIME_GROWS = rule("time-grows", OK)("Each block's timestamp is later than the previous one.")
 
 
 def _time_grows(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -433,33 +495,43 @@ def _time_grows(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
         for (low, before), (high, after) in pairwise(times):
             if after <= before:
                 later_block = f"{_when(after)} at {high}"
-                verdicts.append(TIME_GOES_BACK(member, f"a time after {_when(before)} ({low})", later_block))
+                message = f"The timestamp of block {high}, {_when(after)}, is not after that of {low}, {_when(before)}"
+                verdicts.append(
+                    TIME_GOES_BACK(member, f"a time after {_when(before)} ({low})", later_block, message=message)
+                )
     return verdicts or [TIME_GROWS(_ALL, "growing block times", "growing")]
 
 
 PEER_ID_SHARED = rule("peer-id-shared", BLOCK)("""
-    Nodes with one peer id refuse to connect to each other. Evidence: the peer ids of the members that answer.
-    Remedy: a node key was copied: remove config/node_key.json on all but one of them and run provision again""")
-PEER_IDS = rule("peer-ids", OK)("No two members that answer have the same peer id.")
+    Nodes with the same peer id refuse to connect to each other. Evidence: the peer ids of the members that respond.
+    Remedy: remove the copied config/node_key.json on all but one of them, then run provision again""")
+PEER_IDS = rule("peer-ids", OK)("No two members that respond have the same peer id.")
 
 
 def _distinct_peers(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     ids = {member: status["peer_id"] for member, status in answering.items() if status.get("peer_id")}
     verdicts = []
     for peer, members in _shared(ids).items():
-        verdicts.append(PEER_ID_SHARED(", ".join(members), "different peer ids", f"both {peer}"))
+        message = f"These members have the same P2P peer id, {peer}"
+        verdicts.append(PEER_ID_SHARED(", ".join(members), "different peer ids", f"both {peer}", message=message))
     return verdicts or [PEER_IDS(_ALL, "different peer ids", "different")]
 
 
 def _equal(
-    name: str, differs: Rule, equal: Rule, key: Callable[[Status], object], remedy: str
+    name: str, differs: Rule, equal: Rule, key: Callable[[Status], object], remedy: str = ""
 ) -> Callable[[Chain, Mapping[str, Status]], list[Verdict]]:
     """Return a check that a value is the same on all members that report it."""
 
     def check(_chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
         values = {member: str(key(status)) for member, status in answering.items() if key(status) is not None}
         verdicts = [
-            differs(member, f"{name} {expected}", member_value, remedy)
+            differs(
+                member,
+                f"{name} {expected}",
+                member_value,
+                remedy,
+                message=f"This member reports {name} {member_value}, {_but_majority(expected)}",
+            )
             for member, member_value, expected in _minority(values)
         ]
         return verdicts or [equal(_ALL, f"one {name}", "one")]
@@ -474,10 +546,13 @@ def _namespaces(status: Status) -> str | None:
 
 NAMESPACE_EQUAL = rule("namespace-equal", OK)("All members use the same DA namespaces.")
 CHAIN_DIFFERS = rule("chain-differs", BLOCK)("""
-    A member serves another chain than most. Evidence: the chain id in the node's answer.""")
+    A member serves a different chain than the majority. Evidence: the chain id that each node reports.
+    Remedy: compare the home directory of this member's node with that of the other members""")
 CHAIN_EQUAL = rule("chain-equal", OK)("All members serve the same chain.")
 PROPOSER_DIFFERS = rule("proposer-differs", BLOCK)("""
-    A member expects another signer than most, so it refuses their blocks. Evidence: the next proposer of each node.""")
+    A member expects a different signer than the majority, so it rejects their blocks. Evidence: the next proposer that
+    each node reports.
+    Remedy: compare the genesis files and signing keys of the members""")
 PROPOSER_EQUAL = rule("proposer-equal", OK)("All members expect the same signer.")
 
 
@@ -495,21 +570,19 @@ _CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Verdict]], ...] = (
         NAMESPACE_DIFFERS,
         NAMESPACE_EQUAL,
         _namespaces,
-        "set da.namespace to what the others have, and restart this member while another leads",
+        "set da.namespace to the other members' value, and restart this member while another one is the leader",
     ),
     _equal(
         "chain",
         CHAIN_DIFFERS,
         CHAIN_EQUAL,
         lambda status: status.get("chain_id"),
-        "this member serves another chain: compare its home with that of the others",
     ),
     _equal(
         "proposer",
         PROPOSER_DIFFERS,
         PROPOSER_EQUAL,
         lambda status: status.get("next_proposer"),
-        "the members expect different signers; compare their genesis files and signers",
     ),
 )
 
@@ -517,11 +590,11 @@ _CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Verdict]], ...] = (
 def _silent(status: Status | None) -> str | None:
     """Return why a member has no usable status, None if it has one."""
     if not status:
-        return "it was not read, because something failed on it before"
+        return "the host was skipped because an earlier task failed on it"
     if status.get("unreachable") or status.get("failed"):
-        return str(status.get("msg") or "the host gave no status")
+        return str(status.get("msg") or "the host returned no status")
     if status.get("height") is None:
-        return str((status.get("reasons") or {}).get("height") or "the node did not tell its height")
+        return str((status.get("reasons") or {}).get("height") or "the node did not report its height")
     return None
 
 
@@ -542,8 +615,10 @@ def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[V
     newest blocks build on them and are compared.
     """
     reason = (status.get("reasons") or {}).get(f"headers.{height}")
-    remedy = "run verify again; if the block stays unreadable, the store may be pruned or damaged"
-    return [issue(member, f"block {height} readable", str(reason), remedy)] if reason else []
+    message = f"Block {height} could not be read: {reason}"
+    return (
+        [issue(member, f"block {height} readable", str(reason), HASH_UNKNOWN.remedy, message=message)] if reason else []
+    )
 
 
 def _minority(values: Mapping[str, str]) -> list[tuple[str, str, str]]:
@@ -554,7 +629,14 @@ def _minority(values: Mapping[str, str]) -> list[tuple[str, str, str]]:
     winner, votes = counts.most_common(1)[0]
     if votes * 2 > len(values):
         return [(member, value, winner) for member, value in values.items() if value != winner]
-    return [(member, value, "one value on a majority") for member, value in values.items()]
+    return [(member, value, _NO_MAJORITY) for member, value in values.items()]
+
+
+def _but_majority(expected: str) -> str:
+    """Return the clause that compares a member's value with the expected value from ``_minority``."""
+    if expected == _NO_MAJORITY:
+        return "and the members disagree without a majority"
+    return f"but the majority has {expected}"
 
 
 def _shared(values: Mapping[str, str]) -> dict[str, list[str]]:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import inspect
+import re
 import textwrap
 import typing as t
 from collections import Counter
@@ -19,6 +20,7 @@ OK, WARN, BLOCK = "ok", "warn", "block"
 _RANK = {BLOCK: 0, WARN: 1, OK: 2}
 _LABELS = {BLOCK: "ERROR", WARN: "WARN"}
 _COLUMNS = 100
+_NO_BREAK = "\N{NO-BREAK SPACE}"
 _MAX_HOST_COLUMN = 16  # a longer list of hosts shifts only its own first line
 
 
@@ -154,7 +156,9 @@ def table(verdicts: Sequence[Verdict]) -> str:
 
 
 def _wrap(text: str, first: str, indent: str) -> list[str]:
-    """Wrap at spaces only, so that paths, flags and hashes can be copied."""
-    return textwrap.wrap(
+    """Wrap at spaces only, and not between an option and its value, so that paths and commands can be copied."""
+    text = re.sub(r"(?<!\S)(--tags|-e) ", rf"\1{_NO_BREAK}", text)
+    lines = textwrap.wrap(
         text, _COLUMNS, initial_indent=first, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
     )
+    return [line.replace(_NO_BREAK, " ") for line in lines]

@@ -550,7 +550,7 @@ def test_preflight_names_settings_that_there_are_not(looked_at: t.Any) -> None:
         "EVNODE-RAFT-PORT, which may be meant as evnode_raft_port",
         "ev_node_service, which may be meant as evnode_service",
     }
-    assert found["blocked"] and found["table"].startswith("BLOCK")
+    assert found["blocked"] and found["table"].startswith("ERROR")
 
 
 def test_the_defaults_of_all_settings_pass(looked_at: t.Any) -> None:
@@ -666,7 +666,7 @@ def test_verify_judges_the_seam_and_says_who_produces() -> None:
     hosts["node-1"] = verified(6, leader=True, receipt={"n": 5, "hash": "h5"})
     found = decided("verify", hosts)
     assert found["passed"] is True, found["table"]
-    assert found["producing"].startswith("The cluster produces: node-1 leads")
+    assert found["producing"].startswith("The cluster is producing blocks: node-1 is the leader")
     hosts["node-1"] = verified(6, leader=True, receipt={"n": 5, "hash": "x5"})
     assert decided("verify", hosts)["passed"] is False
     hosts["node-3"] = {"verification_status": {"unreachable": True, "msg": "gone"}}
@@ -724,15 +724,18 @@ def now(height: int | None, before: int | None, age_s: float, **more: t.Any) -> 
 @pytest.mark.parametrize(
     ("first", "sentence"),
     [
-        (now(7, 6, 0.5, mode="unmanaged"), "node-1 makes blocks, the newest is 7."),
-        (now(7, 7, 1.5, mode="single"), "node-1 makes blocks, the newest is 7."),
+        (now(7, 6, 0.5, mode="unmanaged"), "node-1 is producing blocks (height 7)."),
+        (now(7, 7, 1.5, mode="single"), "node-1 is producing blocks (height 7)."),
         (
             now(7, 7, 9, mode="single"),
-            "node-1 should make blocks and was not seen to: its newest is 7, which is 9 s old",
+            "node-1 should be producing blocks, but no new block was seen. Its latest block is 7, which is 9 s old",
         ),
-        (now(None, None, 0, mode="single"), "No member was seen to make a block; node-1: no answer."),
-        (now(7, 6, 0.5, mode="raft"), "node-2 makes blocks as the leader of the cluster, the newest is 7."),
-        ({"verification_now": {"unreachable": True, "msg": "no route"}}, "node-2 makes blocks as the leader"),
+        (now(None, None, 0, mode="single"), "No member was seen producing blocks (node-1: no answer)."),
+        (now(7, 6, 0.5, mode="raft"), "node-2 is producing blocks as the cluster leader (height 7)."),
+        (
+            {"verification_now": {"unreachable": True, "msg": "no route"}},
+            "node-2 is producing blocks as the cluster leader",
+        ),
     ],
     ids=["grows", "fresh", "stalled", "frozen", "cluster", "away"],
 )
@@ -751,7 +754,7 @@ def test_nothing_is_said_of_the_chain_before_any_member_was_asked() -> None:
     hosts["node-3"]["verification_now"] = {}
     assert decided("producer", hosts, **chain)["sentence"] == ""
     hosts["node-2"].update(now(7, 6, 0.5, mode="raft", leader=True))
-    assert decided("producer", hosts, **chain)["sentence"].startswith("node-2 makes blocks")
+    assert decided("producer", hosts, **chain)["sentence"].startswith("node-2 is producing blocks")
 
 
 def test_a_single_sequencer_beside_a_leader_is_not_named_as_the_producer() -> None:
@@ -759,7 +762,9 @@ def test_a_single_sequencer_beside_a_leader_is_not_named_as_the_producer() -> No
     chain = chain_of(hosts)
     hosts["node-1"].update(now(9, 8, 0.5, mode="unmanaged"))
     hosts["node-2"].update(now(7, 6, 0.5, mode="raft", leader=True))
-    assert decided("producer", hosts, **chain)["sentence"].startswith("node-2 makes blocks as the leader")
+    assert decided("producer", hosts, **chain)["sentence"].startswith(
+        "node-2 is producing blocks as the cluster leader"
+    )
 
 
 def test_a_way_back_is_refused_where_somebody_may_hold_more() -> None:

@@ -442,7 +442,7 @@ def test_what_takes_a_new_leader_too_long_is_named(world):
     (verdict,) = (verdict for verdict in judge(Evidence(**world)) if verdict.id == "distant-quorum")
     assert verdict.expected == "the last block committed within 50 ms of an election"
     assert verdict.found == (
-        "89 ms if node-1 dies and node-2 leads: two round trips of 40 ms to node-3, and 9 ms for a write to disk"
+        "89 ms if node-1 fails and node-2 is elected: two round trips of 40 ms to node-3, and 9 ms for a disk write"
     )
 
 
@@ -522,6 +522,7 @@ def test_an_interrupted_run_is_not_in_its_own_way(world):
     assert found(world) == set()
 
 
+ADOPT = "leave the node running, and move it into a unit with --tags adopt"
 PODMAN = {"engine": "podman", "engine_user": None, "name": "seq", "compose_project": None, "started_by_unit": None}
 
 
@@ -536,17 +537,17 @@ def started(kind: str, **values: t.Any) -> dict[str, t.Any]:
     ("nodes", "identity", "remedy"),
     [
         ([node()], None, "set evnode_service: chain"),
-        ([node(), node(started_by="old.service")], None, "set evnode_service to the one that makes the blocks"),
+        ([node(), node(started_by="old.service")], None, "set evnode_service to the unit that produces blocks"),
         (
             [node(started_by="docker-3f1c.scope", runs_as="container")],
             "no-unit",
-            "move it into a unit with --tags adopt",
+            ADOPT,
         ),
-        ([node(started_by="session-3.scope", runs_as="process")], "no-unit", "move it into a unit with --tags adopt"),
+        ([node(started_by="session-3.scope", runs_as="process")], "no-unit", ADOPT),
         ([started("unit", unit="old.service")], None, "set evnode_service: old"),
-        ([started("container", container=PODMAN)], "no-unit", "leave it running until its unit is prepared"),
-        ([started("supervisor", manager="pm2")], "no-unit", "take it out of the configuration of pm2"),
-        ([started("user-unit", unit="seq.service")], "no-unit", "leave it running, and write that unit again"),
+        ([started("container", container=PODMAN)], "no-unit", "leave the node running until you have written a unit"),
+        ([started("supervisor", manager="pm2")], "no-unit", "remove the node from the configuration of pm2"),
+        ([started("user-unit", unit="seq.service")], "no-unit", "leave the node running, and recreate its unit"),
     ],
     ids=["one unit", "two units", "container", "terminal", "script in a unit", "podman", "pm2", "systemd --user"],
 )
@@ -566,13 +567,13 @@ def test_a_sequencer_on_another_host_is_left_alone(world, cause, runs):
     problem(cause)(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
     (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert ("one may run on node-2" in told.found) is runs
-    assert ("put the host that makes the blocks into evnode_sequencer" in told.remedy) is runs
+    assert ("one may be running on node-2" in told.found) is runs
+    assert ("put the host that produces blocks in evnode_sequencer" in told.remedy) is runs
 
 
 def test_a_second_node_is_not_to_be_ended_while_the_first_makes_no_block(world):
     change_host("node-1", strays=[node()])(world)
-    for trouble, start in ((None, "end it"), ("chain_stalled", "find out which of the two nodes makes")):
+    for trouble, start in ((None, "stop that process"), ("chain_stalled", "find out which of the two nodes produces")):
         if trouble:
             problem(trouble)(world)
         (remedy,) = (verdict.remedy for verdict in judge(Evidence(**world)) if verdict.id == "second-node")
@@ -635,7 +636,7 @@ def test_a_remedy_that_restarts_the_sequencer_names_the_pause(world):
     entry = {"id": "namespace_missing", "found": "none", "remedy": "set it, and restart the sequencer"}
     world["sequencer"].update(problems=[entry], block_time_s=3.0)
     (remedy,) = (verdict.remedy for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert remedy == "set it, and restart the sequencer (no block for about 8 s)"
+    assert remedy == "set it, and restart the sequencer (about 8 s of downtime)"
 
 
 TYPES = {
@@ -656,17 +657,17 @@ TYPES = {
         ({"node.block_time": "2s", "raft.trailing_logs": 40000, "node.lazy_mode": True}, None),
         ({"raft.trailing_logs": "40000", "instrumentation.namespace": "x"}, None),
         ({"node.block_time": "2 seconds"}, "correct it in evnode_config_overrides"),
-        ({"node.block_time": "2s "}, "write a time such as 500ms or 2s"),
-        ({"node.block_time": "-1s"}, "write a time such as 500ms or 2s"),
-        ({"node.block_time": 1}, "write it with its unit: 1s"),
+        ({"node.block_time": "2s "}, "use a non-negative duration without spaces"),
+        ({"node.block_time": "-1s"}, "use a non-negative duration without spaces"),
+        ({"node.block_time": 1}, "add a unit: 1s"),
         ({"node.lazy_mode": "yes"}, "correct it in evnode_config_overrides"),
         ({"raft.trailing_logs": "viele"}, "correct it in evnode_config_overrides"),
-        ({"raft.trailing_logs": -1}, "write a number that is not below zero"),
-        ({"node.blocktime": "2s"}, "write node.block_time"),
-        ({"da.addres": "http://10.0.0.9:7980"}, "write da.address"),
-        ({"node.colour": "red"}, "leave it out"),
-        ({"node.catchup_timeout": "30s"}, "correct evnode_config_overrides: every member gets"),
-        ({"p2p.listen_address": "0.0.0.0:7676"}, "write p2p.listen_address as /ip4/0.0.0.0/tcp/7676"),
+        ({"raft.trailing_logs": -1}, "use a non-negative integer"),
+        ({"node.blocktime": "2s"}, "did you mean node.block_time?"),
+        ({"da.addres": "http://10.0.0.9:7980"}, "did you mean da.address?"),
+        ({"node.colour": "red"}, "remove it"),
+        ({"node.catchup_timeout": "30s"}, "correct evnode_config_overrides, which applies to every member"),
+        ({"p2p.listen_address": "0.0.0.0:7676"}, "set p2p.listen_address to a multiaddress such as /ip4/0.0.0.0/"),
     ],
 )
 def test_an_override_that_the_node_would_refuse_or_ignore(world, override, remedy):

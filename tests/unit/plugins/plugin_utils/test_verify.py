@@ -140,7 +140,7 @@ def test_only_a_member_beside_which_nobody_can_lead_may_run_without_raft(
         statuses[f"node-{number}"].update(leader=False, raft=number > without_raft)
     statuses["node-5"] = {"reasons": {"height": "no route"}}
     remedies = [verdict.remedy for verdict in verify(chain(statuses)) if verdict.id == "raft-off"]
-    assert [remedy.startswith("stop its unit at once") for remedy in remedies] == [stops] * without_raft
+    assert [remedy.startswith("stop its unit immediately") for remedy in remedies] == [stops] * without_raft
 
 
 def test_another_block_n_breaks_the_seam_too(statuses):
@@ -233,9 +233,9 @@ def test_the_table_shows_the_worst_first_and_counts_the_rest(statuses):
     second_leader(statuses)
     statuses["node-5"].update(member(5, height=SEAM))
     shown = table(verify(chain(statuses))).splitlines()
-    assert shown[0].startswith("ERROR  node-1, node-2  [leader] 2")
-    assert "-> " in shown[1]
-    assert shown[2].startswith("WARN   node-5")
+    assert shown[0] == "ERROR  node-1, node-2  [leader] 2 members report that they are the leader."
+    assert shown[1].startswith(f"{'':23}Run verify again")
+    assert shown[3].startswith("WARN   node-5")
     assert shown[-1].endswith(" ok, 1 warning, 1 error")
 
 
@@ -274,20 +274,20 @@ def test_who_produces_is_told_by_a_leader_that_has_grown(statuses: Statuses) -> 
     earlier = {name: member(1, height=TOP - 2) for name in statuses}
     statuses["node-5"] = {}
     told = producing(chain(statuses), earlier)
-    assert told == f"The cluster produces: node-1 leads, its height is {TOP}, and 4 of 5 members answer."
+    assert told == f"The cluster is producing blocks: node-1 is the leader at height {TOP}, and 4 of 5 members respond."
 
 
 @pytest.mark.parametrize("change", [no_leader, second_leader, lambda statuses: statuses.update({"node-1": {}})])
 def test_without_one_leader_nobody_is_said_to_produce(statuses: Statuses, change: Callable[[Statuses], None]) -> None:
     earlier = {name: member(1, height=TOP - 2) for name in statuses}
     change(statuses)
-    assert "produces:" not in producing(chain(statuses), earlier)
-    assert producing(chain(statuses), earlier).startswith("Nobody was seen to make a block")
+    assert "is producing blocks" not in producing(chain(statuses), earlier)
+    assert producing(chain(statuses), earlier).startswith("No cluster leader was seen producing blocks")
 
 
 def test_a_leader_that_stands_still_does_not_produce(statuses: Statuses) -> None:
-    assert producing(chain(statuses), copy.deepcopy(statuses)).startswith("Nobody was seen")
-    assert producing(chain(statuses), {}).startswith("Nobody was seen")
+    assert producing(chain(statuses), copy.deepcopy(statuses)).startswith("No cluster leader was seen")
+    assert producing(chain(statuses), {}).startswith("No cluster leader was seen")
 
 
 def test_a_process_that_cannot_read_the_signer_is_named_and_blocks_nothing(statuses):
@@ -295,7 +295,7 @@ def test_a_process_that_cannot_read_the_signer_is_named_and_blocks_nothing(statu
     statuses["node-3"]["strays"] = [stray(may_sign=False, user="user guest")]
     verdicts = verify(chain(statuses))
     assert bad(verdicts) == {("second-node", "warn", "node-3")}
-    assert "started by user guest" in table(verdicts)
+    assert "started by user guest" in " ".join(table(verdicts).split())
     assert not is_blocked(verdicts)
 
 
@@ -314,10 +314,9 @@ def test_a_block_of_another_history_is_named_with_the_members_and_the_remedy(sta
     ]
     text = " ".join(table(verdicts).split())
     assert (
-        f"expected block 7 with hash {hash_at(7)[:16]}, on which the chain goes on (held by node-1, node-3, node-5)"
-        in text
-    )
-    assert f"found another block 7, {'aa' * 8} (compared from block 5 on)" in text
+        f"Block 7 ({'aa' * 8}) is orphaned. The chain continues from a different block 7, {hash_at(7)[:16]} "
+        "(held by node-1, node-3, node-5). Blocks were compared from height 5."
+    ) in text
     assert "-e evnode_wiped=node-2" in text
 
 
@@ -325,7 +324,7 @@ def test_nobody_may_have_the_block_of_the_chain(statuses):
     for status in statuses.values():
         status["history"]["forks"] = [fork(7)]
     (verdict,) = (verdict for verdict in verify(chain(statuses)) if verdict.id == "second-history")
-    assert verdict.expected.endswith("on which the chain goes on")
+    assert verdict.expected.endswith("on which the chain continues")
 
 
 def test_from_which_block_on_histories_were_compared(statuses):
