@@ -30,15 +30,15 @@ export GOFLAGS
 GO := GOGC=400 go
 
 .PHONY: help
-help: ## this list
-	awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: ## list these targets
+	awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: tools
-tools: ## install the Debian packages that the lab machine lacks
+tools: ## install the Debian packages that the lab needs
 	.ci/tools
 
 .PHONY: venv
-venv: $(VENV)/.release $(OLDEST)/.ready $(NEXT)/.ready ## the virtual environments: ansible-core 2.19, 2.16 and, with Python 3.13, 2.22
+venv: $(VENV)/.release $(OLDEST)/.ready $(NEXT)/.ready ## create the virtual environments: ansible-core 2.19, 2.16 and, with Python 3.13, 2.22
 
 # What a lab and a migration in it need. `make test` needs `.ready`, and `make lint` needs `.release` too.
 $(VENV)/.lab: requirements.txt requirements-go.txt
@@ -83,7 +83,7 @@ standin: $(VENV)/.lab ## build the stand-in node
 	$(GO) build -o ../../$(STANDIN) .
 
 .PHONY: geth
-geth: $(VENV)/.ready ## build the execution client for LAB_EXECUTION=geth, a module of the Go module proxy
+geth: $(VENV)/.ready ## build the execution client for LAB_EXECUTION=geth
 	mkdir -p build/geth
 	cd lab/geth
 	$(GO) build -ldflags='-s -w' -o ../../build/geth/geth github.com/ethereum/go-ethereum/cmd/geth
@@ -93,7 +93,7 @@ try-geth: $(VENV)/.ready
 	$(NICE) $(MAKE) geth || echo "make geth: FAILED, so no EVM chain will be tested"
 
 .PHONY: lab
-lab: $(VENV)/.lab ## five hosts, no chain
+lab: $(VENV)/.lab ## boot five lab hosts without a chain
 	$(LAB) up
 
 .PHONY: image
@@ -101,16 +101,16 @@ image: $(VENV)/.lab
 	$(LAB) image >/dev/null
 
 .PHONY: lab-down
-lab-down: $(VENV)/.lab ## take the hosts away
+lab-down: $(VENV)/.lab ## remove the lab hosts
 	$(LAB) down
 
 .PHONY: chain
-chain: standin ## five hosts and a chain with one sequencer on the first
+chain: standin ## boot five lab hosts and start a single sequencer on the first
 	$(LAB) chain-up
 
 .PHONY: demo
 demo: export LAB_HOSTS := 3
-demo: $(VENV)/.lab ## all of it: hosts, chain, migration; leaves the result up to look at
+demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab stays up
 	$(MAKE) --jobs=2 standin image
 	$(LAB) down
 	$(LAB) chain-up
@@ -128,7 +128,7 @@ TOGETHER := --jobs=2 --output-sync=target
 LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint-go lint-alerts
 
 .PHONY: lint
-lint: $(VENV)/.release ## every linter
+lint: $(VENV)/.release ## run all linters
 	$(NICE) $(MAKE) $(TOGETHER) $(LINTERS)
 
 # Without those that install programs of their own, or take longer than all others.
@@ -186,7 +186,7 @@ lint-go:
 	for module in lab/standin lab/geth/kzg; do $(GO) -C "$$module" vet ./...; done
 
 .PHONY: sanity
-sanity: $(VENV)/.ready ## ansible-test sanity on a copy of the tree
+sanity: $(VENV)/.ready ## run ansible-test sanity on a copy of the tree
 	.ci/sanity $(CURDIR)/$(BIN)/python
 
 # First the one that waits most.
@@ -196,7 +196,7 @@ PYTEST := -m pytest -q -p no:cacheprovider
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*_in_systemd.py)
 
 .PHONY: unit
-unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## unit tests under every Python and ansible-core at hand, and the model
+unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## run the unit tests with every available Python and ansible-core, and the model check
 	$(NICE) $(MAKE) $(TOGETHER) $(UNITS)
 
 # What depends on ansible-core runs under the oldest and the newest one. The scenarios use the one between them.
@@ -248,18 +248,18 @@ unit-integration:
 	fi
 
 .PHONY: model
-model: $(VENV)/.ready ## search every schedule of a handover, in both directions: five members, two faults
+model: $(VENV)/.ready ## model-check the cutover and the rollback with five members and two faults
 	PYTHONPATH=collections $(BIN)/python -m lab.model
 
 # These need the packages of the tests, not only those of a lab.
 conformance scenarios bench chaos trips stalls changes leaders preflight-matrix: $(VENV)/.ready
 
 .PHONY: conformance
-conformance: standin ## the node's behaviour, of the stand-in or of EVNODE_BINARY
+conformance: standin ## test the behaviour of the stand-in node, or of EVNODE_BINARY
 	$(BIN)/python $(PYTEST) lab/conformance --durations=10
 
 .PHONY: scenarios
-scenarios: standin ## the Molecule scenarios in a lab; S="NAME ..." for some of them
+scenarios: standin ## run the Molecule scenarios; S="NAME ..." selects some
 	.ci/tools
 	$(BIN)/python -m lab.scenarios $(S)
 
@@ -267,12 +267,12 @@ scenarios: standin ## the Molecule scenarios in a lab; S="NAME ..." for some of 
 QUICK_SCENARIOS := migrate gates
 
 .PHONY: test
-test: ## what notices most: linters, unit tests under one Python, the model, two scenarios
+test: ## run the quick suite: linters, unit tests with one Python, model check, two scenarios
 	.ci/tools test
 	$(call together,$(VENV)/.ready standin image,quick-scenarios unit-systemd unit-members unit-others model quick-lint)
 
 .PHONY: test-all
-test-all: ## everything: lint, unit tests, model, conformance, scenarios
+test-all: ## run the full suite: linters, unit tests, model check, conformance, scenarios
 	.ci/tools
 	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)
 
@@ -291,7 +291,7 @@ quick-scenarios:
 	+$(BIN)/python -m lab.scenarios $(QUICK_SCENARIOS)
 
 .PHONY: defects
-defects: $(VENV)/.ready ## N small defects in the code that keeps one writer, and which of them no test notices; N=200 SEED=0
+defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; N=200 SEED=0
 	PYTHONPATH=collections $(BIN)/python -m lab.defects --defects $(if $(filter file,$(origin N)),200,$(N)) --seed $(SEED)
 
 .PHONY: conformance-and-scenarios
@@ -301,39 +301,39 @@ conformance-and-scenarios:
 
 # Not in the lab that `make lab` and `make demo` leave up, because every run takes its lab down.
 .PHONY: bench
-bench: standin ## how long the commands take, N times; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
+bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),bench,$(LAB_NAME)) $(BIN)/python -m lab.bench --runs $(N) --against "$(AGAINST)"
 
 .PHONY: chaos
-chaos: standin ## runs in which something dies; N=77 SEED=0 LABS=2 [EVNODE_BINARY=… DA_COMMAND=…]
+chaos: standin ## inject faults into runs; N=77 SEED=0 LABS=2 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),chaos,$(LAB_NAME)) $(BIN)/python -m lab.chaos $(if $(filter file,$(origin N)),,--cases $(N))
 
 .PHONY: trips
-trips: standin ## N times to the cluster and back, on one chain; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
+trips: standin ## migrate and roll back one chain N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),trips,$(LAB_NAME)) $(BIN)/python -m lab.chaos.trips $(if $(filter file,$(origin N)),,--trips $(N))
 
 .PHONY: stalls
-stalls: standin ## cutovers in which one member's node stands still for a moment [EVNODE_BINARY=… DA_COMMAND=…]
+stalls: standin ## freeze one node briefly during cutovers [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),stalls,$(LAB_NAME)) LAB_HOSTS=$(or $(LAB_HOSTS),3) $(BIN)/python -m lab.chaos.stalls
 
 .PHONY: leaders
-leaders: standin ## leaders that die with their block on the way, N at each of several distances; N=20 [EVNODE_BINARY=… DA_COMMAND=…]
+leaders: standin ## kill the leader while it replicates a block, N times for each RTT; N=20 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),leaders,$(LAB_NAME)) LAB_HOSTS=$(or $(LAB_HOSTS),3) $(BIN)/python -m lab.chaos.leaders $(if $(filter file,$(origin N)),,--kills $(N))
 
 .PHONY: changes
-changes: standin ## N changes of the members of one cluster; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
+changes: standin ## change a cluster's membership N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),changes,$(LAB_NAME)) $(BIN)/python -m lab.chaos.changes $(if $(filter file,$(origin N)),,--changes $(N))
 
 .PHONY: preflight-matrix
-preflight-matrix: standin ## faults planted one at a time, and exactly what preflight says of each; S="WORDS ..." for some
+preflight-matrix: standin ## plant one fault at a time and check what preflight reports; S="WORDS ..." selects some
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),matrix,$(LAB_NAME)) $(BIN)/python -m lab.matrix $(S)
 
 .PHONY: vm
-vm: standin ## cutover, power cut and rollback with one member in a virtual machine (SELinux, XFS); needs an idle machine
+vm: standin ## test cutover, power cut and rollback with a virtual member (SELinux, XFS); needs an idle machine
 	.ci/tools vm
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),vm,$(LAB_NAME)) $(BIN)/python -m lab.vm
 
 .PHONY: clean
-clean: ## remove what was built; the lab is taken down, the cached host image stays
+clean: ## remove build output and the lab; cached host images are kept
 	if [ -x $(BIN)/python ]; then $(LAB) down; fi
 	rm -rf build $(VENV) $(OLDEST) $(NEXT) $(TARGET)

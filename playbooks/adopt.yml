@@ -5,5 +5,5 @@
   vars:
     playbook_tags: [adopt]
 
-- name: Move the sequencer into a unit
+- name: Move the sequencer into a systemd unit
   ansible.builtin.import_playbook: parts/adopt.yml

@@ -1,9 +1,9 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [drill]
 
-- name: Practise a failover
+- name: Run a failover drill
   ansible.builtin.import_playbook: parts/drill.yml

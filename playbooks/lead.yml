@@ -1,9 +1,9 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [lead]
 
-- name: Move the leadership to another member
+- name: Transfer leadership
   ansible.builtin.import_playbook: parts/lead.yml

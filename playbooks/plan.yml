@@ -1,12 +1,12 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [plan]
 
-- name: Check every machine, and every connection between them
+- name: Run preflight checks
   ansible.builtin.import_playbook: parts/preflight.yml
 
-- name: Show what will be changed
+- name: Show the plan
   ansible.builtin.import_playbook: parts/plan.yml

@@ -1,9 +1,9 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [preflight]
 
-- name: Check every machine, and every connection between them
+- name: Run preflight checks
   ansible.builtin.import_playbook: parts/preflight.yml

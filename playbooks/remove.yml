@@ -1,9 +1,9 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [remove]
 
-- name: Take away what the joiners were given
+- name: Remove keys and units from the joiners
   ansible.builtin.import_playbook: parts/remove.yml

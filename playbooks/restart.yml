@@ -1,9 +1,9 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [restart]
 
-- name: Restart every member, the leader last
+- name: Roll out changes with a rolling restart
   ansible.builtin.import_playbook: parts/restart.yml

@@ -1,9 +1,9 @@
 ---
 # The same as migrate.yml with this tag.
-- name: Read the running chain
+- name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   vars:
     playbook_tags: [verify]
 
-- name: Prove that no block was lost
+- name: Verify block continuity
   ansible.builtin.import_playbook: parts/verify.yml

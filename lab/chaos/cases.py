@@ -33,27 +33,27 @@ PREPARING = [
     *(
         Place("single", task, TASK)
         for task in (
-            "Create the account and the directories of the node",
+            "Create the service account and directories",
             "Install the file on the new members",
-            "Make a node key, and install the unit",
+            "Generate a node key and install the unit",
             "Signer, passphrase, JWT, genesis and environment files: present",
             "Start the node as a full node",
-            "Wait until this machine is at the tip",
-            "Write what this member starts with",
+            "Wait for the new member to catch up",
+            "Write the member's evnode.yaml and command line",
         )
     ),
-    Place("staged", "Let the sequencer's unit read its mode from a link, which says single", TASK),
+    Place("staged", "Add the systemd drop-in to the sequencer's unit (no restart)", TASK),
     *_places("staged", node_1=("sealing", "sealed"), node_2=("sealing", "sealed")),
 ]
 COPYING = [
     Place("copied", task, TASK)
     for task in (
-        "Make a one-time ssh key for the copy",
-        "Let the new members copy the store, and nobody else",
-        "Copy everything while the chain goes on",
-        "Stop the source for a checkpoint of what has changed",
-        "Copy the checkpoint while the chain goes on",
-        "End the copy on the source",
+        "Generate a one-time SSH key for the copy",
+        "Start a temporary SSH server for the new members",
+        "Copy the live block store (no downtime)",
+        "Stop the source briefly to checkpoint the changed files",
+        "Copy the checkpoint (no downtime)",
+        "Clean up the copy source",
     )
 ]
 _ARMING = ("handover_start", "handover_open", "member_armed", "armed", "intake_closed")

@@ -68,10 +68,10 @@ END_LIMIT_S = 150.0
 PRODUCE_LIMIT_S = 90.0
 # A run that fails has to say how it left the chain, or that it could not even begin.
 _SAYS = re.compile(
-    r"(The|, the) single sequencer produces| leads\.|as before|not touched|[Nn]othing was changed"
+    r"[Tt]he single sequencer (produces|is producing)| (leads|is the leader)\.|as before|not touched|[Nn]othing was changed"
     r"|[Rr]un ([a-z -]+ )?again"
 )
-_UNFENCED = re.compile(r"([\w-]+(?:, [\w-]+)*) (?:was|were) taken out of the cluster")
+_UNFENCED = re.compile(r"([\w-]+(?:, [\w-]+)*) (?:was|were) removed from the cluster")
 # What a run that has done its job leaves, and what one that failed may say: then it has to be so.
 _LEFT = {
     **dict.fromkeys(("single", "copied", "cluster"), "single"),
@@ -79,9 +79,11 @@ _LEFT = {
 }
 _SAID = {
     "The single sequencer produces": "single",
-    ", the single sequencer produces": "single",
+    "The single sequencer is producing": "single",
+    "and the single sequencer is producing": "single",
     "The members rejoined the cluster": "cluster",
     " leads.": "cluster",
+    " is the leader.": "cluster",
 }
 
 

@@ -132,7 +132,7 @@ def test_the_way_back_before_the_cutover(lab: Settings, controller: Controller, 
     then = running(lab, host)
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
-    assert "The single sequencer produces" in outcome.text
+    assert "The single sequencer is producing" in outcome.text
     assert running(lab, host) == then
     assert history.single_problems(lab, before) == []
 

@@ -97,7 +97,7 @@ def test_fewer_forks_than_members(lab: Settings, controller: Controller, chain_s
     pid = running(lab, lab.hosts[0])["MainPID"]
     outcome = controller.run("forks", *CUTOVER, "--forks", "2")
     assert outcome.code != 0
-    assert "Expected at least 3 forks of Ansible, found 2" in outcome.text, outcome.tail()
+    assert "needs at least 3 Ansible forks, but this run has 2" in outcome.text, outcome.tail()
     assert (outcome.count("changed"), running(lab, lab.hosts[0])["MainPID"]) == (0, pid)
 
 
@@ -108,7 +108,7 @@ def test_a_member_that_cannot_be_sealed(lab: Settings, controller: Controller, c
     with read_only(victim, raft):
         outcome = controller.run("read-only", *CUTOVER)
     assert outcome.code != 0
-    assert "node-1 is producing blocks" in outcome.text and "had not touched block production" in outcome.text, (
+    assert "node-1 is producing blocks" in outcome.text and "does not affect block production" in outcome.text, (
         outcome.tail()
     )
     assert f"fatal: [{victim.name}]" in outcome.text and f"fatal: [{lab.hosts[1].name}]" not in outcome.text
@@ -152,9 +152,9 @@ def test_members_without_a_quorum_because_two_cannot_start(
         outcome = run.wait()
     assert second.code != 0 and "Expected no other run on this host, found run" in second.text, second.tail()
     assert outcome.code != 0
-    assert "Rolled back, the single sequencer produces" in outcome.text, outcome.tail()
+    assert "rolled back, and the single sequencer is producing" in outcome.text, outcome.tail()
     for victim in victims:
-        assert victim.name in outcome.text.partition("Rolled back, the single sequencer produces")[2]
+        assert victim.name in outcome.text.partition("rolled back, and the single sequencer is producing")[2]
     assert history.single_problems(lab, chain_so_far) == []
     note(f"two that cannot start: {outcome.seconds:.0f} s to the rollback's end")
 
@@ -189,6 +189,6 @@ def test_a_member_that_is_lost_on_the_way_back_hears_how_it_ended(
         machine.power_cut(victim)
         fleet.power_on(lab, [victim])
         outcome = run.wait()
-    assert "The single sequencer produces" in outcome.text, outcome.tail()
+    assert "The single sequencer is producing" in outcome.text, outcome.tail()
     assert history.single_problems(lab, chain_so_far, cluster=True) == []
     note(f"{victim.name} lost on the way back: {outcome.seconds:.0f} s, exit code {outcome.code}")

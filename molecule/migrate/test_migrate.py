@@ -330,7 +330,7 @@ def test_the_way_back_keeps_every_block(
     made = history.blocks(lab, lab.hosts[0], 1, tip)
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
-    assert "The single sequencer produces on node-1." in outcome.text
+    assert "The single sequencer is producing blocks on node-1." in outcome.text
     assert history.single_problems(lab, made, cluster=True) == []
     pause = history.longest_pause_s(lab, lab.hosts[0], tip)
     note(f"rollback with blocks of the cluster: {pause:.3f} s without a block")

@@ -55,7 +55,7 @@ def test_a_sequencer_that_hangs_is_not_said_to_produce(lab: Settings, controller
     made = history.blocks(lab, first, 1, history.height(lab, first) or 0)
     # No block comes, however long the run waits for one.
     with controller.start("hangs", ["--tags", "cutover,verify", "-e", "evnode_health_timeout=12"]) as run:
-        begun = "Take the lock of this member"
+        begun = "Acquire the run lock on the member"
         wait_for(begun, lambda: None if begun in run.tasks() or run.ended() else "not yet", timeout=300, interval=0.02)
         machine.execute(first, ["systemctl", "kill", "--signal=SIGSTOP", unit])
         outcome = run.wait()

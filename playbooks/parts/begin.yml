@@ -9,26 +9,26 @@
       evnode.sequencer_ha.decide:
         about: request
       register: discovery_request
-    - name: Name the tags of what is done only when asked for # its plays are imported by the last lines of migrate.yml
+    - name: Declare the tags of the on-demand actions # its plays are imported by the last lines of migrate.yml
       ansible.builtin.meta: noop
       tags: [status, adopt, lead, restart, drill, rollback, remove]
 
 # A play of its own: a task that is skipped costs the controller a process for every host.
-- name: Gather the facts that settings are made of
+- name: Gather the facts that settings refer to
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   ignore_unreachable: true # all members that cannot be read are named together
   tasks:
-    - name: "Skip: no setting is made of facts"
+    - name: "Skip: no setting refers to facts"
       ansible.builtin.meta: end_play
       when: not (hostvars['localhost'].discovery_request | default({})).facts | default(false)
-    - name: Read the network of every host
+    - name: Gather network facts
       ansible.builtin.setup:
         gather_subset: ["!all", network]
 
-- name: Read the running chain
+- name: Discover the chain's state
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -44,7 +44,7 @@
     - name: "Skip: this run does not compare the members"
       ansible.builtin.meta: end_play
       when: begin_tags in [[], ['status'], ['adopt']]
-    - name: Read every member, and compare them
+    - name: Read and compare the members
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.discovery
         rolespec_validate: false # done above, for values from Ansible Vault too

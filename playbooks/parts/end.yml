@@ -1,12 +1,12 @@
 ---
-- name: Let other runs in again
+- name: Release the run lock
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   ignore_unreachable: true
   tasks:
-    - name: "Skip: this run has taken no lock"
+    - name: "Skip: this run holds no lock"
       ansible.builtin.meta: end_play
       when: not (discovery_chain | default({})).changes | default(false)
     - name: Release the run lock

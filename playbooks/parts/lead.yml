@@ -1,22 +1,22 @@
 ---
-- name: Move the leadership to another member
+- name: Transfer leadership
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   tasks:
-    - name: Keep other runs away
+    - name: Acquire the run lock
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
-    - name: Have the other member lead
+    - name: Transfer leadership to the requested member
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
         stage_role: lead
-        stage_left: Mend what is named above, and run the same command again.
-    - name: Let other runs in again
+        stage_left: Fix the error above and run the same command again.
+    - name: Release the run lock
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml

@@ -1,5 +1,5 @@
 ---
-- name: Leave out the stages of a migration
+- name: Skip the migration stages
   hosts: localhost
   strategy: ansible.builtin.linear
   gather_facts: false

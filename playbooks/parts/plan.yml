@@ -1,10 +1,10 @@
 ---
-- name: Show what will be changed
+- name: Show the plan
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   tasks:
-    - name: Make the plan
+    - name: Compute the plan
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.plan

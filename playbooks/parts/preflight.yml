@@ -1,31 +1,31 @@
 ---
-- name: Let new machines reach the ports that a cluster has closed to them
+- name: Open the Raft firewall for new members
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   ignore_unreachable: true # preflight names it
   tasks:
-    - name: "Skip: no new machine comes to a cluster that has closed its ports"
+    - name: "Skip: no new member needs a Raft firewall rule"
       ansible.builtin.meta: end_play
       when: >-
         not preflight_wanted | default(true) or discovery_chain.state in ['committed', 'cluster']
         or (discovery_chain.cluster.number == 1 and discovery_chain.state != 'replace')
-    - name: Let new members reach the Raft ports
+    - name: Allow new members in the Raft firewall
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.raft_ports
         tasks_from: lift.yml
 
-- name: Check every machine, and every connection between them
+- name: Run preflight checks
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   ignore_unreachable: true # it is a finding
   tasks:
-    - name: "Skip: preflight was not asked for"
+    - name: "Skip: preflight was not requested"
       ansible.builtin.meta: end_play
       when: not preflight_wanted | default(true)
-    - name: Find what would break the migration
+    - name: Check the hosts, the network and the sequencer
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.preflight

@@ -1,27 +1,27 @@
 ---
-- name: Restart every member, the leader last
+- name: Roll out changes with a rolling restart
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   tasks:
-    - name: Keep other runs away
+    - name: Acquire the run lock
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
-    - name: Restart them
+    - name: Restart the members that need a restart
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
         stage_role: restart
         stage_left: >-
-          Members that were not restarted yet run as before: mend what is named above, and run the same
-          command again.
-    - name: Let other runs in again
+          Members that were not restarted yet still run with their previous binary and settings. Fix the error above and
+          run the same command again.
+    - name: Release the run lock
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml
 
-- name: Prove that no block was lost
+- name: Verify block continuity
   ansible.builtin.import_playbook: verify.yml

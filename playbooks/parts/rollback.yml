@@ -1,33 +1,33 @@
 ---
-- name: Go back to the single sequencer
+- name: Roll back to the single sequencer
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
   ignore_unreachable: true # a member that is lost is counted, not dropped
   tasks:
-    - name: Check that there is a way back, before anything is changed
+    - name: Check that a rollback is possible before making changes
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
         tasks_from: check.yml
-    - name: Keep other runs away
+    - name: Acquire the run lock
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.lock
-    - name: Go on only with the lock of every member that answers
+    - name: Require the run lock on every reachable member
       ansible.builtin.assert:
         that:
           - groups['evnode_members'] | reject('in', ansible_play_hosts) | list | length == 0
-        fail_msg: Another run is under way, so nothing was changed. See above.
+        fail_msg: The run lock could not be acquired on every reachable member (see above). Nothing was changed.
         quiet: true
       run_once: true
-    - name: Hand block production back
+    - name: Run the rollback
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
-    - name: Let other runs in again
+    - name: Release the run lock
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml
-    - name: Say who produces
+    - name: Report the result of the rollback
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
         tasks_from: report.yml

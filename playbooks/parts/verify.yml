@@ -1,5 +1,5 @@
 ---
-- name: Prove that no block was lost
+- name: Verify block continuity
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false

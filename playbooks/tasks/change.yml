@@ -1,10 +1,10 @@
 ---
-- name: Leave the old cluster first, where the inventory names other members
+- name: Roll back the old cluster before a membership change
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.rollback
     tasks_from: regroup.yml
   when: discovery_chain.state == 'regroup' and not ansible_check_mode
-- name: Read what the configuration of a new machine is made of
+- name: Gather the configuration inputs for the new member
   ansible.builtin.import_tasks:
     file: stage.yml
   vars:

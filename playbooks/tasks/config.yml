@@ -3,7 +3,7 @@
   ansible.builtin.include_tasks:
     file: change.yml
   when: discovery_chain.state in ['regroup', 'replace']
-- name: Write the configuration beside the running one
+- name: Stage the cluster configuration
   ansible.builtin.import_tasks:
     file: stage.yml
   vars:

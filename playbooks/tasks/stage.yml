@@ -10,22 +10,23 @@
         tasks_from: "{{ stage_tasks | default('main') }}"
         rolespec_validate: false # the first play of every run has checked the settings
   rescue:
-    - name: Ask the members who makes blocks now
+    - name: Find the host that is producing blocks
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.verification
         tasks_from: producer.yml
         rolespec_validate: false
     # The next run would warn that it takes the lock over.
-    - name: Let other runs in again
+    - name: Release the run lock
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml
         rolespec_validate: false
       when: (discovery_chain | default({})).run is defined
-    - name: Say how the chain is left
+    - name: Report the state of the chain after the failure
       ansible.builtin.fail:
         msg: "{{ verification_producer.sentence }} {{ stage_left | default(evnode_left_alone) }}"
       vars:
         evnode_left_alone: >-
-          The run ended here, and had not touched block production. Mend what is named above, and run the same command again.
+          The run stopped at this stage, which does not affect block production. Fix the error above and run the same
+          command again.
       run_once: true

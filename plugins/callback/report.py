@@ -12,11 +12,11 @@ version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
   - Writes an HTML page and a JSON file, both named after the run, to O(directory). Every run of the collection's
-    playbooks that checks the members, makes a plan or changes a host gets a report, also if it fails.
-  - Works beside any stdout callback, also in AWX.
+    playbooks that runs preflight, computes a plan or changes a host gets a report, also if it fails.
+  - Works with any stdout callback, and in AWX.
 options:
   directory:
-    description: Where reports are kept, on the controller. Relative to the directory in which the run was started.
+    description: The report directory on the controller. A relative path starts at the working directory.
     type: path
     default: reports
     env:
@@ -25,7 +25,7 @@ options:
       - section: callback_evnode_report
         key: directory
 requirements:
-  - To be named in C(callbacks_enabled) of C(ansible.cfg), or in E(ANSIBLE_CALLBACKS_ENABLED).
+  - Listed in C(callbacks_enabled) of C(ansible.cfg), or in E(ANSIBLE_CALLBACKS_ENABLED).
 """
 
 import getpass
@@ -96,7 +96,7 @@ class CallbackModule(CallbackBase):
                 path.with_suffix(f".{suffix}").write_text(text, encoding="utf-8")
         except OSError as exc:
             self._display.warning(
-                f"The run left no report: {exc}. Set EVNODE_REPORT_DIR to a directory that can be written."
+                f"The report could not be written: {exc}. Set EVNODE_REPORT_DIR to a writable directory."
             )
             return
-        self._display.display(f"The report: {path}.html")
+        self._display.display(f"Report: {path}.html")

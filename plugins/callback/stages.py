@@ -19,7 +19,7 @@ extends_documentation_fragment:
   - default_callback
   - result_format_callback
 requirements:
-  - To be set as C(stdout_callback) in C(ansible.cfg), or as E(ANSIBLE_STDOUT_CALLBACK).
+  - Set as C(stdout_callback) in C(ansible.cfg), or as E(ANSIBLE_STDOUT_CALLBACK).
 """
 
 import atexit
@@ -150,23 +150,23 @@ class CallbackModule(CallbackBase):
         failures = " ".join(text for stage in self._stages.all for text in stage.failures)
         took = _span(self._stages.all[-1].ended - self._stages.began) if self._stages.all else "0 s"
         if not failures:
-            rehearsal = " It was a rehearsal: nothing was changed." if self._changed != "changed" else ""
+            rehearsal = " Check mode: nothing was changed." if self._changed != "changed" else ""
             self._print(f"Done after {took}.{rehearsal}", C.COLOR_OK)
             self._print(self._stages.missing_protections, C.COLOR_WARN)
             self._print(summary or self._stages.producing, C.COLOR_HIGHLIGHT)
             return
-        self._print(f"FAILED after {took}. With -v the same command shows every task.", C.COLOR_ERROR)
+        self._print(f"FAILED after {took}. Add -v to see every task.", C.COLOR_ERROR)
         self._print(self._stages.missing_protections, C.COLOR_WARN)
         if self._stages.producing not in failures:
             self._print(self._stages.producing, C.COLOR_HIGHLIGHT)
         if self._stages.tells_of_chain:
-            self._print(f"To see who makes blocks: {typed_command('status')}", C.COLOR_HIGHLIGHT)
+            self._print(f"To check the chain's status: {typed_command('status')}", C.COLOR_HIGHLIGHT)
 
     def _say_interrupted(self) -> None:
         """Print what goes on without a run that ended before its last task, after Ctrl+C for example."""
         if not self._has_ended and self._stages.tells_of_chain and os.getpid() == self._pid:
-            self._print("The run was interrupted. What the hosts have begun, they finish by themselves.")
-            self._print(f"To see who makes blocks: {typed_command('status')}")
+            self._print("The run was interrupted. A handover that has started finishes or aborts by itself.")
+            self._print(f"To check the chain's status: {typed_command('status')}")
 
 
 if Display().verbosity:

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from jinja2 import Environment, FileSystemLoader
 
-from .._decisions.outcome import PARTS
 from .._model.chain import StatusRow
+from .._model.verdicts import sentence
 from .visible import visible_data
 
 if t.TYPE_CHECKING:
@@ -23,9 +23,23 @@ if t.TYPE_CHECKING:
     from .._model.results import Decisions, Fault, HandoverEnd, MissingProtection
     from .stages import Stages
 
+# The keys of ``parts`` in the JSON report, by their names in the receipt. Scripts read them, so they are not reworded.
+_PARTS = {
+    "wait_block_s": "waited for a block",
+    "stop_s": "stop",
+    "agree_s": "same last block everywhere",
+    "commit_s": "commit",
+    "first_block_s": "first block",
+}
+_DOWNTIME_STEPS = {"stop_s": "stop the old producer", "agree_s": "agree on the last block", "commit_s": "commit"}
+_LAST_DOWNTIME_STEP = "start, election and first block"
+
 
 class HandoverReport(t.TypedDict):
-    """``parts`` are durations in seconds, ``blocks`` the times of blocks in nanoseconds."""
+    """``parts`` and ``downtime_parts`` are durations in seconds, ``blocks`` the times of blocks in nanoseconds.
+
+    ``parts`` are timed separately and can overlap. ``downtime_parts`` add up to ``pause_s``.
+    """
 
     to: str
     verdict: str
@@ -36,6 +50,7 @@ class HandoverReport(t.TypedDict):
     pause_s: float | None
     clients_refused_s: float | None
     parts: Mapping[str, float]
+    downtime_parts: Mapping[str, float]
     blocks: Mapping[str, int]
 
 
@@ -185,18 +200,35 @@ def _handover(way: str, ended: HandoverEnd) -> HandoverReport:
         "next_hash": receipt.get("hash_next"),
         "pause_s": ended["pause_s"],
         "clients_refused_s": parts.get("clients_refused_s"),
-        "parts": {text: parts[key] for key, text in PARTS if key in parts},
+        "parts": {text: parts[key] for key, text in _PARTS.items() if key in parts},
+        "downtime_parts": _split_downtime(ended["pause_s"], parts),
         "blocks": dict(receipt.get("block_time_ns") or {}),
     }
+
+
+def _split_downtime(downtime: float | None, parts: Mapping[str, float]) -> dict[str, float]:
+    """Split the downtime into consecutive steps that add up to it, in hundredths of a second.
+
+    The downtime comes from block timestamps, and a block is seen later than its timestamp. So the last step is the
+    remainder, and not its own measurement.
+    """
+    if downtime is None or not parts:
+        return {}
+    steps, remaining = {}, round(downtime, 2)
+    for key, label in _DOWNTIME_STEPS.items():
+        if key in parts:
+            steps[label] = min(round(parts[key], 2), remaining)
+            remaining = round(remaining - steps[label], 2)
+    return {**steps, _LAST_DOWNTIME_STEP: remaining}
 
 
 def _headline(handovers: Sequence[HandoverReport], *, failed: bool, changed: bool) -> str:
     producers = [handover["to"] for handover in handovers if handover["verdict"] == "healthy"]
     if producers:
-        return f"The chain runs as a {producers[-1]}" + (", and something is left to do" if failed else "")
+        return f"The chain runs as a {producers[-1]}" + (", but the run did not complete" if failed else "")
     if failed:
         return "The run failed"
-    return "The chain went on while members were worked on" if changed else "The chain was not touched"
+    return "The members were updated" if changed else "Nothing was changed"
 
 
 def _members(chain: ChainFacts, asked_last: Sequence[StatusRow]) -> list[MemberReport]:
@@ -208,6 +240,7 @@ def page(data: Report) -> str:
     templates = Environment(
         loader=FileSystemLoader(Path(__file__).parent), autoescape=True, trim_blocks=True, lstrip_blocks=True
     )
+    templates.filters["sentence"] = sentence
     return templates.get_template("report.html.j2").render(
         data,
         bars=_bars(data),

@@ -61,8 +61,8 @@ class TaskResult(t.NamedTuple):
         message = "\n".join("\n".join(map(str, text)) if isinstance(text, list) else str(text) for text in texts)
         if _NOT_READ in message:
             return (
-                "Expected the results of earlier tasks, found none. Choose stages by their tags, without "
-                "--start-at-task; nothing was changed by this task."
+                "This task needs the results of earlier tasks, which were skipped, so it changed nothing. Select "
+                "stages with --tags instead of --start-at-task."
             )
         return readable(message)
 

@@ -1,5 +1,5 @@
 ---
-- name: Read how the sequencer runs
+- name: Discover how the sequencer runs
   evnode.sequencer_ha.adopt:
     state: "{{ adopt_state }}"
     unit: "{{ evnode_unit }}"
@@ -9,21 +9,21 @@
   check_mode: true
   changed_when: false
   register: adopt_plan
-- name: Show what will be done
+- name: Show the plan of the move
   ansible.builtin.debug:
     msg: >-
-      {{ adopt_plan.steps + adopt_plan.unit_text.splitlines() + ['To allow exactly this plan: evnode_approved_plan=' ~
+      {{ adopt_plan.steps + adopt_plan.unit_text.splitlines() + ['To approve exactly this plan: evnode_approved_plan=' ~
          adopt_plan.fingerprint] if adopt_plan.steps else [adopt_plan.sentence] + adopt_plan.compose }}
 
 - name: Move the sequencer
   when: adopt_plan.steps | length > 0
   block:
-    - name: Keep other runs away
+    - name: Acquire the run lock
       evnode.sequencer_ha.run_lock:
         unit: "{{ evnode_unit }}"
         run: "{{ adopt_run }}"
         take_over: "{{ evnode_take_over }}"
-    - name: Move it, and wait for the next block
+    - name: Move the sequencer and wait for the next block
       evnode.sequencer_ha.adopt:
         state: "{{ adopt_state }}"
         unit: "{{ evnode_unit }}"
@@ -31,12 +31,12 @@
         timeout: "{{ evnode_health_timeout }}"
         approved_plan: "{{ evnode_approved_plan }}"
       register: adopt_moved
-    - name: Say how the sequencer runs now
+    - name: Report the result of the move
       ansible.builtin.debug:
         msg: "{{ [adopt_moved.sentence] + adopt_moved.compose }}"
       when: not ansible_check_mode
   always:
-    - name: Let other runs in again
+    - name: Release the run lock
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml

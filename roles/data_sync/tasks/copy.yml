@@ -1,16 +1,16 @@
 ---
 # The source's node stands still only while its own host makes a checkpoint on its disk, whoever is gone meanwhile.
-- name: Check that the source holds the chain
+- name: Check that the copy source has the chain
   ansible.builtin.assert:
     that:
       - data_sync_source in evnode_cluster.members | map(attribute='name')
       - data_sync_source not in data_sync_to | map(attribute='name')
     fail_msg: >-
-      Expected evnode_seed_from to name a member that runs the chain, found {{ data_sync_source }}. Leave it empty to copy
-      from the sequencer.
+      evnode_seed_from is {{ data_sync_source }}, which is not running the chain. Name a member that is, or leave it
+      empty to copy from the sequencer.
     quiet: true
   run_once: true
-- name: Copy the store
+- name: Copy the block store
   module_defaults:
     evnode.sequencer_ha.store_copy:
       profile: "{{ evnode_node }}"
@@ -19,13 +19,13 @@
       limit: "{{ evnode_copy_timeout }}"
       bandwidth: "{{ evnode_copy_bandwidth }}"
   block:
-    - name: Make a one-time ssh key for the copy
+    - name: Generate a one-time SSH key for the copy
       evnode.sequencer_ha.store_copy:
         state: key
       register: data_sync_key
       changed_when: false # it is gone again when the copy has ended
       when: data_sync_takes
-    - name: Let the new members copy the store, and nobody else
+    - name: Start a temporary SSH server for the new members
       evnode.sequencer_ha.store_copy:
         state: served
         readers: >-
@@ -35,23 +35,23 @@
       register: data_sync_share
       changed_when: false # it is gone again when the copy has ended
       when: data_sync_serves
-    - name: Copy everything while the chain goes on
+    - name: Copy the live block store (no downtime)
       evnode.sequencer_ha.store_copy:
         state: copied
         sources: "{{ hostvars[data_sync_source].data_sync_share.sources }}"
       when: data_sync_takes
-    - name: Stop the source for a checkpoint of what has changed
+    - name: Stop the source briefly to checkpoint the changed files
       evnode.sequencer_ha.store_copy:
         state: checkpoint
         limit: "{{ data_sync_pause }}"
       when: data_sync_serves
-    - name: Copy the checkpoint while the chain goes on
+    - name: Copy the checkpoint (no downtime)
       evnode.sequencer_ha.store_copy:
         state: completed
         sources: "{{ hostvars[data_sync_source].data_sync_share.sources }}"
       when: data_sync_takes
   always:
-    - name: End the copy on the source
+    - name: Clean up the copy source
       evnode.sequencer_ha.store_copy:
         state: closed
       when: data_sync_serves

@@ -1,22 +1,22 @@
 ---
-- name: Remove what an earlier cluster has left on this host
+- name: Remove the leftovers of an earlier cluster
   evnode.sequencer_ha.member:
     state: left
   when: evnode_joins and discovery_self.sequencer.mode != 'absent'
 
-- name: Read what its configuration is made of
+- name: Gather the configuration inputs
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: sources.yml
   when: not evnode_sources_known
-- name: Write what a follower starts with
+- name: Write the full node configuration
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
   vars:
     node_config_modes: [follower]
   when: evnode_joins
 
-- name: Copy the chain
+- name: Copy the chain data
   ansible.builtin.include_tasks:
     file: copy.yml
   when: evnode_copies and data_sync_to | length > 0 and not ansible_check_mode
@@ -27,7 +27,7 @@
   # In check mode the files of a fresh machine were predicted, not written.
   when: evnode_joins and not (ansible_check_mode and node_config_written is changed)
 
-- name: Wait until this machine is at the tip
+- name: Wait for the new member to catch up
   evnode.sequencer_ha.follow_progress:
     unit: "{{ evnode_unit }}"
     target_height: "{{ evnode_node.node.height | default(0, true) }}"

@@ -1,7 +1,7 @@
 ---
 # Where the first fact of a run is made once for all, ansible-core 2.21 gives all hosts one dictionary of facts, and each has
 # the Python interpreter that was found last, on whatever host.
-- name: Begin on every host
+- name: Start discovery on every host
   ansible.builtin.set_fact:
     discovery_began: true
 
@@ -14,14 +14,14 @@
   register: discovery_self
   ignore_errors: true # all members that cannot be read are named together
 
-- name: Tell what the chain runs as, and what there is to do
+- name: Determine the chain's state and the required steps
   evnode.sequencer_ha.decide:
     about: chain
     needs: { host: discovery_self }
   run_once: true
   register: discovery_chain
 
-- name: Make the one-time keys of this run
+- name: Generate the run's one-time keys
   ansible.builtin.set_fact:
     discovery_run_key: "{{ lookup('ansible.builtin.password', '/dev/null', length=32) }}"
     discovery_handover_key: "{{ lookup('ansible.builtin.password', '/dev/null', length=64, chars=['ascii_letters', 'digits']) }}"

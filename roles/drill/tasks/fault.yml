@@ -1,39 +1,39 @@
 ---
-- name: Read how far the members are
+- name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
 
-- name: Check that the chain goes on with one member less
+- name: Check that the cluster tolerates one failure
   evnode.sequencer_ha.decide:
     about: margin
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
   run_once: true
   register: drill_margin
 
-- name: "Let the leader fail for ten seconds: {{ drill_kind }}"
+- name: "Fail the leader for ten seconds: {{ drill_kind }}"
   evnode.sequencer_ha.member:
     state: failing
     fault: "{{ drill_kind }}"
   when: inventory_hostname == drill_margin.leader # and not the next one, which leads before all hosts have been asked
   register: drill_fault
 
-- name: Check that it was the leader
+- name: Check that the target was still the leader
   ansible.builtin.assert:
     that:
       - drill_fault is changed
     fail_msg: >-
-      Expected {{ inventory_hostname }} to lead still, found that it follows. Nothing was done to it. Run the drill again.
+      {{ inventory_hostname }} is no longer the leader, so no failure was injected. Run the drill again.
     quiet: true
   when: inventory_hostname == drill_margin.leader
 
-- name: Wait until every member follows again
+- name: Wait for all members to be in sync
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.raft_bootstrap
     tasks_from: join.yml
   when: not ansible_check_mode
 
-- name: Read the blocks of that time
+- name: Read the blocks around the failure
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: "{{ (drill_seconds | float / (evnode_node.block_time_s | default(1, true))) | int + 3 }}"
@@ -43,7 +43,7 @@
   register: drill_after
   when: not ansible_check_mode
 
-- name: Find how long no block was made
+- name: Measure the downtime
   evnode.sequencer_ha.decide:
     about: drill
     needs: { chain: discovery_chain, level: verification_level, after: drill_after }

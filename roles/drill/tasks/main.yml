@@ -1,31 +1,33 @@
 ---
-- name: Check that the cluster is whole
+- name: Check that all members are up
   ansible.builtin.assert:
     that:
       - discovery_chain.state == 'cluster'
     fail_msg: >-
-      Expected a cluster with all the members of the inventory, found {{ discovery_chain.state }}. Bring all members back with
-      the plain command, and run again. Nothing was done.
+      A drill needs a cluster in which all members of the inventory are up, but the chain's state is '{{
+      discovery_chain.state }}'. Run the playbook without tags first, then try again. Nothing was changed.
     quiet: true
   run_once: true
 
-- name: Ask the chain's DA node
+- name: Query the DA node
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
 
-- name: Let the leader fail, one way after the other
+- name: Inject each kind of leader failure
   ansible.builtin.include_tasks:
     file: fault.yml
   loop: [stopped, killed, frozen, cut off]
   loop_control:
     loop_var: drill_kind
 
-- name: Compare the longest pause with the budget
+- name: Check the longest downtime against the budget
   ansible.builtin.assert:
     that:
       - drill_ended.longest_s <= evnode_drill_budget | float
-    fail_msg: Expected no more than {{ evnode_drill_budget }} s without a block, found {{ drill_ended.longest_s }} s.
+    fail_msg: >-
+      The longest downtime was {{ drill_ended.longest_s }} s, which exceeds evnode_drill_budget ({{ evnode_drill_budget
+      }} s).
     success_msg: "{{ drill_ended.lines }}"
   run_once: true
   when: not ansible_check_mode

@@ -1,9 +1,9 @@
 ---
-- name: "Skip: no cluster runs yet"
+- name: "Skip: there is no cluster yet"
   ansible.builtin.meta: end_play
   when: discovery_chain.state == 'single' and raft_bootstrap_outcome is not defined
 
-- name: Read what the configuration is made of
+- name: Gather the configuration inputs
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: sources
@@ -11,7 +11,7 @@
     node_config_modes: "{{ finalize_modes }}"
   when: not evnode_sources_known
 
-- name: Write the configuration of the followers, with every peer and the timings that stay
+- name: Write the followers' final peers and Raft timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
   vars:
@@ -19,7 +19,7 @@
     node_config_stage: final
   when: not finalize_leads
 
-- name: Restart the followers with it, one after the other
+- name: Restart the followers one at a time
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.raft_bootstrap
     tasks_from: join.yml
@@ -29,7 +29,7 @@
     discovery_self.sequencer.restart | length > 0 or (node_config_written is changed and not ansible_check_mode)
 
 # Last: if its node ended while the others still had long time-outs, it could be back before they have elected a leader.
-- name: Write that of the leader, which takes it at its next start
+- name: Write the leader's final configuration (no restart)
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
   vars:
@@ -37,7 +37,7 @@
     node_config_stage: final
   when: finalize_leads
 
-- name: Watch this member, so that it does not lead without making a block
+- name: Install the watch and guard services
   evnode.sequencer_ha.member:
     state: watched
     watch_port: "{{ evnode_watch_port }}"

@@ -1,32 +1,32 @@
 ---
-- name: Check that the cluster is whole
+- name: Check that all members are up
   ansible.builtin.assert:
     that:
       - discovery_chain.state == 'cluster'
     fail_msg: >-
-      Expected a cluster with all the members of the inventory, found {{ discovery_chain.state }}. Bring all members back with
-      the plain command, and run again. Nothing was done.
+      A leadership transfer needs a cluster in which all members of the inventory are up, but the chain's state is '{{
+      discovery_chain.state }}'. Run the playbook without tags first, then try again. Nothing was changed.
     quiet: true
   run_once: true
 
-- name: Ask the chain's DA node
+- name: Query the DA node
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
 
-- name: Read how far the members are
+- name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
 
-- name: Check that the other member can make blocks
+- name: Check that the new leader can produce blocks
   evnode.sequencer_ha.decide:
     about: lead
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
   run_once: true
   register: lead_decision
 
-- name: Have it lead, and wait until the old leader follows
+- name: Transfer leadership and wait for the old leader to rejoin
   evnode.sequencer_ha.member:
     state: relieved
     successor: "{{ lead_decision.successor }}"
@@ -34,18 +34,19 @@
     timeout: "{{ evnode_patience }}"
   when: inventory_hostname == lead_decision.leader and inventory_hostname != lead_decision.successor
 
-- name: Ask who leads now
+- name: Find the current leader
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
   timeout: 300
   register: lead_asked
   when: inventory_hostname == lead_decision.successor and not ansible_check_mode
 
-- name: Check that the other member leads
+- name: Check that the requested member is the leader
   ansible.builtin.assert:
     that:
       - lead_asked.status.leader
     fail_msg: >-
-      Expected {{ lead_decision.successor }} to lead, found that another member was elected. The chain goes on. Run the same command again.
-    success_msg: "{{ lead_decision.successor }} leads."
+      Another member won the election instead of {{ lead_decision.successor }}. Block production continues. Run the same
+      command again.
+    success_msg: "{{ lead_decision.successor }} is the leader."
   when: inventory_hostname == lead_decision.successor and not ansible_check_mode

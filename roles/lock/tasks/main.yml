@@ -1,5 +1,5 @@
 ---
-- name: Check that the sequencer produces, and that what was approved is what would be done
+- name: Check block production and the plan approval
   evnode.sequencer_ha.decide:
     about: start
     needs: { chain: discovery_chain }
@@ -10,7 +10,7 @@
       new_clients: provision_client
   run_once: true
 
-- name: Take the lock of this member
+- name: Acquire the run lock on the member
   evnode.sequencer_ha.run_lock:
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"

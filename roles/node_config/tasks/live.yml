@@ -1,5 +1,5 @@
 ---
-- name: Read the live configuration, secrets included
+- name: Read the live configuration, including secrets
   evnode.sequencer_ha.sequencer_info:
     unit: "{{ evnode_unit }}"
     overrides: "{{ evnode_overrides }}"

@@ -1,16 +1,16 @@
 ---
-- name: Read what else the configuration is made of
+- name: Gather the remaining configuration inputs
   ansible.builtin.include_tasks:
     file: sources.yml
 
-- name: Write the configuration that this member has lost
+- name: Recreate the member's missing configuration
   ansible.builtin.include_tasks:
     file: main.yml
   vars:
     node_config_stage: final
   when: inventory_hostname in discovery_chain.lost
 
-- name: Let this member start in Raft mode again
+- name: Switch the member back to Raft mode
   evnode.sequencer_ha.member:
     state: restored
   when: inventory_hostname in discovery_chain.lost

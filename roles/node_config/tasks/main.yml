@@ -1,10 +1,10 @@
 ---
-- name: Read what it is made of
+- name: Gather the inputs for evnode.yaml
   ansible.builtin.include_tasks:
     file: sources.yml
   when: not evnode_sources_known
 
-- name: Write what this member starts with
+- name: Write the member's evnode.yaml and command line
   evnode.sequencer_ha.member_config:
     cluster: "{{ node_config_cluster }}"
     peer_ids: "{{ evnode_peer_ids }}"

@@ -9,17 +9,17 @@
   # The sequencer's, too: what runs there may not be what its key file says.
   when: not evnode_peer_ids[inventory_hostname] or evnode_is_sequencer and discovery_chain.state == 'single'
 
-- name: Check that they differ
+- name: Check that no two members share a peer ID
   ansible.builtin.assert:
     that:
       - evnode_peer_ids.values() | unique | length == evnode_peer_ids | length
     fail_msg: >-
-      Expected one peer ID a member, all different, found {{ evnode_peer_ids | to_json }}. {{ node_config_remedy }}
+      Each member needs a unique peer ID, but the IDs are {{ evnode_peer_ids | to_json }}. {{ node_config_remedy }}
     quiet: true
   vars:
     node_config_silent: "{{ evnode_peer_ids | dict2items | rejectattr('value') | map(attribute='key') | join(', ') }}"
     node_config_remedy: >-
-      {{ 'Make ' ~ node_config_silent ~ ' reachable, or take those that are lost for good out of the inventory, and run again.'
+      {{ 'Make ' ~ node_config_silent ~ ' reachable, or remove permanently lost hosts from the inventory, and run again.'
          if node_config_silent else
          'A node key was copied. Remove ' ~ evnode_node.home ~ '/config/node_key.json on all but one member, and run again.' }}
   run_once: true

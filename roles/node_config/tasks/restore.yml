@@ -4,12 +4,12 @@
   ansible.builtin.import_tasks:
     file: live.yml
 
-- name: Write the configuration that a member has lost
+- name: Recreate missing configuration files
   ansible.builtin.include_tasks:
     file: lost.yml
   when: discovery_chain.lost | length > 0
 
-- name: Put unit, drop-ins and links back, without a restart
+- name: Restore the unit, drop-ins and links (no restart)
   evnode.sequencer_ha.member:
     state: installed
     watch_port: "{{ evnode_watch_port if discovery_chain.state == 'cluster' else omit }}"

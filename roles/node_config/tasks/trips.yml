@@ -1,5 +1,5 @@
 ---
-- name: Measure the round trips to the other members
+- name: Measure the RTT to the other members
   evnode.sequencer_ha.rtt_info:
     peers: "{{ evnode_cluster.members | rejectattr('name', 'eq', inventory_hostname) }}"
     count: 10

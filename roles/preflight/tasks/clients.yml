@@ -1,5 +1,5 @@
 ---
-- name: Read the password of the execution client
+- name: Read the execution client's credentials
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: live.yml

@@ -1,15 +1,15 @@
 ---
-- name: "Skip: the cluster runs as the inventory says"
+- name: "Skip: the cluster matches the inventory"
   ansible.builtin.meta: end_play
   when: discovery_chain.state == 'cluster' and not discovery_chain.unread and 'preflight' not in evnode_run_tags
 
 # Included: a task that is skipped registers a result, and an unreachable host would count as one that gave no answer.
-- name: Read every host, and what is between them
+- name: Inspect the hosts and the network
   ansible.builtin.include_tasks:
     file: read.yml
   when: not discovery_self.unreachable | default(false) # it has been waited for already
 
-- name: Judge what was found
+- name: Evaluate the preflight checks
   evnode.sequencer_ha.decide:
     about: preflight
     needs: { chain: discovery_chain, host_facts: preflight_host, connections: preflight_trips }
@@ -17,7 +17,7 @@
   run_once: true
   register: preflight_judged
 
-- name: Stop before anything was changed
+- name: Stop if a preflight check failed
   ansible.builtin.assert:
     that:
       - not preflight_judged.blocked

@@ -5,7 +5,7 @@
   when: evnode_execution_rpc | length > 0
 
 # Every finding is collected, and none hides another: no task here fails.
-- name: Read the host, open its signer, and open the ports of a member for a moment
+- name: Inspect the host, test the signing key and open the probe ports
   evnode.sequencer_ha.host_info:
     address: "{{ evnode_me.address }}"
     unit: "{{ evnode_unit }}"
@@ -27,7 +27,7 @@
   register: preflight_host
   ignore_errors: true # a host that was not read is reported with all other problems
 
-- name: Measure the round trips to the other members, and try their ports and the chain's DA node
+- name: Measure the RTT, and probe the members' ports and the DA node
   evnode.sequencer_ha.rtt_info:
     peers: "{{ evnode_cluster.members | rejectattr('name', 'eq', inventory_hostname) }}"
     count: 20

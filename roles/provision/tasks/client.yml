@@ -5,12 +5,12 @@
   vars:
     provision_installs: true
 
-- name: Create the account and the directories of the execution client
+- name: Create the execution client's account and directories
   evnode.sequencer_ha.member_client:
     state: prepared
   when: provision_client.needed | default(false)
 
-- name: Copy its program, and what belongs to it
+- name: Copy the execution client's binary and files
   ansible.builtin.include_tasks:
     file: program.yml
   vars:
@@ -27,7 +27,7 @@
       provision_copied.key in discovery_chain.joining | map('extract', hostvars, 'provision_client')
       | selectattr('lacking', 'defined') | map(attribute='lacking') | flatten
 
-- name: Start it, and prove that the node can use it
+- name: Start and verify the execution client
   evnode.sequencer_ha.member_client:
     state: installed
   when: provision_client.needed | default(false)

@@ -11,7 +11,7 @@
   ignore_errors: "{{ not provision_installs }}"
   when: evnode_is_sequencer
 
-- name: Look for an execution client on this host
+- name: Detect an existing execution client
   evnode.sequencer_ha.member_client:
     state: read
   timeout: 300

@@ -1,5 +1,5 @@
 ---
-- name: Create the account and the directories of the node
+- name: Create the service account and directories
   evnode.sequencer_ha.member:
     state: prepared
   register: provision_account
@@ -35,7 +35,7 @@
     provision_is_missing: "{{ not provision_account.has_program }}"
   when: provision_copies and hostvars[evnode_sequencer_host].provision_export.libraries is not none
 
-- name: Make a node key, and install the unit
+- name: Generate a node key and install the unit
   evnode.sequencer_ha.member:
     state: installed
   register: provision_unit

@@ -1,25 +1,25 @@
 ---
-- name: Check that no cluster needs them
+- name: Check that no cluster needs the joiners
   ansible.builtin.assert:
     that:
       - discovery_chain.state == 'single'
     fail_msg: >-
-      Expected the single sequencer to produce, found {{ discovery_chain.state }}: a cluster's members need their keys. Go back
-      with --tags rollback first. Nothing was changed.
+      The joiners can only be removed while the single sequencer runs, but the chain's state is '{{
+      discovery_chain.state }}', and cluster members need their keys. Run --tags rollback first. Nothing was changed.
     quiet: true
   run_once: true
 
-- name: Read the keys, to remove these and no others
+- name: Read the sequencer's keys to identify the copies
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.secrets
     tasks_from: read.yml
 
-- name: Stop the node for good, and remove unit and configuration
+- name: Stop and disable the node, and remove the unit and configuration
   evnode.sequencer_ha.member:
     state: absent
   when: not evnode_is_sequencer
 
-- name: Remove the keys from this machine
+- name: Remove the keys from the joiner
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.secrets
     tasks_from: write.yml
@@ -32,18 +32,20 @@
     state: absent
   when: not evnode_is_sequencer and evnode_execution_rpc | length > 0
 
-- name: Report what is left
+- name: Report the remaining files
   ansible.builtin.assert:
     that:
       - provision_left | length == 0
     fail_msg: >-
-      Keys may be left on {{ provision_left | join(', ') }}: mend what is named above and run again. The sequencer was not touched.
+      Keys may be left on {{ provision_left | join(', ') }}. Fix the error above and run again. The sequencer was not
+      changed.
     success_msg: >-
-      No joiner holds a key, a unit or a configuration{{ ' then' if ansible_check_mode else ' any more' }}. Program, account,
-      genesis, blocks ({{ evnode_node.home }}), an execution client that was there before, and environment files of the unit
+      The keys, the unit and the configuration {{ 'would be' if ansible_check_mode else 'have been' }} removed from all
+      joiners. These remain: the binary, the service account, the genesis file and the blocks ({{ evnode_node.home }}),
+      any execution client that was installed before, and the unit's environment files
       ({{ evnode_node.environment_files | select('in', evnode_node.member_environment_files) | map('regex_replace', '^-', '')
-          | join(', ') | default('none', true) }}) stay:
-      remove them by hand where nothing else needs them.
+          | join(', ') | default('none', true) }}).
+      Remove them manually if nothing else needs them.
   vars: # a host that failed, or could not be reached, is no more in the play
     provision_left: "{{ groups['evnode_joiners'] | reject('in', ansible_play_hosts) | list }}"
   run_once: true

@@ -1,22 +1,22 @@
 ---
-- name: Give the sequencer its unit back as it was
+- name: Restore the sequencer's original unit
   evnode.sequencer_ha.member:
     state: unmanaged
   when: raft_bootstrap_outcome.verdict == 'aborted' and evnode_is_sequencer and not evnode_node.provisioned
 
-- name: Go back to the single sequencer
+- name: Roll back to the single sequencer
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.rollback
     tasks_from: after_cutover.yml
   when: raft_bootstrap_outcome.verdict == 'unhealthy'
 
-- name: Let other runs in again
+- name: Release the run lock
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.lock
     tasks_from: release.yml
   when: raft_bootstrap_outcome.verdict == 'aborted'
 
-- name: End with what went wrong
+- name: Report the failure
   ansible.builtin.fail:
     msg: "{{ raft_bootstrap_outcome.sentence }}"
   run_once: true

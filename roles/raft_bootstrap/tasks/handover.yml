@@ -1,5 +1,5 @@
 ---
-- name: Stop after one last block, agree on it, commit, start
+- name: "Run the handover: stop, agree on the last block, commit, start"
   evnode.sequencer_ha.handover:
     to: "{{ raft_bootstrap_to }}"
     run: "{{ discovery_chain.run }}-{{ raft_bootstrap_to }}"

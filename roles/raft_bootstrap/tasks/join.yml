@@ -1,5 +1,5 @@
 ---
-- name: Start this member with what is configured now, and wait until it follows
+- name: Start the member and wait for the sync
   evnode.sequencer_ha.member:
     state: joined
     program: "{{ raft_bootstrap_program | default(omit, true) }}"

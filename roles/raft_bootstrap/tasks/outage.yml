@@ -1,14 +1,14 @@
 ---
 # Fewer than a quorum run, or a host is off. Members that are stopped start first and together: one alone could not lead,
 # and the chain has to go on whatever this run refuses later.
-- name: Keep other runs away from this member
+- name: Acquire the run lock on the reachable members
   evnode.sequencer_ha.run_lock:
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
     take_over: "{{ evnode_take_over }}"
 
 # Twice: what the hosts have recorded has to be older than the logs that are compared with it.
-- name: Read what the hosts have recorded of each other
+- name: Read the watch service's records
   evnode.sequencer_ha.outage_info:
     unit: "{{ evnode_unit }}"
   timeout: 60
@@ -26,7 +26,7 @@
   run_once: true
   register: raft_bootstrap_revival
 
-- name: Start the node of this member
+- name: Start the member's node
   ansible.builtin.systemd_service:
     name: "{{ evnode_unit }}.service"
     state: started

@@ -1,21 +1,22 @@
 ---
 # Everything here is done while the chain goes on.
-- name: Check that all members can take part at the same time
+- name: Check that Ansible has a fork for each member
   ansible.builtin.assert:
     that:
       - ansible_forks | int >= groups['evnode_members'] | length
     fail_msg: >-
-      Expected at least {{ groups['evnode_members'] | length }} forks of Ansible, found {{ ansible_forks }}: the cutover is one
-      task that lasts until every member has taken part. Set forks in ansible.cfg, or --forks, and run again.
+      The cutover needs at least {{ groups['evnode_members'] | length }} Ansible forks, but this run has {{
+      ansible_forks }}. It is a single task that must run on all members at the same time. Raise forks in ansible.cfg or
+      pass --forks, and run again.
     quiet: true
   run_once: true
 
-- name: Write the cluster's membership into the Raft log of this member
+- name: Write the cluster membership to the member's Raft log
   evnode.sequencer_ha.member:
     state: sealed
 
 # Not before every member is ready: until then nothing is changed on the sequencer.
-- name: Let the sequencer's unit read its mode from a link, which says single
+- name: Add the systemd drop-in to the sequencer's unit (no restart)
   evnode.sequencer_ha.member:
     state: installed
   when: evnode_is_sequencer and not evnode_node.provisioned

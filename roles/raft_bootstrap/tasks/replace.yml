@@ -1,22 +1,22 @@
 ---
-- name: Write the cluster's membership into the Raft log of the new machine
+- name: Write the cluster membership to the new member's Raft log
   ansible.builtin.include_tasks:
     file: prepare.yml
   when: evnode_joins
 
-- name: Read how far the other members are
+- name: Read the other members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
   when: not evnode_joins
 
-- name: Check that enough of them hold all that the cluster has decided
+- name: Check that enough members have all committed Raft entries
   evnode.sequencer_ha.decide:
     about: replace
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
   run_once: true
 
-- name: Start the new machine as a member
+- name: Start the new member
   ansible.builtin.include_tasks:
     file: join.yml
   when: evnode_joins and not ansible_check_mode

@@ -1,18 +1,18 @@
 ---
-- name: Read from where members connect, and who reaches the Raft port now
+- name: Read the source addresses and the Raft firewall rules
   ansible.builtin.import_tasks:
     file: read.yml
 
-- name: "Skip: only members reach the Raft ports already"
+- name: "Skip: the Raft firewall is up to date"
   ansible.builtin.meta: end_play
   when: raft_ports_compared.differ | length == 0
 
-- name: Close the Raft ports that other hosts reach
+- name: Update the Raft firewall
   block:
-    - name: Connect to the Raft ports of the other members, as the node does
+    - name: Open test connections to the other members' Raft ports
       evnode.sequencer_ha.member:
         state: calling
-    - name: Let only members reach the Raft port of this one
+    - name: Restrict the Raft port to members
       evnode.sequencer_ha.member:
         state: closed
         addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"

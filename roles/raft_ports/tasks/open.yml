@@ -1,4 +1,4 @@
 ---
-- name: Let every host reach the Raft port of this member
+- name: Remove the Raft firewall
   evnode.sequencer_ha.member:
     state: opened

@@ -1,11 +1,11 @@
 ---
-- name: Read from where members connect, and who reaches the Raft port now
+- name: Read the source addresses and the Raft firewall rules
   evnode.sequencer_ha.member:
     state: reached
   register: raft_ports_read
   ignore_errors: "{{ raft_ports_may_fail | default(false) }}"
 
-- name: Find the ports whose rules do not fit
+- name: Find missing or outdated Raft firewall rules
   evnode.sequencer_ha.decide:
     about: raft_ports
     needs: { ports: raft_ports_read }

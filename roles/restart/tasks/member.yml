@@ -1,16 +1,16 @@
 ---
-- name: Read how far the members are
+- name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
-- name: Check that all others are level
+- name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
     about: others
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
     values:
       member: "{{ restart_member }}"
   run_once: true
-- name: Restart this member
+- name: Restart the member
   ansible.builtin.include_tasks:
     file: one.yml
   when: inventory_hostname == restart_member

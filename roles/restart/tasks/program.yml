@@ -4,8 +4,8 @@
     that:
       - not restart_from_url or evnode_program_sha256 is regex('^[0-9a-fA-F]{64}$')
     fail_msg: >-
-      Expected the SHA-256 of {{ evnode_program }} in evnode_program_sha256, found '{{ evnode_program_sha256 }}'. Nothing was
-      changed.
+      A URL in evnode_program needs a checksum. Set evnode_program_sha256 to the SHA-256 of {{ evnode_program }} (it is
+      now '{{ evnode_program_sha256 }}'). Nothing was changed.
     quiet: true
   run_once: true
 - name: Read the checksum of the file
@@ -17,14 +17,14 @@
   become: false
   run_once: true
   when: not restart_from_url
-- name: Check that there is such a file
+- name: Check that the binary exists
   ansible.builtin.assert:
     that:
       - restart_from_url or restart_file.stat.isreg | default(false)
-    fail_msg: "Expected a file at {{ evnode_program }} on the controller, found none. Nothing was changed."
+    fail_msg: "There is no file {{ evnode_program }} on the controller. Correct evnode_program. Nothing was changed."
     quiet: true
   run_once: true
-- name: Check that the program can be replaced on every member
+- name: Check that the binary can be replaced on every member
   evnode.sequencer_ha.member:
     state: joined
     program: "{{ restart_copy }}"

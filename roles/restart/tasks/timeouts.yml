@@ -1,11 +1,11 @@
 ---
-- name: Ask who leads now
+- name: Find the current leader
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
   timeout: 300
   register: restart_asked
 
-- name: Write the time-outs of the followers
+- name: Write the followers' Raft timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
   vars:
@@ -14,14 +14,14 @@
     node_config_after_restart: true
   when: inventory_hostname not in restart_leader
 
-- name: Restart the followers with them, one after the other
+- name: Restart the followers with the new timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.raft_bootstrap
     tasks_from: join.yml
   when: inventory_hostname not in restart_leader
 
 # Last: if its node ended while the others still had long time-outs, it could be back before they have elected a leader.
-- name: Write those of the leader, which needs no restart for them
+- name: Write the leader's Raft timeouts (no restart)
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
   vars:

@@ -1,19 +1,19 @@
 ---
-- name: Say why this run goes back
+- name: Report the reason for the automatic rollback
   ansible.builtin.debug:
-    msg: "The new cluster has made no block in time, so block production goes back to one node: {{ raft_bootstrap_outcome.reason }}"
+    msg: "The new cluster did not produce a block in time, so this run rolls back to the single sequencer: {{ raft_bootstrap_outcome.reason }}"
   run_once: true
-- name: Read how the members run now
+- name: Discover the members' state again
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.discovery
     rolespec_validate: false # the first play of this run has done it
-- name: Read what they hold
+- name: Read the members' blocks
   ansible.builtin.include_tasks:
     file: check.yml
 - name: Leave the new cluster
   ansible.builtin.include_tasks:
     file: main.yml
-- name: End with what went wrong
+- name: Report the failure
   ansible.builtin.fail:
-    msg: "Rolled back, the single sequencer produces: {{ raft_bootstrap_outcome.reason }}."
+    msg: "The migration was rolled back, and the single sequencer is producing blocks. Cause: {{ raft_bootstrap_outcome.reason }}."
   run_once: true

@@ -1,9 +1,9 @@
 ---
-- name: Run the node of this host as a full node
+- name: Run the node as a full node
   evnode.sequencer_ha.member:
     state: following
     cluster: "{{ rollback_cluster }}"
-- name: Wait until it is at the tip
+- name: Wait for the node to catch up
   evnode.sequencer_ha.follow_progress:
     unit: "{{ evnode_unit }}"
     target_height: "{{ rollback_check.floor }}"

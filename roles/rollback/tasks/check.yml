@@ -1,5 +1,5 @@
 ---
-- name: Read every member, without stopping anything
+- name: Read every member (no downtime)
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 1
@@ -9,7 +9,7 @@
   register: rollback_status
   ignore_errors: true # a member that cannot be read is a reason, not the end
 
-- name: Check that there is a way back
+- name: Check that a rollback is possible
   evnode.sequencer_ha.decide:
     about: rollback
     needs: { chain: discovery_chain, status: rollback_status }

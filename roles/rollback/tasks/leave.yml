@@ -1,5 +1,5 @@
 ---
-- name: Write how this member runs outside the cluster
+- name: Write the member's configuration for after the rollback
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
   vars:
@@ -8,29 +8,29 @@
     node_config_stage: final
   when: rollback_unprepared
 
-- name: List what a rehearsal leaves out
+- name: List the steps that check mode skips
   evnode.sequencer_ha.decide:
     about: rollback_steps
     needs: { chain: discovery_chain }
   run_once: true
   register: rollback_rehearsed
   when: ansible_check_mode
-- name: Show it
+- name: Show the steps that check mode skips
   ansible.builtin.debug:
     msg: "{{ rollback_rehearsed.steps }}"
   run_once: true
   when: ansible_check_mode
-- name: "Stop here in check mode: this is where the chain would pause"
+- name: Skip the handover in check mode
   ansible.builtin.meta: end_play
   when: ansible_check_mode
 
 # Otherwise it would fetch them while the chain stands still.
-- name: Have the sequencer's host fetch the blocks that it lacks, while the others go on
+- name: Sync missing blocks to the sequencer's host (no downtime)
   ansible.builtin.include_tasks:
     file: catch_up.yml
   when: evnode_is_sequencer and rollback_check.behind
 
-- name: Take this host out of the cluster, in which it does not act yet
+- name: Remove a member that never joined the cluster
   evnode.sequencer_ha.member:
     state: left
     cluster: "{{ rollback_cluster }}"
@@ -38,7 +38,7 @@
     role: joiner # its unit stays as it is
   when: inventory_hostname in discovery_chain.waiting
 
-- name: Hand block production back to the single sequencer
+- name: Hand block production over to the single sequencer
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.raft_bootstrap
     tasks_from: handover.yml
@@ -49,13 +49,13 @@
     raft_bootstrap_floor: "{{ rollback_check.floor }}"
   when: inventory_hostname in discovery_chain.acting
 
-- name: Judge the results of all members
+- name: Evaluate the handover results
   evnode.sequencer_ha.decide:
     about: back
     needs: { chain: discovery_chain, handover: raft_bootstrap_handover }
   run_once: true
   register: rollback_outcome
-- name: Go on only where the single sequencer produces
+- name: Check that the single sequencer is producing blocks
   ansible.builtin.assert:
     that:
       - rollback_outcome.verdict == 'healthy'

@@ -5,7 +5,7 @@
     file: leave.yml
   when: discovery_chain.state != 'single'
 
-- name: Wait for a member that was lost meanwhile, and may be booting
+- name: Wait for unreachable members that may be rebooting
   ansible.builtin.wait_for_connection:
     timeout: "{{ evnode_health_timeout | int }}"
   register: rollback_awaited
@@ -13,7 +13,7 @@
   when: raft_bootstrap_handover is defined and (raft_bootstrap_handover is failed or raft_bootstrap_handover is unreachable)
 
 # As long as one is away, the sequencer's host goes on telling how it ended: that one waits for it.
-- name: Remove what the cluster has left on this host, and give the sequencer its unit back as it was
+- name: Remove the cluster's files and restore the sequencer's unit
   evnode.sequencer_ha.member:
     state: left
     cluster: "{{ rollback_cluster }}"

@@ -1,14 +1,14 @@
 ---
 # The membership of a cluster is fixed when it is made, so other members are another cluster: back to the single sequencer,
 # and from there to the members that the inventory names.
-- name: Check that there is a way back
+- name: Check that a rollback is possible
   ansible.builtin.include_tasks:
     file: check.yml
 - name: Leave the old cluster
   ansible.builtin.include_tasks:
     file: main.yml
 # They find no votes any more. Where they can be reached they are stopped all the same, so that nobody takes them for members.
-- name: Name the members that were taken out
+- name: Add the removed members to the in-memory inventory
   ansible.builtin.add_host:
     name: "evnode-old-{{ item.key }}"
     ansible_host: "{{ item.value | regex_replace(':[0-9]+$', '') | regex_replace('[][]', '') }}"
@@ -23,7 +23,7 @@
   loop: "{{ discovery_chain.taken_out | dict2items }}"
   no_log: true # it may hold a password
   changed_when: false
-- name: Have them follow the chain instead of their old cluster
+- name: Turn the removed members into full nodes
   evnode.sequencer_ha.member:
     state: left
     cluster: "{{ rollback_cluster }}"
@@ -34,16 +34,17 @@
   ignore_unreachable: true
   failed_when: false
   register: rollback_fenced
-- name: Name those that still have to be wiped
+- name: List the removed hosts that must be wiped
   ansible.builtin.debug:
     msg: >-
-      {{ rollback_unfenced | join(', ') }} {{ 'were' if rollback_unfenced | length > 1 else 'was' }} taken out of the cluster, and could
-      not be reached or cleaned. Nobody votes for such a host any more, but it still has the signer key: wipe or destroy it.
+      {{ rollback_unfenced | join(', ') }} {{ 'were' if rollback_unfenced | length > 1 else 'was' }} removed from the
+      cluster, but could not be reached or cleaned up. A removed host can no longer be elected, but it still has the
+      signing key. Wipe or destroy it.
   vars:
     rollback_unfenced: "{{ rollback_fenced.results | default([]) | rejectattr('changes', 'defined') | map(attribute='item.key') | list }}"
   run_once: true
   when: rollback_unfenced | length > 0
-- name: Read how the members run now
+- name: Discover the members' state again
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.discovery
     rolespec_validate: false # the first play of this run has done it

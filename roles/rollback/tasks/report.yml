@@ -1,12 +1,14 @@
 ---
-- name: Say who produces
+- name: Report the result of the rollback
   ansible.builtin.assert:
     that:
       - rollback_missed | length == 0
     fail_msg: >-
-      The single sequencer produces, and the old cluster can make no block. Still to be cleaned: {{ rollback_missed | join(', ') }}.
-      Make all members reachable, or take those that are lost for good out of the inventory, and run the same command again.
-    success_msg: "The single sequencer {{ 'would produce' if ansible_check_mode else 'produces' }} on {{ evnode_sequencer_host }}."
+      The single sequencer is producing blocks, and the old cluster can no longer produce any. These hosts were not
+      cleaned up: {{ rollback_missed | join(', ') }}. Make them reachable, or remove permanently lost hosts from the
+      inventory, and run the same command again.
+    success_msg: >-
+      The single sequencer {{ 'would produce' if ansible_check_mode else 'is producing' }} blocks on {{ evnode_sequencer_host }}.
   vars:
     rollback_missed: >-
       {{ groups['evnode_members'] | map('extract', hostvars) | rejectattr('rollback_left.changes', 'defined')

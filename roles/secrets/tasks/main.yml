@@ -3,19 +3,19 @@
   ansible.builtin.import_tasks:
     file: read.yml
 
-- name: Write them on the new machines
+- name: Write the keys on the new members
   ansible.builtin.import_tasks:
     file: write.yml
   when: evnode_joins
 
-- name: Open the signing key with its passphrase, as the node will
+- name: Decrypt the signing key as a test
   evnode.sequencer_ha.host_info:
     profile: "{{ evnode_node }}"
     signer: true
   timeout: 300
   register: secrets_opened
   when: evnode_joins and evnode_node.signer.type == 'file' and not ansible_check_mode # nothing has copied it there then
-- name: Check that it opened
+- name: Check that the signing key was decrypted
   ansible.builtin.assert:
     that:
       - not secrets_opened.host.signer_problem

@@ -1,12 +1,12 @@
 ---
 # A node that starts while its DA node hangs makes no block for minutes. Everything that restarts one asks first.
-- name: Ask the chain's DA node
+- name: Query the DA node
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     endpoints: "{{ discovery_chain.endpoints }}"
   timeout: 60
   register: verification_da
-- name: Check that the DA node answers
+- name: Check that the DA node responds
   ansible.builtin.assert:
     that:
       - verification_da.hanging | length == 0

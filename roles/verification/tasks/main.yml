@@ -1,9 +1,9 @@
 ---
-- name: "Skip: a rehearsal has made no cluster to look at"
+- name: "Skip: check mode created no cluster to verify"
   ansible.builtin.meta: end_play
   when: ansible_check_mode and discovery_chain.state != 'cluster'
 
-- name: Wait until the chain has grown, and read its newest blocks
+- name: Wait for new blocks and read the latest ones
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 20 # more than members may lie apart, so that all have some of them
@@ -22,12 +22,12 @@
   run_once: true
   register: verification_judged
 
-- name: Name what keeps the cluster from being whole
+- name: Report the failed cluster checks
   ansible.builtin.assert:
     that:
       - verification_judged.passed
     fail_msg: |-
-      {{ verification_judged.producing }} What keeps it from being whole:
+      {{ verification_judged.producing }} Verification found these problems:
       {{ verification_judged.table }}
     success_msg: "{{ verification_judged.table }}"
   run_once: true

@@ -1,6 +1,6 @@
 ---
 # After a failure the members say who makes blocks: what is not asked is not known.
-- name: Read every node, now and a block later
+- name: Read every node twice, one block time apart
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 1
@@ -11,7 +11,7 @@
   ignore_errors: true
   ignore_unreachable: true
 
-- name: Find who makes blocks
+- name: Identify the block producer
   evnode.sequencer_ha.decide:
     about: producer
     needs: { chain: discovery_chain, status: verification_now }

@@ -1,5 +1,5 @@
 ---
-- name: Read the node
+- name: Read the node's status
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     compare: 20 # beyond what the watch service has compared
@@ -7,14 +7,14 @@
   timeout: 300
   register: verification_status
 
-- name: Put the members side by side
+- name: Build the status table
   evnode.sequencer_ha.decide:
     about: status
     needs: { status: verification_status }
   run_once: true
   register: verification_members
 
-- name: Show one line a member
+- name: Show the status table
   ansible.builtin.debug:
     msg: "{{ verification_members.lines }}"
   run_once: true
@@ -23,7 +23,7 @@
   ansible.builtin.import_tasks:
     file: missing_protections.yml
 
-- name: Check that the chain goes on
+- name: Check that blocks are being produced
   ansible.builtin.assert:
     that:
       - verification_members.standstill | length == 0

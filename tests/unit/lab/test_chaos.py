@@ -59,7 +59,7 @@ def test_something_fails_at_every_step_of_a_copy() -> None:
     path = CHECKOUT / "roles/data_sync/tasks/copy.yml"
     checked, *steps = (line.partition("- name: ")[2] for line in path.read_text().splitlines() if "- name: " in line)
     assert checked.startswith("Check ")
-    assert [place.event for place in COPYING] == [step for step in steps if step != "Copy the store"]
+    assert [place.event for place in COPYING] == [step for step in steps if step != "Copy the block store"]
 
 
 def test_the_table_names_the_seed_and_what_was_violated() -> None:
@@ -70,7 +70,7 @@ def test_the_table_names_the_seed_and_what_was_violated() -> None:
 
 
 CALLED_OFF = "Cutover aborted: node-3 is away. The single sequencer produces blocks as before."
-TASK = "TASK [rollback : Go on only where the single sequencer produces] ***"
+TASK = "TASK [rollback : Check that the single sequencer is producing blocks] ***"
 
 
 @pytest.mark.parametrize(

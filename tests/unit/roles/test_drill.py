@@ -23,4 +23,4 @@ def test_only_the_member_that_led_before_fails(tmp_path: Path, leads: bool) -> N
     failing = run.of("member", "failing")
     assert {call.host for call in failing} == {"node-2"}
     assert len(failing) == (4 if leads else 1), "one kind of fault after the other"
-    assert leads or "Expected node-2 to lead still, found that it follows" in " ".join(run.shown.split())
+    assert leads or "node-2 is no longer the leader" in " ".join(run.shown.split())

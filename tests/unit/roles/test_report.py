@@ -16,5 +16,5 @@ def test_a_member_that_was_lost_on_the_way_back_is_named(tmp_path: Path) -> None
     cleaned, away = {"rollback_left": {"changes": []}}, {"rollback_left": {"unreachable": True, "msg": "no route"}}
     hosts = {"node-1": cleaned, "node-2": away, "node-3": cleaned}
     said = " ".join(play(tmp_path, [role("rollback", "report")], hosts, code=2).split())
-    assert "The single sequencer produces, and the old cluster can make no block." in said
-    assert "Still to be cleaned: node-2." in said
+    assert "is producing blocks, and the old cluster can no longer produce any." in said
+    assert "not cleaned up: node-2." in said

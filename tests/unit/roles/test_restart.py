@@ -20,7 +20,7 @@ def test_the_host_of_the_controller_is_not_booted(tmp_path: Path, boots: bool) -
         host["lock_taken"] = {"runs_controller": name == "node-3"}
     answers.update(sequencer_info={"material": {}}, rtt_info={"rtt": []}, member_config={"long_timeouts": False})
     run = played(tmp_path, [role("restart")], hosts, answers, "--check", code=2 if boots else 0)
-    assert ("found its controller on node-3" in " ".join(run.shown.split())) is boots
+    assert ("running on the member node-3" in " ".join(run.shown.split())) is boots
 
 
 @pytest.mark.parametrize("action", ["restart", "lead", "drill"])

@@ -82,7 +82,7 @@ def test_a_rehearsal_says_what_would_be_changed(tmp_path: Path) -> None:
     shown = run(tmp_path, "--check", "--diff")
     assert "✓ T  Change something (would be changed: node-1, node-2)" in shown
     assert "node-1, ansible.builtin.copy:" in shown and "+new" in shown
-    assert "Done after T. It was a rehearsal: nothing was changed." in shown
+    assert "Done after T. Check mode: nothing was changed." in shown
 
 
 def test_a_failure_is_told_once_with_its_hosts(tmp_path: Path) -> None:
@@ -91,7 +91,7 @@ def test_a_failure_is_told_once_with_its_hosts(tmp_path: Path) -> None:
         "✗ T  Go wrong",
         "          node-1, node-2: the disk is full",
         "          node-1 produces as before.",
-        "FAILED after T. With -v the same command shows every task.",
+        "FAILED after T. Add -v to see every task.",
     ]
 
 
@@ -183,5 +183,5 @@ def test_an_interrupted_run_says_what_goes_on_without_it(tmp_path: Path) -> None
         next(line for line in run.stdout if "Read" in line)
         run.send_signal(signal.SIGINT)
         shown = run.stdout.read()
-    assert "What the hosts have begun, they finish by themselves." in shown
-    assert shown.rstrip().endswith("To see who makes blocks: ansible-playbook run.yml -i hosts --tags status")
+    assert "A handover that has started finishes or aborts by itself." in shown
+    assert shown.rstrip().endswith("To check the chain's status: ansible-playbook run.yml -i hosts --tags status")

@@ -45,14 +45,14 @@ def stages(*failures: str) -> Stages:
     ("decisions", "failures", "headline"),
     [
         ({"cutover": MOVED}, [], "The chain runs as a cluster"),
-        ({"cutover": MOVED}, ["node-3 lags"], "The chain runs as a cluster, and something is left to do"),
+        ({"cutover": MOVED}, ["node-3 lags"], "The chain runs as a cluster, but the run did not complete"),
         ({"back": MOVED}, [], "The chain runs as a single sequencer"),
         ({"cutover": {**MOVED, "verdict": "aborted", "pause_s": None}}, ["called off"], "The run failed"),
         ({"cutover": {**MOVED, "verdict": "unhealthy"}, "back": MOVED}, ["too late"], "The chain runs as a single"),
         (
             {"plan": {"steps": ["1. Stop."], "text": ["  1. Stop."], "fingerprint": "f"}},
             [],
-            "The chain was not",
+            "Nothing was changed",
         ),
     ],
     ids=["a cluster", "a member is left", "back", "called off", "taken back", "a plan"],
@@ -82,6 +82,16 @@ def test_the_pause_lies_between_its_blocks() -> None:
     shown = page(report({"chain": CHAIN, "cutover": MOVED}, stages(), "now"))
     # Of three seconds that are shown, the last two: the line is a little narrower than the page.
     assert 'class="gap" style="left: 33.67%; width: 65.33%"' in shown
+
+
+@pytest.mark.parametrize(("downtime", "expected"), [(5.504, [0.45, 0.6, 0.17, 4.28]), (1.0, [0.45, 0.55, 0, 0])])
+def test_the_breakdown_adds_up_to_the_downtime(downtime: float, expected: list[float]) -> None:
+    parts = {"wait_block_s": 1.0, "stop_s": 0.4476, "agree_s": 0.5974, "commit_s": 0.1669, "first_block_s": 4.6}
+    cutover = {**MOVED, "pause_s": downtime, "receipt": {**MOVED["receipt"], "parts": parts}}
+    data = report({"chain": CHAIN, "cutover": cutover}, stages(), "now")
+    assert list(data["handovers"][0]["downtime_parts"].values()) == expected
+    assert f"first block {expected[-1]:.2f} s" in page(data)
+    assert data["handovers"][0]["parts"]["waited for a block"] == 1.0, "a released key of the JSON report"
 
 
 def test_a_state_of_the_beginning_is_not_shown_as_that_of_the_end() -> None:
@@ -119,4 +129,4 @@ def test_a_task_whose_earlier_tasks_were_left_out_says_how_to_choose_stages() ->
     host, task = SimpleNamespace(get_name=lambda: "node-1"), SimpleNamespace(run_once=False)
     run.failed(SimpleNamespace(host=host, task=task, result={"msg": message}), ignored=False)
     (shown,) = run.all[0].failures
-    assert shown.startswith("node-1: Expected the results of earlier tasks") and "without --start-at-task" in shown
+    assert shown.startswith("node-1: This task needs the results of earlier tasks") and "of --start-at-task" in shown

@@ -108,7 +108,7 @@ OTHERS = """
         # Nearly a tag of the collection, and one that only the other playbook has.
         (["restarts"], "rebooted\n✓ T  Check the inventory\nDone"),
         (["rolback"], "There is no tag rolback. Did you mean rollback? Nothing was done.\nFAILED"),
-        (["chain", "--skip-tags", "preflight"], "✗ T  Read the running chain\nSome members could not be queried"),
+        (["chain", "--skip-tags", "preflight"], "✗ T  Discover the chain's state\nSome members could not be queried"),
     ],
 )
 def test_a_playbook_that_imports_this_one_has_tags_of_its_own(tmp_path: Path, arguments: list[str], shown: str) -> None:
