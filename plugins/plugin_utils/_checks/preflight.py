@@ -9,7 +9,19 @@ from __future__ import annotations
 import typing as t
 
 from .._model.verdicts import OK, joined, worst_first
-from . import distance, execution, hosts, inventory, joiners, network, overrides, own_addresses, producer, sequencer
+from . import (
+    distance,
+    execution,
+    hosts,
+    inventory,
+    joiners,
+    network,
+    overrides,
+    own_addresses,
+    producer,
+    selinux,
+    sequencer,
+)
 from .evidence import Evidence, named_pauses
 
 if t.TYPE_CHECKING:
@@ -29,6 +41,7 @@ _CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
     hosts.forks,
     hosts.tasks,
     hosts.platform,
+    selinux.labels,
     hosts.clocks,
     network.measured,
     network.mesh,

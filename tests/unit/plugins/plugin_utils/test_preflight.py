@@ -352,6 +352,15 @@ WARNS: list[tuple[str, str, Callable[[World], t.Any]]] = [
     ("little-memory", "node-2", change_host("node-2", memory={"total": GIB})),
     ("swapping", "node-2", change_host("node-2", memory={"total": 8 * GIB, "swapped": GIB})),
     ("automatic-upgrades", "node-2", change_host("node-2", upgrades=["dnf-automatic.timer"])),
+    (
+        "selinux-label",
+        "node-1",
+        change_host(
+            "node-1",
+            selinux=True,
+            selinux_missing_rules=[{"path": "/data/node", "default_type": "default_t", "needed_type": "bin_t"}],
+        ),
+    ),
     ("selinux", "node-2", change_host("node-2", selinux=True)),
     ("slow-tasks", "node-3", lambda world: world["hosts"]["node-3"]["clock"].update(controller_before=990.0)),
     ("old-member", "node-2", change_host("node-2", mode="raft")),
