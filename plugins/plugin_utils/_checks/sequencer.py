@@ -25,9 +25,11 @@ _SINGLE_SEQUENCER_ONLY = frozenset(
 
 
 SEQUENCER_UNREAD = rule("sequencer-unread", BLOCK)("""
-    The configuration of every member is derived from the running node.
-    Evidence: the message of the task that reads unit, process and files on the sequencer.""")
-SEQUENCER = rule("sequencer", OK)("Nothing in the unit, files and settings of the sequencer prevents a migration.")
+    Every member's configuration is derived from the running sequencer. Evidence: the error message of the task that
+    inspects the sequencer's unit, process and files.
+    Message: The sequencer's configuration could not be read: {found}.
+    Remedy: fix the reported error, then run preflight again""")
+SEQUENCER = rule("sequencer", OK)("Nothing in the sequencer's unit, files or settings prevents a migration.")
 
 
 def sequencer(evidence: Evidence) -> Iterator[Verdict]:
@@ -37,9 +39,8 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
     if not profile:
         # A host that was not read at all, or is missing in the inventory, has a verdict already.
         if name in evidence.answering:
-            remedy = "correct what the message says, then run preflight again"
             reason = str(evidence.options.get("unread") or "nothing was read")
-            yield SEQUENCER_UNREAD(name, "a readable sequencer", reason, remedy)
+            yield SEQUENCER_UNREAD(name, "a readable sequencer", reason)
         return
     overrides = evidence.options.get("overrides") or {}
     problems = profile.get("problems") or []
@@ -52,11 +53,11 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
         if identity == "da_address_missing" and overrides.get("da.address"):
             continue
         finding, remedy = str(problem["found"]), str(problem["remedy"])
-        yield rule_of(problem)(name, "a sequencer that can be carried over", finding, remedy)
+        yield rule_of(problem)(name, "a sequencer that can be migrated", finding, remedy)
     if not problems:
         wrapper, binary = profile.get("wrapper"), profile.get("binary")
         without = f"; members start {binary} without {wrapper}" if wrapper else ""
-        yield SEQUENCER(name, "a sequencer that can be carried over", f"it can{without}")
+        yield SEQUENCER(name, "a sequencer that can be migrated", f"it can{without}")
     if any(problem["id"] in ("other_program", "ev_abci") for problem in problems):
         return  # signer and settings are those of another kind of program
     yield from _signer(evidence, name)
@@ -65,9 +66,10 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
 
 SIGNER_IS_PROPOSER = rule("signer-is-proposer", OK)("The key is the one that signs the chain's blocks.")
 SIGNER_LOCKED = rule("signer-locked", BLOCK)("""
-    The passphrase does not open the signing key, so no member could start with it.
-    Evidence: the node's own program, which opens the key in a process of its own.
-    Remedy: correct passphrase_file or signer_path in evnode_overrides: without the signer no member can start""")
+    The signing key cannot be decrypted with the passphrase, so no member could start. Evidence: an attempt to open the
+    key with the node's own binary, in a separate process.
+    Message: The signing key could not be opened with its passphrase, so no member could start: {found}.
+    Remedy: correct passphrase_file or signer_path in evnode_overrides""")
 SIGNER_OPENS = rule("signer-opens", OK)("The passphrase opens the signing key.")
 
 
@@ -85,55 +87,65 @@ def _signer(evidence: Evidence, name: str) -> Iterator[Verdict]:
         yield SIGNER_OPENS(name, "a passphrase that opens the signer", "it does")
 
 
-KMS_READ = rule("kms-read", OK)("The KMS returns the public half of the key to this host.")
+KMS_READ = rule("kms-read", OK)("This host can read the public key from the KMS.")
 KMS_REFUSED = rule("kms-refused", BLOCK, WARN)("""
-    This host cannot read the public key from the KMS, and without the key no node starts. `warn` where the same command
-    fails on node-1 too: there the node has other credentials than the command.
-    Evidence: `aws kms get-public-key` or `gcloud kms keys versions get-public-key`, run as the service user, or as
-    `nobody` where that user does not exist yet or is root. The right to sign is not tried.""")
+    A node cannot start without access to its key. This is only a warning if the same command does not succeed on the
+    sequencer either, because the node may have credentials that the command lacks. Evidence: `aws kms get-public-key`
+    or `gcloud kms keys versions get-public-key`, run as the service account, or as `nobody` if that account does not
+    exist yet or is root. The permission to sign is not tested.
+    Message: This host cannot read the chain's public key from the KMS: {found}.
+    Remedy: grant this host permission to read the public key and to sign before the migration""")
 SIGNER_IN_KMS = rule("signer-in-kms", WARN)("""
-    The key is in a KMS, so each member needs its own access to it, and whether this host has it could not be tried.
-    Evidence: `signer.signer_type`, and no `aws` or `gcloud` on the host, or another provider.""")
+    The signing key is in a KMS, so each member needs its own access to it. That access could not be tested on this
+    host. Evidence: `signer.signer_type`. The test needs `aws` or `gcloud` on the host, and supports no other provider.
+    Message: The signing key is in a KMS, and this host's access to it was {found}.
+    Remedy: grant this host permission to read the public key and to sign, and test that manually""")
 
 
 def _kms(evidence: Evidence, origin: str) -> Iterator[Verdict]:
     # The node may have credentials that the tool lacks, from its unit for example. The tool then fails on the
     # sequencer's host too, and a failure on a member is only a warning.
     tool_works = (evidence.answering.get(origin, {}).get("kms") or {}).get("readable") is True
-    expected = "access to the chain's key in the KMS, to read its public half and to sign"
+    expected = "permission to read the chain's public key from the KMS, and to sign"
     for name, host in evidence.answering.items():
         attempt = host.get("kms") or {}
         attempted_command = f"as {attempt.get('user')}: {attempt.get('command')}"
         if attempt.get("readable"):
             yield KMS_READ(name, expected, "the public key was read")
         elif attempt.get("readable") is False:
-            remedy = f"give this host access to the key before the migration; tried {attempted_command}"
+            remedy = f"grant this host access to the key before the migration. The test ran {attempted_command}"
             yield KMS_REFUSED(
                 name, expected, str(attempt.get("reason")), remedy, severity=BLOCK if tool_works else WARN
             )
         else:
-            remedy = f"give this host access to the key and try it by hand, {attempted_command}"
-            failure = f"not tried: {attempt.get('reason') or attempt.get('msg') or 'no answer'}"
+            remedy = f"grant this host access to the key, and test it manually {attempted_command}"
+            failure = f"not tested: {attempt.get('reason') or attempt.get('msg') or 'no answer'}"
             yield SIGNER_IN_KMS(name, expected, failure, remedy)
 
 
 RAFT_PORT_CLASH = rule("raft-port-clash", BLOCK)("""
-    The node cannot listen on one port for two purposes, and would end at its start. Evidence: `p2p.listen_address` and
-    `rpc.address` of the sequencer, compared with `evnode_raft_port` and the next port.
-    Remedy: set evnode_raft_port so that nothing else uses that port and the next one""")
+    The node cannot use one port for two purposes, and would exit at startup. Evidence: the sequencer's
+    `p2p.listen_address` and `rpc.address`, compared with `evnode_raft_port` and the next port.
+    Remedy: set evnode_raft_port so that it and the next port are unused""")
 NAMESPACE_UNKNOWN = rule("namespace-unknown", WARN)("""
-    The running node did not return its namespaces, so they could not be compared with the settings.
-    Evidence: the node's RPC. Remedy: make sure that the node answers at its RPC address, then run preflight again""")
+    The running node did not report its DA namespaces, so they could not be compared with its settings. Evidence: the
+    node's RPC.
+    Message: The node did not report its DA namespaces, so they could not be checked.
+    Remedy: make sure that the node responds at its RPC address, then run preflight again""")
 BLANKS_IN_PEERS = rule("blanks-in-peers", WARN)("""
-    The node skips a peer with a blank in its address, without a message. Evidence: `p2p.peers`.
-    Remedy: remove the blanks: the node skips such a peer without a word""")
+    The node silently ignores a peer whose address contains whitespace. Evidence: `p2p.peers`.
+    Message: p2p.peers contains whitespace, and the node silently ignores such entries: {found}.
+    Remedy: remove the whitespace from p2p.peers""")
 PENDING_LIMIT = rule("pending-limit", WARN)("""
-    A leader with more pending headers than this limit makes no block, and a store that was filled by following counts
+    A leader with more pending headers than this limit produces no blocks, and a member that synced as a follower counts
     all of its headers as pending. Evidence: `node.max_pending_headers_and_data`.
-    Remedy: a leader that finds more pending than this makes no block: raise it, or set it to 0 for the migration""")
+    Message: node.max_pending_headers_and_data is {found}. A new leader with more pending headers than that produces no
+    blocks.
+    Remedy: increase the limit, or set it to 0 for the migration""")
 RPC_EXPOSED = rule("rpc-exposed", WARN)("""
-    The RPC has no authentication. Evidence: `rpc.address`.
-    Remedy: the RPC has no authentication: let it listen on loopback, or close the port to others""")
+    The node's RPC has no authentication. Evidence: `rpc.address`.
+    Message: The node's RPC listens on {found} and has no authentication.
+    Remedy: bind rpc.address to loopback, or restrict the port in your firewall""")
 
 
 def _settings(evidence: Evidence, name: str) -> Iterator[Verdict]:
@@ -142,11 +154,12 @@ def _settings(evidence: Evidence, name: str) -> Iterator[Verdict]:
     raft_ports = [evidence.options.get(port) for port in ("raft_port", "handover_port")]
     for owner in ("p2p", "rpc"):
         if ports.get(owner) is not None and ports[owner] in raft_ports:
-            yield RAFT_PORT_CLASH("all", f"two Raft ports beside the {owner} port", str(ports[owner]))
+            message = f"Port {ports[owner]} is needed for Raft, but it is already the node's {owner.upper()} port"
+            yield RAFT_PORT_CLASH("all", f"two Raft ports beside the {owner} port", str(ports[owner]), message=message)
     namespaces = profile.get("namespaces") or {}
     answers = (profile.get("node") or {}).get("height") is not None
     if answers and not namespaces.get("header") and "namespace_missing" not in problem_ids and not evidence.migrated:
-        yield NAMESPACE_UNKNOWN(name, "the DA namespaces in use", "the node did not tell")
+        yield NAMESPACE_UNKNOWN(name, "the DA namespaces in use", "not reported")
     peers = str(value(profile, "p2p.peers") or "")
     if re.search(r"\s", peers):
         yield BLANKS_IN_PEERS(name, "p2p.peers without blanks", repr(peers))
@@ -160,10 +173,13 @@ def _settings(evidence: Evidence, name: str) -> Iterator[Verdict]:
 
 
 FORCED_INCLUSION = rule("forced-inclusion", WARN)("""
-    A member that leads again first reads every DA height since it last led, one in each block time, and makes no block
-    meanwhile. After a day this takes hours. Where the DA layer makes blocks as fast as the chain or faster, it never
-    ends. A rollback makes node-1 lead again too. A full node that keeps the setting may refuse the blocks of a cluster
-    without it. Evidence: `da.forced_inclusion_namespace`, `node.block_time` and `da.block_time`.""")
+    A member that becomes the leader again first reads every DA height since it was last the leader, one per block time,
+    and produces no blocks until it is done. After a day this takes hours. If the DA layer's block time is not longer
+    than the chain's, it never finishes. The same applies to the original sequencer after a rollback. A full node that
+    keeps the setting may reject the blocks of a cluster that does not have it. Evidence:
+    `da.forced_inclusion_namespace`, `node.block_time` and `da.block_time`.
+    Remedy: plan for this downtime after a failover or a rollback, or remove da.forced_inclusion_namespace from all
+    nodes of the chain, including full nodes""")
 
 
 def _forced_inclusion(evidence: Evidence, name: str) -> Iterator[Verdict]:
@@ -178,9 +194,9 @@ def _forced_inclusion(evidence: Evidence, name: str) -> Iterator[Verdict]:
     da_block_s = float(evidence.sequencer.get("da_block_time_s") or 1.0)
     # It reads one DA height per block time, while DA adds new ones.
     hours = 24 * block_s / (da_block_s - block_s) if da_block_s > block_s else None
-    delay = "never makes another block" if hours is None else f"makes no block for {hours:.1f} hours"
+    delay = "never resumes block production" if hours is None else f"produces no blocks for {hours:.1f} hours"
     consequence = (
-        f"{key} is set: a member that leads again after a day {delay} (block time {block_s:g} s, DA {da_block_s:g} s)"
+        f"{key} is set. A member that becomes the leader again after a day {delay} (block time {block_s:g} s, "
+        f"DA block time {da_block_s:g} s)"
     )
-    remedy = f"plan for that, after a rollback too, or take {key} away from the whole chain, its full nodes included"
-    yield FORCED_INCLUSION(name, "a chain that goes on when the leader changes", consequence, remedy)
+    yield FORCED_INCLUSION(name, "block production that continues after a failover", consequence)

@@ -77,91 +77,100 @@ def judge(reading: Reading, probed: Probed, proposer: str | None) -> None:
 
 
 UNIT_MISSING = rule("unit-missing", BLOCK)("""
-    systemd knows no unit of the name in `evnode_service`. Evidence: systemd, and every node process of the host.
-    Remedy: name the unit of the sequencer (evnode_service)""")
+    The unit in `evnode_service` does not exist. Evidence: the units known to systemd, and every node process on the
+    host.
+    Remedy: set evnode_service to the name of the sequencer's unit""")
 UNIT_INACTIVE = rule("unit-inactive", BLOCK)("""
-    A migration starts from a chain that makes blocks. Evidence: the unit's main process, and every node process.""")
+    The chain must be producing blocks before a migration. Evidence: the unit's main process, and every node process on
+    the host.
+    Remedy: start the sequencer. It must be producing blocks before the migration""")
 NOT_EVNODE = rule("not-evnode", BLOCK)("""
-    The unit runs no node, and none runs below its main process, or more than one.
-    Evidence: the command line of the unit, and every node process of the host.""")
+    The unit's main process is not an ev-node, and it does not have exactly one ev-node among its descendants. Evidence:
+    the unit's command line, and every node process on the host.
+    Remedy: set evnode_service to the unit that runs the node""")
 SEVERAL_COMMANDS = rule("several-commands", BLOCK)("""
-    Only one command can be carried over to the members. Evidence: the unit's files. Remedy: leave one""")
+    The members' units can run only one command. Evidence: the unit files.
+    Remedy: keep only the ExecStart= line that starts the node""")
 EXEC_PREFIX = rule("exec-prefix", BLOCK)("""
-    With the prefix `+` or `!` the node runs with other rights than `User=` says. Evidence: `ExecStart=`.
-    Remedy: remove the prefix and let User= name the account""")
+    With the prefix `+` or `!`, the node does not run as the account in `User=`. Evidence: `ExecStart=`.
+    Remedy: remove the prefix, and set the account with User=""")
 FEW_OPEN_FILES = rule("few-open-files", WARN)(f"""
-    The store, each peer and each client take file descriptors, and members get the sequencer's limit.
-    Evidence: `LimitNOFILE=` of the unit, below {_LEAST_OPEN_FILES}.""")
+    The block store, each peer and each client use file descriptors, and members inherit the sequencer's limit.
+    Evidence: `LimitNOFILE=` of the unit is below {_LEAST_OPEN_FILES}.
+    Remedy: set LimitNOFILE= to {_LEAST_OPEN_FILES} or more. Members get the same limit""")
 UNIT_FILE_WRITABLE = rule("unit-file-writable", BLOCK)("""
-    Whoever can write a unit's file can have systemd run commands as root, and the node's account can write this one.
-    Evidence: owners, groups, ACLs and modes of the unit's files and of every directory above them.
-    Remedy: put files of root into /etc/systemd/system, and run systemctl daemon-reload; the node can go on""")
+    The service account can write to a unit file, and can therefore make systemd run commands as root. Evidence: owners,
+    groups, ACLs and modes of the unit files and all their parent directories.
+    Message: The service account can change the unit and so run commands as root: {found}.
+    Remedy: install root-owned unit files in /etc/systemd/system, and run systemctl daemon-reload. The node needs no
+    restart""")
 ROOT_COMMAND_EXPOSED = rule("root-command-exposed", WARN)("""
-    The unit runs a command as root (`+` or `!` in front of it, or `PermissionsStartOnly=yes`), and the service account
-    can write the program of that command, or an environment file of the unit. So the account can become root, with or
-    without a cluster: every command of a unit gets the variables of these files, `LD_PRELOAD` among them. Where the
-    node also opens such a file itself, let its group read it (`chmod g+r`).
-    Evidence: the unit, and owners, groups, ACLs and modes of these files and of every directory above them.""")
+    The unit runs a command as root (prefix `+` or `!`, or `PermissionsStartOnly=yes`), and the service account can
+    write to that command's executable or to an environment file of the unit. The account can therefore become root,
+    with or without a cluster: every command of a unit gets the variables from these files, including `LD_PRELOAD`. If
+    the node also reads such a file itself, make it group-readable (`chmod g+r`). Evidence: the unit, and owners,
+    groups, ACLs and modes of these files and all their parent directories.
+    Remedy: make the file and its parent directories writable by root only, then review its contents. The node needs no
+    restart""")
 UNIT_NOT_LOADED = rule("unit-not-loaded", BLOCK)("""
-    Members are made from the unit as systemd has read it, and its files have changed since.
-    Evidence: `NeedDaemonReload` of the unit. Remedy: run systemctl daemon-reload""")
+    The members' units are derived from the unit as systemd loaded it, but its files have changed since then. Evidence:
+    `NeedDaemonReload` of the unit.
+    Remedy: run systemctl daemon-reload""")
 
 
 def _unit(reading: Reading, probed: Probed) -> None:
     raw, properties = reading.raw, reading.raw["properties"]
     unit, process, declared = raw["unit"], raw.get("process"), raw["unit_settings"]
     if properties["LoadState"] == "not-found":
-        reading.add_problem(UNIT_MISSING, f"systemd knows no unit {unit}.service")
+        reading.add_problem(UNIT_MISSING, f"The unit {unit}.service does not exist")
         return
     if not process:
         finding = f"{unit}.service is {properties['ActiveState']}"
-        reading.add_problem(UNIT_INACTIVE, finding, "start the sequencer; it has to be producing blocks")
+        reading.add_problem(UNIT_INACTIVE, finding)
     if not reading.is_node:
         program = " ".join([raw["binary"] or "nothing", *reading.arguments[:1]])
         reading.add_problem(
             NOT_EVNODE,
-            f"{unit}.service runs {program}, which is no start command of an ev-node program and starts none",
-            "name the unit that runs the node",
+            f"{unit}.service runs {program}, which is not an ev-node start command and does not start a node",
         )
     if declared["commands"] > 1:
         reading.add_problem(SEVERAL_COMMANDS, f"{unit}.service has {declared['commands']} ExecStart= lines")
     if set(declared["flags"]) & {"privileged", "no-setuid", "ambient"}:
-        reading.add_problem(
-            EXEC_PREFIX, f"ExecStart= of {unit}.service begins with a + or a !, so User= does not count"
-        )
+        reading.add_problem(EXEC_PREFIX, f"ExecStart= of {unit}.service has the prefix + or !, which overrides User=")
     if properties["LimitNOFILE"] < _LEAST_OPEN_FILES:
         reading.add_problem(
             FEW_OPEN_FILES,
-            f"{unit}.service may have {properties['LimitNOFILE']} files open, sockets among them",
-            f"set LimitNOFILE= to {_LEAST_OPEN_FILES} or more: members get the same limit",
+            f"{unit}.service is limited to {properties['LimitNOFILE']} open files, including sockets",
         )
     for reason in declared["exposed_unit_files"]:
-        reading.add_problem(
-            UNIT_FILE_WRITABLE, f"{reason}, so that the node's account decides what systemd does as root"
-        )
+        reading.add_problem(UNIT_FILE_WRITABLE, reason)
     for file in declared["exposed_root_commands"]:
         move = (
-            f"keep {file['path']} in a directory that only root can write to, name it there in the unit, and run "
+            f"move {file['path']} to a directory that only root can write to, update its path in the unit, and run "
             "systemctl daemon-reload"
         )
+        fix = f"run {file['remedy']}" if file["exposed_path"] == file["path"] else move
         reading.add_problem(
             ROOT_COMMAND_EXPOSED,
             f"{raw['account']['user']} can become root: {unit}.service runs {' and '.join(file['commands'])} as "
-            f"root with what {file['path']} holds, and {file['reason']}",
-            f"{file['remedy'] if file['exposed_path'] == file['path'] else move}, then check what the file holds; "
-            "systemd reads it as root, so the node needs no right to it and can go on",
+            f"root with the contents of {file['path']}, and {file['reason']}",
+            f"{fix}, then review the file's contents. The node needs no access to it and no restart, because systemd "
+            "reads it as root",
         )
     if properties["NeedDaemonReload"] and not raw["managed"]:
-        reading.add_problem(UNIT_NOT_LOADED, f"the files of {unit}.service changed since systemd read them")
+        reading.add_problem(UNIT_NOT_LOADED, f"The files of {unit}.service have changed since systemd loaded them")
     if process:
         _process(reading, process, probed)
 
 
 PATH_OUTSIDE_HOME = rule("path-outside-home", BLOCK)("""
-    Root uses the paths of the home, the store, the signer, the passphrase and the JWT secret on every member. A file
-    that the service account can write may therefore name only paths inside the node's home, and only a home inside that
-    of the account. This holds for `evnode.yaml` and for files that `EnvironmentFile=` names.
-    Evidence: these files, with owners, groups, ACLs and modes of each and of every directory above it.""")
+    On every member, the collection accesses the node's home, block store, signing key, passphrase and JWT secret as
+    root. A file that the service account can write may therefore only specify paths inside the node's home, and only a
+    home inside the account's own home directory. This applies to `evnode.yaml` and to each `EnvironmentFile=`.
+    Evidence: these files, with owners, groups, ACLs and modes of each file and all its parent directories.
+    Message: A path that the service account controls cannot be used as root: {found}.
+    Remedy: confirm the path by setting it in evnode_overrides, or make the file that sets it writable by root only. The
+    node needs no restart""")
 
 
 def _home(reading: Reading) -> bool:
@@ -174,9 +183,10 @@ def _home(reading: Reading) -> bool:
 
 
 OTHER_PROGRAM = rule("other-program", BLOCK)("""
-    Another program runs than the unit names: the unit was changed since the start, or the service account has started
-    it. Other settings are not checked. Evidence: the program in the unit, compared with that of the process.
-    Remedy: put the program that the chain is to keep into ExecStart=, and restart the sequencer""")
+    The running binary is not the one in the unit. Either the unit was changed after the start, or the service account
+    started a different binary. The sequencer's other settings are not checked. Evidence: the binary in the unit,
+    compared with that of the process.
+    Remedy: put the binary that the cluster should run in ExecStart=, and restart the sequencer""")
 
 
 def _program(reading: Reading, probed: Probed) -> bool:
@@ -189,16 +199,19 @@ def _program(reading: Reading, probed: Probed) -> bool:
         return False
     reading.add_problem(
         OTHER_PROGRAM,
-        f"{reading.raw['unit']}.service names the program {named or 'nothing'}, and what runs is {running}",
+        f"{reading.raw['unit']}.service is configured to run {named or 'nothing'}, but the running binary is {running}",
     )
     return True
 
 
 STARTED_BY_SCRIPT = rule("started-by-script", BLOCK)("""
-    The unit starts a script or a supervisor such as cosmovisor, and that cannot be left out. Where it can, members
-    start the node itself, with the command line, directory and variables that it has now. Root installs the program on
-    all of them, so it has to be named in the unit, or in a script that the unit names and only root can write. A
-    rollback brings the script back. Evidence: the processes of the unit, and the scripts that its command names.""")
+    The unit starts the node through a script or a supervisor such as cosmovisor, and this wrapper cannot be bypassed.
+    Normally, members start the node directly, with its current command line, working directory and environment. Root
+    installs the binary on all members, so its path must appear in the unit, or in a script that the unit runs and only
+    root can write. A rollback restores the wrapper. Evidence: the unit's processes, and the scripts in its command
+    line.
+    Remedy: change the unit to start the node directly, or have the script start it with exec, and restart the
+    sequencer""")
 
 
 def _wrapper(reading: Reading) -> None:
@@ -209,21 +222,24 @@ def _wrapper(reading: Reading) -> None:
     obstacle, command = wrapper["obstacle"] or reading.unnamed_program, wrapper["command"]
     if not obstacle and wrapper["stays"] and not reading.logs_blocks():
         obstacle = (
-            "hides the node's exit code, and the journal does not get the log that would prove a clean stop",
-            f"write exec in front of the node's command in {command}, and restart the sequencer",
+            "hides the node's exit code. Its log is not in the journal either, so a clean stop cannot be verified",
+            f"add exec before the node's command in {command}, and restart the sequencer",
         )
     if obstacle:
         finding, remedy = obstacle
         reading.add_problem(
-            STARTED_BY_SCRIPT, f"{reading.raw['unit']}.service starts the node by {command}, which {finding}", remedy
+            STARTED_BY_SCRIPT,
+            f"{reading.raw['unit']}.service starts the node through {command}, which {finding}",
+            remedy,
         )
 
 
 EV_ABCI = rule("ev-abci", BLOCK)("""
-    An ev-abci node signs blocks with the key that is its P2P identity too. Nodes with one identity refuse to connect to
-    each other, so such a chain cannot have a cluster. Other settings are not checked.
-    Evidence: `config/priv_validator_key.json` in the node's home, and no `signer.json`.
-    Remedy: leave the chain as it is: that key is the node's P2P identity too, so no second node can use it""")
+    An ev-abci node uses the same key to sign blocks and as its P2P identity. Nodes with the same identity refuse to
+    connect to each other, so such a chain cannot run as a cluster. The sequencer's other settings are not checked.
+    Evidence: the node's home has `config/priv_validator_key.json` and no `signer.json`.
+    Remedy: keep this chain on a single sequencer. The signing key is also the node's P2P identity, so a second node
+    cannot use it""")
 
 
 def _framework(reading: Reading, probed: Probed) -> bool:
@@ -231,28 +247,33 @@ def _framework(reading: Reading, probed: Probed) -> bool:
     paths = probed.get("paths") or {}
     if not (paths.get("cometbft_key") or {}).get("present") or (probed.get("signer") or {}).get("present"):
         return False
-    reading.add_problem(EV_ABCI, f"an ev-abci chain, which signs with {reading.cometbft_key}")
+    reading.add_problem(
+        EV_ABCI, f"This is an ev-abci chain (it signs with {reading.cometbft_key}), which cannot run as a cluster"
+    )
     return True
 
 
 BINARY_REPLACED = rule("binary-replaced", BLOCK)("""
-    The program on the disk is not the one that runs. Members would get the other version, and the format of the state
-    changes between versions. Evidence: the checksum of the file, compared with that of the running program.
-    Remedy: restart the sequencer with the program that it is to keep""")
+    The binary on disk is not the one that is running. Members would get the version on disk, and the state format
+    changes between versions. Evidence: the checksum of the file, compared with that of the running binary.
+    Remedy: restart the sequencer with the binary that the cluster should run""")
 UNIT_CHANGED = rule("unit-changed", BLOCK)("""
-    The unit would start the node with other arguments than it runs with now. Members get the arguments of the unit,
-    because an account can give its own process any. Evidence: the unit and its environment files, compared with the
-    command line of the process. Remedy: restart the sequencer, or undo the change of its unit and environment files""")
-CONFINED = rule("confined", WARN)("""
-    An AppArmor profile or SELinux policy made for the node as it runs now may keep it from reading its new files, or
-    from writing its Raft log. Evidence: `/proc/<pid>/attr/current` of the node.""")
+    The unit's arguments differ from those of the running node. Members get the unit's arguments, because an account can
+    start its own process with any arguments. Evidence: the unit and its environment files, compared with the command
+    line of the process.
+    Remedy: restart the sequencer, or revert the change to its unit or environment files""")
+CONFINED = rule("confined", WARN)(f"""
+    An AppArmor profile or SELinux policy written for the single sequencer may prevent the node from reading its new
+    configuration or writing its Raft log. Evidence: `/proc/<pid>/attr/current` of the node.
+    Remedy: allow access to the Raft directory and to the files under {CONFIG_DIR} in that policy, on all members""")
 OTHER_ACCOUNT = rule("other-account", BLOCK)("""
-    The node runs under another account than the unit names, so files would get the wrong owner.
-    Evidence: the uid of the process. Remedy: correct User= in the unit and restart the sequencer""")
+    The node runs as a different account than the one in the unit, so files would get the wrong owner. Evidence: the uid
+    of the process.
+    Remedy: correct User= in the unit, and restart the sequencer""")
 YAML_NEWER = rule("yaml-newer", WARN)("""
-    The file was written after the node was started. The node reads it at its start only, and members get what it says
-    now. Evidence: the time of the file, compared with the start of the process.
-    Remedy: nothing to do if its settings are those that the cluster is to have: members get what it says now""")
+    The node reads `evnode.yaml` only at startup, and the file has been modified since. Members get its current
+    contents. Evidence: the file's modification time, compared with the start time of the process.
+    Remedy: check that the file has the settings that the cluster should use. Members get its current contents""")
 
 
 def _arguments_differ(reading: Reading) -> bool:
@@ -276,79 +297,90 @@ def _process(reading: Reading, process: ProcessFacts, probed: Probed) -> None:
     raw, unit = reading.raw, reading.raw["unit"]
     running, installed = probed.get("running_sha256"), probed.get("binary_sha256")
     if installed and (process["exe_deleted"] or (running and running != installed)):
-        reading.add_problem(BINARY_REPLACED, f"the running node is not the program that {raw['binary']} holds now")
+        reading.add_problem(BINARY_REPLACED, f"{raw['binary']} has been replaced since the node started")
     if raw["managed"]:
         return
     if _arguments_differ(reading) and not _lacks_variables(reading, probed):
-        reading.add_problem(
-            UNIT_CHANGED, f"{unit}.service would start the node with other arguments than it runs with now"
-        )
+        reading.add_problem(UNIT_CHANGED, f"{unit}.service has different arguments than the running node")
     if process.get("confined"):
         reading.add_problem(
             CONFINED,
-            f"the node is held by {process['confined']}",
-            f"let that policy allow {raw['home']}/raft and the files below {CONFIG_DIR}, on joiners too",
+            f"The node is confined by {process['confined']}",
+            f"allow access to {raw['home']}/raft and the files under {CONFIG_DIR} in that policy, on all members",
         )
     if process["uid"] != raw["account"]["uid"]:
         reading.add_problem(
-            OTHER_ACCOUNT, f"the node runs as uid {process['uid']}, its unit names {raw['account']['user']}"
+            OTHER_ACCOUNT, f"The node runs as uid {process['uid']}, but its unit specifies {raw['account']['user']}"
         )
     changed, started = raw["yaml"].get("changed"), process.get("started")
     if changed and started and changed > started + _CLOCK_SLACK_S:
-        reading.add_problem(YAML_NEWER, f"{raw['yaml']['path']} was written after the node was started")
+        reading.add_problem(YAML_NEWER, f"{raw['yaml']['path']} was modified after the node started")
 
 
 HOME_UNKNOWN = rule("home-unknown", BLOCK)("""
-    Configuration, keys and block store are in the node's home, so the checks that need them are skipped. Without
-    `--home`, ev-node uses `$HOME/.<application>`, with a name that is compiled into the binary.
-    Evidence: `evnode_overrides`, `--home`, or the default that `<binary> start --help` prints; and whether the service
-    account can read a genesis, a node key or an `evnode.yaml` there.""")
+    The node's home holds its configuration, keys and block store, so the checks that need them are skipped. Without
+    `--home`, ev-node uses `$HOME/.<application>`, with a name that is compiled into the binary. Evidence:
+    `evnode_overrides`, `--home`, or the default that `<binary> start --help` prints; and whether the service account
+    can read a genesis, a node key or an `evnode.yaml` there.
+    Message: The node's home directory was not found: {found}.
+    Remedy: set home in evnode_overrides to the directory that the node uses, or add --home to its command line and
+    restart the sequencer""")
 YAML_MISSING = rule("yaml-missing", WARN)("""
-    This is right only where flags hold all settings. Evidence: `config/evnode.yaml` in the home.
-    Remedy: nothing to do if the command line has all settings; otherwise restore the file""")
+    A node without `evnode.yaml` is configured correctly only if all its settings are flags. Evidence:
+    `config/evnode.yaml` in the node's home.
+    Remedy: restore the file, unless all settings are on the command line""")
 YAML_BROKEN = rule("yaml-broken", BLOCK)("""
-    The node ignores a broken file silently. Or the node reads it and the collection does not, because it uses aliases,
-    is larger than 256 KiB, is more than 32 levels deep or has more than 10,000 keys and values. Evidence: the file,
-    read as the node does. Remedy: correct the file, and check that what the chain uses now is what the file says""")
+    The node silently ignores an invalid `evnode.yaml`. The collection also rejects a valid file that uses aliases, is
+    larger than 256 KiB, is nested more than 32 levels deep, or has more than 10,000 keys and values. Evidence: the
+    file, parsed the way the node parses it.
+    Remedy: fix the file, and check that it matches the settings that the chain currently uses""")
 YAML_UNREADABLE = rule("yaml-unreadable", BLOCK)("""
-    A node that cannot read its file starts with the defaults and gives no message. Evidence: access with the rights of
-    the service account. Remedy: make the file readable for the account of the service and restart the sequencer""")
+    A node that cannot read `evnode.yaml` silently starts with default settings. Evidence: an attempt to read the file
+    as the service account.
+    Remedy: make the file readable by the service account, and restart the sequencer""")
 GENESIS_MISSING = rule("genesis-missing", BLOCK)("""
-    The genesis tells whether a joiner belongs to the same chain. Evidence: `config/genesis.json` in the home, read with
-    the rights of the service account. Remedy: restore the file, and make it readable for the service account""")
+    The genesis file is needed to check that a new member belongs to the same chain. Evidence: `config/genesis.json` in
+    the node's home, read as the service account.
+    Remedy: restore the file, and make it readable by the service account""")
 NODE_KEY_MISSING = rule("node-key-missing", BLOCK)("""
-    The peer id is derived from this key. Evidence: `config/node_key.json`.
-    Remedy: restore the file, and make it readable for the service account""")
+    The node's peer id is derived from this key. Evidence: `config/node_key.json`.
+    Remedy: restore the file, and make it readable by the service account""")
 BINARY_MISSING = rule("binary-missing", BLOCK)("""
-    Members get a copy of the sequencer's program, and there is none at this path.
-    Evidence: the program that the unit names.
+    Members get a copy of the sequencer's binary, but the file does not exist. Evidence: the path of the binary in the
+    unit.
     Remedy: restore the binary at this path, or correct binary in evnode_overrides if it is set""")
 BINARY_NOT_EXECUTABLE = rule("binary-not-executable", BLOCK)("""
-    The service account may not run the program, so the node could not be started again. Evidence: access with the
-    rights of the account. Remedy: give the account the right to run it, and to enter every directory above it""")
+    The service account cannot execute the binary, so the node could not be restarted. Evidence: the account's
+    permissions.
+    Remedy: give the service account execute permission on the binary and all its parent directories""")
 BINARY_WITHOUT_RAFT = rule("binary-without-raft", BLOCK)(f"""
-    The program ignores unknown Raft settings, and would not start as a member. Evidence: the program's help.
-    Remedy: upgrade the single sequencer first, in a step of its own (ev-node {version.OLDEST_TESTED} or later), then
+    The binary does not support all required Raft settings. It would ignore them and not start as a member. Evidence:
+    the binary's `--help` output.
+    Remedy: upgrade the single sequencer to ev-node {version.OLDEST_TESTED} or later as a separate step, then
     migrate""")
 VERSION_UNTESTED = rule("version-untested", WARN)(f"""
-    The collection is tested with {version.TESTED}, and flags, RPC and Raft behaviour change between versions.
-    Evidence: the ev-node module in the binary's Go build information, or the output of `<binary> version`. There is no
-    warning if neither has a version.""")
+    The collection is tested with {version.TESTED}, and flags, RPC and Raft behaviour change between versions. Evidence:
+    the ev-node module in the binary's Go build information, or the output of `<binary> version`. There is no warning if
+    neither has a version.
+    Remedy: if the version is older, upgrade the single sequencer first. If it is newer, check for a newer release of
+    this collection, or try migration and rollback on a test chain first""")
 
 
 def _binary(reading: Reading, probed: Probed) -> None:
     raw = reading.raw
     if probed.get("binary_sha256") is None:
-        reading.add_problem(BINARY_MISSING, f"{raw['binary'] or 'the program'} does not exist")
+        reading.add_problem(BINARY_MISSING, f"{raw['binary'] or 'The binary'} does not exist")
     elif probed.get("binary_executable") is False:
         reading.add_problem(
             BINARY_NOT_EXECUTABLE,
-            f"{raw['account']['user']} may not run {raw['binary']}, so the node could not be started again",
+            f"{raw['account']['user']} cannot execute {raw['binary']}, so the node could not be restarted",
         )
     settings, found = probed.get("binary_settings"), probed.get("binary_version") or ""
     missing = [] if settings is None else sorted(set(RAFT_SETTINGS) - set(settings))
     if missing:
-        reading.add_problem(BINARY_WITHOUT_RAFT, f"the help of {raw['binary']} knows no {', '.join(missing)}")
+        reading.add_problem(
+            BINARY_WITHOUT_RAFT, f"{raw['binary']} --help does not list the Raft settings {', '.join(missing)}"
+        )
     elif version.is_newer(found):
         reading.add_problem(
             VERSION_UNTESTED,
@@ -359,14 +391,14 @@ def _binary(reading: Reading, probed: Probed) -> None:
         reading.add_problem(
             VERSION_UNTESTED,
             f"{raw['binary']} has version {found}, which is older than the tested {version.TESTED}",
-            "upgrade the single sequencer first, unless this is the version of your application and not of ev-node",
+            "upgrade the single sequencer first, unless this is the version of your application rather than of ev-node",
         )
 
 
 def _has_home(reading: Reading, probed: Probed) -> bool:
     """Return whether the node's home was found. If not, report that, unless another problem is the reason."""
     raw, user = reading.raw, reading.raw["account"]["user"]
-    add_flag = "add --home with the directory that the node uses now to its command line, and restart the sequencer"
+    add_flag = "add --home with the node's current home directory to its command line, and restart the sequencer"
     if not raw["home"]:
         # The default home is read from the binary, which has to be able to run as the unit's account.
         causes = [BINARY_MISSING, BINARY_NOT_EXECUTABLE, OTHER_ACCOUNT]
@@ -389,7 +421,7 @@ def _has_home(reading: Reading, probed: Probed) -> bool:
     reading.add_problem(
         HOME_UNKNOWN,
         f"{source} is {raw['home']}, and {user} can read no genesis, node key or evnode.yaml in {raw['home']}/config",
-        f"{remedy}; if the files are there, make them readable for {user}",
+        f"{remedy}. If the files exist, make them readable by {user}",
     )
     return False
 
@@ -408,8 +440,8 @@ def _files(reading: Reading, probed: Probed) -> None:
     if not source["present"] and needs_yaml:
         reading.add_problem(
             YAML_UNREADABLE,
-            f"{source['path']} does not exist, and the node could not start again with its command line alone",
-            "restore the file; the node needs no restart",
+            f"{source['path']} does not exist, and the node could not restart with its flags alone",
+            "restore the file. The node needs no restart",
         )
         reading.yaml_known = False
     elif not source["present"]:
@@ -420,13 +452,13 @@ def _files(reading: Reading, probed: Probed) -> None:
     if confirmed and reading.knows("db_path") and os.path.normpath(confirmed) != store:
         reading.add_problem(
             BAD_SETTING,
-            f"evnode_overrides names db_path {confirmed}, and the node's store is {store}",
-            "name the directory that the node uses, or leave db_path out",
+            f"db_path in evnode_overrides is {confirmed}, but the node's block store is {store}",
+            "set db_path to the directory that the node uses, or remove it from evnode_overrides",
         )
     if source["present"] and not source["readable"]:
         reading.add_problem(
             YAML_UNREADABLE,
-            f"{raw['account']['user']} cannot read {source['content_path']}, and the node then takes its defaults",
+            f"{raw['account']['user']} cannot read {source['content_path']}, so the node would use its defaults",
         )
     if not probed.get("genesis"):
         reading.add_problem(
@@ -435,20 +467,24 @@ def _files(reading: Reading, probed: Probed) -> None:
         )
     if not probed.get("peer_id"):
         reading.add_problem(
-            NODE_KEY_MISSING, f"{raw['home']}/config/node_key.json does not exist, or holds no node key"
+            NODE_KEY_MISSING, f"{raw['home']}/config/node_key.json does not exist, or does not contain a node key"
         )
 
 
 ENVIRONMENT_FILE_UNREAD = rule("environment-file-unread", BLOCK)("""
-    Root reads a file that the service account can write or replace with the rights of that account only, and reads no
-    more than 64 KiB. The account cannot read this one, or it is larger, so members would start without its variables.
-    Evidence: owners, groups, ACLs and modes of the file and of every directory above it.""")
+    If the service account can write or replace an environment file, the collection reads it as that account, up to 64
+    KiB. This file is larger or the account cannot read it, so members would start without its variables. Evidence:
+    owners, groups, ACLs and modes of the file and all its parent directories.
+    Message: An environment file could not be read: {found}.
+    Remedy: make the file readable by the service account, and keep it within 64 KiB. The node needs no restart""")
 ENVIRONMENT_FILE_PATTERN = rule("environment-file-pattern", BLOCK)("""
-    A pattern may match other files on every host, and systemd ignores a path that is not absolute. Members would start
-    without the variables. Evidence: `EnvironmentFile=`. Remedy: name each file by its path, without a pattern""")
+    A wildcard can match different files on each host, and systemd ignores relative paths, so members could start
+    without the variables. Evidence: `EnvironmentFile=`.
+    Remedy: list each file by its absolute path, without wildcards""")
 ENVIRONMENT_FILE_MISSING = rule("environment-file-missing", BLOCK)("""
-    systemd does not start a unit without this file, so the sequencer could not be started again. Evidence:
-    `EnvironmentFile=`, and the file. Remedy: put the file back, or write a - in front of its path in the unit""")
+    systemd does not start a unit whose environment file is missing, so the sequencer could not be restarted. Evidence:
+    `EnvironmentFile=`, and whether the file exists.
+    Remedy: restore the file, or make it optional by prefixing its path with '-' in the unit""")
 
 
 def _environment_files(reading: Reading, paths: Mapping[str, Access]) -> None:
@@ -457,27 +493,28 @@ def _environment_files(reading: Reading, paths: Mapping[str, Access]) -> None:
         if file["unread"]:
             reading.add_problem(
                 ENVIRONMENT_FILE_UNREAD,
-                f"{file['reason']}, so {file['path']} is read with the rights of {reading.raw['account']['user']}, "
+                f"{file['reason']}, so {file['path']} is read as {reading.raw['account']['user']}, "
                 f"and {file['unread']}",
-                f"let that user read {file['path']}; the node can go on",
+                f"make {file['path']} readable by that user. The node needs no restart",
             )
     for optional, path in reading.environment_files():
         if not _ONE_FILE.match(path):
             reading.add_problem(
                 ENVIRONMENT_FILE_PATTERN,
-                f"EnvironmentFile= of {unit}.service names {path}, which is not the absolute path of one file",
+                f"EnvironmentFile= of {unit}.service is {path}, which is not the absolute path of a single file",
             )
         elif not optional and (paths.get(path) or {}).get("present") is False:
             reading.add_problem(
                 ENVIRONMENT_FILE_MISSING,
-                f"EnvironmentFile= of {unit}.service names {path}, which does not exist, so the node could not be "
-                "started again",
+                f"EnvironmentFile= of {unit}.service is {path}, which does not exist, so the node could not be "
+                "restarted",
             )
 
 
 BAD_FLAG = rule("bad-flag", BLOCK)("""
-    The node would refuse this command line, or an argument in it cannot be written into the files of a member.
-    Evidence: the command line of the unit.""")
+    The node would reject this command line, or one of its arguments cannot be written to a member's configuration.
+    Evidence: the unit's command line.
+    Remedy: correct the command line in the unit""")
 
 
 def _text(reading: Reading) -> None:
@@ -485,33 +522,39 @@ def _text(reading: Reading) -> None:
     try:
         unit_writer.arguments_file(reading.arguments)
     except HaError as exc:
-        reading.add_problem(BAD_FLAG, exc.message, "correct the unit")
+        reading.add_problem(BAD_FLAG, exc.message)
 
 
 DUPLICATE_FLAG = rule("duplicate-flag", WARN)("""
-    Only the last value of a flag counts. Evidence: the command line. Remedy: leave the one that counts (the last)""")
+    If a flag is repeated, only its last value takes effect. Evidence: the command line.
+    Remedy: keep only the last occurrence, which is the one in effect""")
 SECRET_ON_COMMAND_LINE = rule("secret-on-command-line", WARN)("""
-    Every account of the host can read it there. Evidence: the command line. The verdict does not show the value.""")
+    Every account on the host can read a process's command line. Evidence: the command line. The check result does not
+    show the value.
+    Remedy: move the secret to evnode.yaml, or use the variant of the flag that reads it from a file""")
 NOT_AGGREGATOR = rule("not-aggregator", BLOCK)("""
-    This node makes no blocks. Evidence: `node.aggregator`. Remedy: name the unit of the sequencer""")
+    This node does not produce blocks, so it is not the sequencer. Evidence: `node.aggregator`.
+    Remedy: set evnode_service to the sequencer's unit""")
 RAFT_ALREADY_ON = rule("raft-already-on", BLOCK)("""
-    The node is a member of a cluster that this collection did not make. Evidence: `raft.enable`.
-    Remedy: this node is a Raft member already; nothing is to be migrated""")
+    The node is a member of a Raft cluster that this collection did not create. Evidence: `raft.enable`.
+    Remedy: check evnode_sequencer and evnode_service. Only a single sequencer without Raft can be migrated""")
 P2P_ON_LOOPBACK = rule("p2p-on-loopback", BLOCK)("""
-    No joiner could connect to the sequencer. Evidence: `p2p.listen_address`.
-    Remedy: let it listen on 0.0.0.0 or on the private address and restart the sequencer""")
+    New members could not connect to the sequencer. Evidence: `p2p.listen_address`.
+    Remedy: set p2p.listen_address to 0.0.0.0 or the host's private address, and restart the sequencer""")
 
 
 def _settings(reading: Reading, probed: Probed) -> None:
     for key in reading.line.duplicates:
-        reading.add_problem(DUPLICATE_FLAG, f"{reading.line.spellings[key]} stands twice with different values")
+        reading.add_problem(
+            DUPLICATE_FLAG, f"{reading.line.spellings[key]} is given more than once, with different values"
+        )
     for flag in flags.secret_flags(reading.arguments):
         reading.add_problem(
             SECRET_ON_COMMAND_LINE,
-            f"{flag} puts a secret where every account of the host can read it",
-            "move it into evnode.yaml; the members' files will hold it there"
+            f"{flag} puts a secret on the command line, where every account on the host can read it",
+            "move the secret to evnode.yaml. The members also keep it there"
             if flags.own_key(flag[2:])
-            else "use the flag's form that names a file, if it has one",
+            else "use the variant of this flag that reads the secret from a file, if there is one",
         )
     node_namespace = ((probed.get("node") or {}).get("namespaces") or {}).get("header")
     required = {DA_ADDRESS_MISSING: "da.address", NAMESPACE_MISSING: "da.namespace"}
@@ -519,25 +562,29 @@ def _settings(reading: Reading, probed: Probed) -> None:
         if unfit_setting.rule not in required or reading.knows(required[unfit_setting.rule]):
             reading.add_problem(*unfit_setting)
     if not reading.is_on("node.aggregator") and reading.is_alone and reading.knows("node.aggregator"):
-        reading.add_problem(NOT_AGGREGATOR, "node.aggregator is off: this node makes no blocks")
+        reading.add_problem(NOT_AGGREGATOR, "node.aggregator is disabled, so this node does not produce blocks")
     if reading.is_on("raft.enable") and reading.is_alone:
-        reading.add_problem(RAFT_ALREADY_ON, "raft.enable is on")
+        reading.add_problem(RAFT_ALREADY_ON, "raft.enable is set, so this node is already a Raft member")
     listen = str(reading.value("p2p.listen_address"))
     if "/127." in listen or "/ip6/::1/" in listen:
-        reading.add_problem(P2P_ON_LOOPBACK, f"p2p.listen_address is {listen}: no other host can reach it")
+        reading.add_problem(P2P_ON_LOOPBACK, f"p2p.listen_address is {listen}, which no other host can reach")
 
 
 RPC_SILENT = rule("rpc-silent", BLOCK)("""
-    The RPC tells height, hash and namespaces before, during and after the cutover. Evidence: no answer within 5 s.
-    Remedy: find out from its journal what it waits for; everything that is proven of a chain is asked there""")
+    The collection reads height, block hash and namespaces from the RPC before, during and after the cutover. Evidence:
+    no response within 5 s.
+    Remedy: check the node's journal to see what it is waiting for. The migration needs the RPC to verify the chain""")
 CHAIN_STALLED = rule("chain-stalled", BLOCK)("""
-    A chain that makes no blocks now will make none as a cluster, and a failed migration could not be told from that.
-    Evidence: the newest block, older than 10 s and than five block times. On a lazy chain, five lazy intervals.
-    Remedy: let the chain make blocks again first: its journal says what it waits for (DA, execution client)""")
+    A chain that produces no blocks now will not produce any as a cluster, and this could not be distinguished from a
+    failed migration. Evidence: the latest block is older than both 10 s and five block times (five lazy intervals in
+    lazy mode).
+    Message: Block production has stopped: {found}.
+    Remedy: restore block production first. The node's journal shows what it is waiting for, such as the DA layer or the
+    execution client""")
 BLOCK_TIME_MISSED = rule("block-time-missed", WARN)(f"""
-    The sequencer makes blocks more slowly than configured, and a leader has to wait for a quorum as well.
-    Evidence: the median time between the newest nine blocks, above {_LATE} block times, except on lazy chains.
-    Remedy: find out what the sequencer waits for: a cluster's leader has the same work and a quorum to ask""")
+    The sequencer produces blocks more slowly than configured, and a leader must also wait for a quorum. Evidence: the
+    median interval between the latest nine blocks is more than {_LATE} times the block time. Not checked in lazy mode.
+    Remedy: find out what slows the sequencer down. A cluster leader does the same work, and also waits for a quorum""")
 
 
 def _chain(reading: Reading, node: NodeAnswer) -> None:
@@ -546,34 +593,44 @@ def _chain(reading: Reading, node: NodeAnswer) -> None:
     height, age, interval = node.get("height"), node.get("age_s"), node.get("interval_s")
     if height is None:
         if reading.overrides.get("rpc_address") or reading.port("rpc.address") is not None:
-            reading.add_problem(RPC_SILENT, f"the node runs and does not answer: {node.get('reason')}")
+            reading.add_problem(RPC_SILENT, f"The node is running, but its RPC does not respond: {node.get('reason')}")
         return
     block_time = reading.seconds("node.block_time")
     if block_time is None or not reading.knows("node.block_time", "node.lazy_mode"):
         return
     if age is None or age > reading.stale_s():
         reading.add_problem(
-            CHAIN_STALLED, f"block {height} is the newest and {'has no time' if age is None else f'{age:.0f} s old'}"
+            CHAIN_STALLED, f"the latest block, {height}, {'has no timestamp' if age is None else f'is {age:.0f} s old'}"
         )
     elif interval and block_time and interval > block_time * _LATE and not reading.is_on("node.lazy_mode"):
-        reading.add_problem(BLOCK_TIME_MISSED, f"a block every {interval:g} s with a block time of {block_time:g} s")
+        reading.add_problem(
+            BLOCK_TIME_MISSED, f"Blocks are produced every {interval:g} s, but the block time is {block_time:g} s"
+        )
 
 
 SIGNER_MISSING = rule("signer-missing", BLOCK)("""
-    Members get a copy of the signing key, and there is none at this path. Evidence: the path that the node uses.
-    Remedy: put signer_path into evnode_overrides""")
+    Members get a copy of the signing key, but the file does not exist. Evidence: the path that the node uses.
+    Message: The signing key {found}.
+    Remedy: set signer_path in evnode_overrides""")
 SIGNER_NOT_PROPOSER = rule("signer-not-proposer", BLOCK)("""
-    A member with the wrong key follows without an error, and ends when it is to lead.
-    Evidence: the address of the key, compared with the next proposer of the running chain, or with the genesis.
-    Remedy: name the key that signs the chain's blocks: signer_path in evnode_overrides""")
+    A member with the wrong key follows without errors, but exits when it becomes the leader. Evidence: the key's
+    address, compared with the next proposer of the running chain or with the genesis.
+    Remedy: set signer_path in evnode_overrides to the key that signs the chain's blocks""")
 PASSPHRASE_FILE_MISSING = rule("passphrase-file-missing", BLOCK)("""
-    The node reads the passphrase only from a file that a flag names. Evidence: the command line, and the file.""")
+    The node reads the signing key's passphrase only from a file given by a flag. Evidence: the command line, and
+    whether the file exists.
+    Remedy: set passphrase_file in evnode_overrides""")
 PASSPHRASE_FILE_UNREADABLE = rule("passphrase-file-unreadable", BLOCK)("""
-    The service account cannot read the passphrase, so the node could not start. Evidence: the account's access.""")
+    The service account cannot read the passphrase, so the node could not start. Evidence: the account's permissions.
+    Remedy: make the file readable by the service account""")
 JWT_FILE_MISSING = rule("jwt-file-missing", BLOCK)("""
-    Without the JWT secret the node cannot talk to its execution client. Evidence: the command line, and the file.""")
+    Without the JWT secret, the node cannot authenticate to its execution client. Evidence: the command line, and
+    whether the file exists.
+    Remedy: set jwt_file in evnode_overrides""")
 JWT_FILE_UNREADABLE = rule("jwt-file-unreadable", BLOCK)("""
-    The service account cannot read the secret that the execution client asks for. Evidence: the account's access.""")
+    The service account cannot read the JWT secret that the execution client requires. Evidence: the account's
+    permissions.
+    Remedy: make the file readable by the service account""")
 
 
 def _signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: Probed) -> None:
@@ -586,7 +643,7 @@ def _signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: 
     elif path and proposer and signer.get("address") != proposer:
         reading.add_problem(
             SIGNER_NOT_PROPOSER,
-            f"the key in {path} has the address {signer.get('address')}, the chain's proposer is {proposer}",
+            f"The key in {path} has address {signer.get('address')}, but the chain's proposer is {proposer}",
         )
     paths = probed.get("paths") or {}
     for name, content, missing, unreadable in (
@@ -595,29 +652,28 @@ def _signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: 
     ):
         secret_file = paths.get(name)
         if secret_file and not secret_file["present"]:
-            reading.add_problem(missing, f"the file with {content} does not exist", f"put {name} into evnode_overrides")
+            reading.add_problem(missing, f"The file with {content} does not exist")
         elif secret_file and not secret_file["readable"]:
             reading.add_problem(
                 unreadable,
                 f"{reading.raw['account']['user']} cannot read the file with {content}",
-                "make it readable for the account of the service",
             )
     # A follower opens no signer, so it needs no passphrase file.
     if reading.named_path("passphrase_file")[0] is None and reading.is_on("node.aggregator"):
         reading.add_problem(
             PASSPHRASE_FILE_MISSING,
-            "the command line names no --evnode.signer.passphrase_file",
-            "put passphrase_file into evnode_overrides",
+            "The command line has no --evnode.signer.passphrase_file",
         )
 
 
 SECRET_FILE_OPEN = rule("secret-file-open", WARN)("""
-    Every account can read the signing key, its passphrase or the JWT secret. Evidence: the file, opened by an account
-    that owns nothing. Remedy: take the right to read from others (chmod o=); members get it with mode 0600""")
+    Every account on the host can read the signing key, its passphrase or the JWT secret. Evidence: an attempt to open
+    the file as an unprivileged account.
+    Remedy: remove access for other users (chmod o=). Members get the file with mode 0600""")
 
 
 def _open_secrets(reading: Reading, paths: Mapping[str, Access]) -> None:
     secrets = {"signer": reading.signer_file, "passphrase_file": reading.passphrase_file, "jwt_file": reading.jwt_file}
     for secret, path in secrets.items():
         if (paths.get(secret) or {}).get("open"):
-            reading.add_problem(SECRET_FILE_OPEN, f"every account of the host can read {path}")
+            reading.add_problem(SECRET_FILE_OPEN, f"Every account on the host can read {path}")

@@ -87,7 +87,7 @@ class Reading:
         try:
             settings = _effective.effective(self.line.flags, file)
         except _effective.SettingError as exc:
-            self.add_problem(BAD_FLAG, exc.message, "correct the command line of the unit")
+            self.add_problem(BAD_FLAG, exc.message)
             self.flags_known = False
             settings = _effective.effective({}, file)
         started_with = self.raw["unit_settings"].get("db_path")
@@ -376,17 +376,17 @@ class Reading:
         for name, (path, source) in refused.items():
             if path is None:
                 continue
-            confirm = f"put {name}: {path} into evnode_overrides if that is right; the node can go on"
+            confirm = f"if this path is correct, add {name}: {path} to evnode_overrides. The node needs no restart"
             if source == "evnode.yaml":
-                yield f"{raw['yaml']['path']} names {name} {path}, {where}, and {user} can write that file", confirm
+                yield f"{raw['yaml']['path']} sets {name} to {path}, {where}, and is writable by {user}", confirm
                 continue
             if not raw["unit_settings"]["exposed_files"]:
                 yield f"only the running node's command line has {name} {path}, {where}, and {user} can set it", confirm
             for file in raw["unit_settings"]["exposed_files"]:
                 is_file = file["exposed_path"] == file["path"]
                 yield (
-                    f"EnvironmentFile= of {unit} gives the node {name} {path}, {where}, and {file['reason']}",
-                    f"{file['remedy']}; the node can go on" if is_file else confirm,
+                    f"EnvironmentFile= of {unit} sets {name} to {path}, {where}, and {file['reason']}",
+                    f"run {file['remedy']}. The node needs no restart" if is_file else confirm,
                 )
 
     @property
@@ -396,8 +396,8 @@ class Reading:
         if not wrapper or wrapper["program_by_root"] or self.overrides.get("binary"):
             return None
         return (
-            f"starts {binary}, which {self.raw['account']['user']} may have chosen",
-            f"put binary: {binary} into evnode_overrides if that is right; the node can go on",
+            f"starts {binary}, a path that {self.raw['account']['user']} may have chosen",
+            f"if this path is correct, add binary: {binary} to evnode_overrides. The node needs no restart",
         )
 
     @property

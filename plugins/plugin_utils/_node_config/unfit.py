@@ -31,11 +31,15 @@ class Unfit(t.NamedTuple):
 
 
 BAD_SETTING = rule("bad-setting", BLOCK)("""
-    The node refuses the value or reads it differently: a time without a unit, an address without a port, a `db_path` in
-    `evnode_overrides` that is not the node's store. Evidence: flags, `evnode.yaml` and `evnode_overrides`.""")
+    The node would reject or misread the value. Examples are a duration without a unit, an address without a port, and a
+    `db_path` in `evnode_overrides` that is not the node's block store. Evidence: the flags, `evnode.yaml` and
+    `evnode_overrides`.
+    Remedy: correct the setting in the unit's flags, evnode.yaml or evnode_overrides""")
 NAMESPACE_DIFFERS = rule("namespace-differs", BLOCK)("""
-    The node uses another DA namespace than its settings or most members, so blocks would be published to the wrong one.
-    Evidence: the namespace in the node's answer, compared with `da.namespace`, and by `verify` with most members.""")
+    The node uses a different DA namespace than its settings or the majority of members, so blocks would be published to
+    the wrong one. Evidence: the namespace that the node reports, compared with `da.namespace` in preflight and with the
+    other members in `verify`.
+    Remedy: set da.namespace to the namespace that holds the chain's blobs, and restart the node""")
 
 
 def unfit(settings: Settings, namespace: str | None) -> Iterator[Unfit]:
@@ -49,69 +53,75 @@ def unfit(settings: Settings, namespace: str | None) -> Iterator[Unfit]:
     if name and namespace and bare_hex(namespace) not in (namespace_hex(name), bare_hex(name)):
         yield Unfit(
             NAMESPACE_DIFFERS,
-            f"the running node uses DA namespace {namespace}, and da.namespace {name!r} stands for "
+            f"The running node uses DA namespace {namespace}, but da.namespace {name!r} corresponds to "
             f"{namespace_hex(name)}",
-            "find out which one holds the chain's blobs, set it, and restart the sequencer",
+            "set da.namespace to the one that holds the chain's blobs, and restart the sequencer",
         )
 
 
 PROMOTABLE = rule("promotable", BLOCK)("""
-    Raft and promotable mode exclude each other, and the node would refuse to start. Evidence: `node.promotable`.""")
+    Raft cannot be combined with promotable mode, and the node would refuse to start. Evidence: `node.promotable`.
+    Remedy: set node.promotable to false""")
 BASED_SEQUENCER = rule("based-sequencer", BLOCK)("""
-    The DA layer orders the transactions of a based chain, so it needs no cluster. Evidence: `node.based_sequencer`.""")
+    On a based chain the DA layer orders the transactions, so it needs no cluster. Evidence: `node.based_sequencer`.
+    Remedy: do not migrate a based chain. If the chain is not meant to be based, set node.based_sequencer to false""")
 LIGHT_NODE = rule("light-node", BLOCK)("""
-    A light node makes no blocks. Evidence: `node.light`.""")
+    A light node does not produce blocks. Evidence: `node.light`.
+    Remedy: set node.light to false""")
 
 
 def _modes(settings: Settings) -> Iterator[Unfit]:
     for key, issue, why in (
-        ("node.promotable", PROMOTABLE, "Raft and promotable mode exclude each other"),
+        ("node.promotable", PROMOTABLE, "Raft cannot be combined with promotable mode"),
         ("node.based_sequencer", BASED_SEQUENCER, "a based sequencer needs no Raft cluster"),
-        ("node.light", LIGHT_NODE, "a light node makes no blocks"),
+        ("node.light", LIGHT_NODE, "a light node does not produce blocks"),
     ):
         if is_on(settings, key):
-            yield Unfit(issue, f"{key} is on", f"set it to false: {why}")
+            yield Unfit(issue, f"{key} is enabled, but {why}", issue.remedy)
 
 
 CATCHUP_TIMEOUT = rule("catchup-timeout", BLOCK)("""
-    With Raft the node refuses to start with this setting. Evidence: `node.catchup_timeout`.""")
+    With Raft enabled, the node refuses to start if this setting is above zero. Evidence: `node.catchup_timeout`.
+    Remedy: remove the setting, or set it to 0s in evnode_config_overrides""")
 
 
 def _catchup(settings: Settings) -> Iterator[Unfit]:
     wait = settings["node.catchup_timeout"].value
     if seconds(wait, "node.catchup_timeout") > 0:
-        finding = f"node.catchup_timeout is {wait}; with Raft the node refuses to start"
-        yield Unfit(CATCHUP_TIMEOUT, finding, "remove it, or set it to 0s in evnode_config_overrides")
+        finding = f"node.catchup_timeout is {wait}. With Raft enabled, the node refuses to start unless it is 0"
+        yield Unfit(CATCHUP_TIMEOUT, finding, CATCHUP_TIMEOUT.remedy)
 
 
 LAZY_INTERVAL = rule("lazy-interval", BLOCK)("""
-    The node refuses one that is not longer than the block time. Evidence: `node.lazy_block_interval`.""")
+    In lazy mode, the node refuses to start unless the lazy block interval is longer than the block time. Evidence:
+    `node.lazy_block_interval`.
+    Remedy: increase node.lazy_block_interval""")
 
 
 def _lazy(settings: Settings) -> Iterator[Unfit]:
     interval, block = (seconds(settings[key].value, key) for key in ("node.lazy_block_interval", "node.block_time"))
     if is_on(settings, "node.lazy_mode") and interval <= block:
-        yield Unfit(LAZY_INTERVAL, "node.lazy_block_interval is not above node.block_time", "raise it")
+        yield Unfit(LAZY_INTERVAL, "node.lazy_block_interval must be longer than node.block_time", LAZY_INTERVAL.remedy)
 
 
 DA_ADDRESS_MISSING = rule("da-address-missing", BLOCK)("""
-    Up to ev-node 1.1 a node without this setting uses port 7980 of its own host, where the other members cannot reach
-    the sequencer's DA node. Later versions have no default. The sequencer needs no restart for `da.address` in
-    `evnode_config_overrides`. Evidence: `da.address`.""")
+    Without this setting, ev-node 1.1 and older use port 7980 on localhost, where the other members would not find the
+    sequencer's DA node. Later versions have no default. Setting `da.address` in `evnode_config_overrides` needs no
+    restart of the sequencer. Evidence: `da.address`.
+    Remedy: set da.address in evnode_config_overrides to an address that every member can reach""")
 NAMESPACE_MISSING = rule("namespace-missing", BLOCK)("""
-    Without `da.namespace` the node makes up a new one at every start, and each member would publish to another one.
-    Evidence: flags and `evnode.yaml`.""")
+    Without `da.namespace`, the node generates a new namespace at every start, so each member would publish to a
+    different one. Evidence: the flags and `evnode.yaml`.
+    Remedy: set da.namespace to the namespace that holds the chain's blobs, and restart the sequencer""")
 
 
 def _da(settings: Settings) -> Iterator[Unfit]:
     if not str(settings["da.address"].value or "").strip():
-        finding = "da.address is not set: a node up to ev-node 1.1 then uses port 7980 of its own host"
-        remedy = "set da.address in evnode_config_overrides to an address that every member reaches"
-        yield Unfit(DA_ADDRESS_MISSING, finding, remedy)
+        finding = "da.address is not set. With ev-node 1.1 or older, each member would use port 7980 on localhost"
+        yield Unfit(DA_ADDRESS_MISSING, finding, DA_ADDRESS_MISSING.remedy)
     if not text_of(settings["da.namespace"].value):
-        finding = "da.namespace is not set, so the node makes up another one at every start"
-        remedy = "set da.namespace to the name that the chain's blobs are under, and restart the sequencer"
-        yield Unfit(NAMESPACE_MISSING, finding, remedy)
+        finding = "da.namespace is not set, so the node generates a new namespace at every start"
+        yield Unfit(NAMESPACE_MISSING, finding, NAMESPACE_MISSING.remedy)
 
 
 _CHECKS = (_modes, _catchup, _lazy, _da)

@@ -381,7 +381,7 @@ def test_what_is_told_and_does_not_stop_a_run(
 
 @pytest.mark.parametrize(
     ("block_time", "da_block_time", "words"),
-    [(1.0, 6.0, "for 4.8 hours"), (0.2, 6.0, "for 0.8 hours"), (6.0, 6.0, "never makes another block")],
+    [(1.0, 6.0, "for 4.8 hours"), (0.2, 6.0, "for 0.8 hours"), (6.0, 6.0, "never resumes block production")],
 )
 def test_how_long_forced_inclusion_stops_a_chain(world, block_time, da_block_time, words):
     setting("da.forced_inclusion_namespace", "forced")(world)

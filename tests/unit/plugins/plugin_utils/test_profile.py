@@ -276,7 +276,7 @@ def test_a_path_that_only_the_account_chose_stays_in_its_home(case: Case, path: 
 def test_a_store_outside_the_home_is_confirmed_by_its_path(case: Case) -> None:
     case.yaml = YAML + "db_path: /data/chain\n"
     assert set(case.problems()) == {"path_outside_home"}
-    assert "put db_path: /data/chain into evnode_overrides" in case.problems()["path_outside_home"]["remedy"]
+    assert "add db_path: /data/chain to evnode_overrides" in case.problems()["path_outside_home"]["remedy"]
     case.overrides = {"db_path": "/data/chain/"}
     assert case.problems() == {}
     assert case.profile()["db_path"] == "/data/chain"
@@ -411,7 +411,7 @@ def test_where_another_program_runs_than_the_unit_names_that_is_all_there_is_to_
     case.arguments = ["-c", "exec /opt/node start"]
     case.probed["binary_sha256"] = "cc"
     (problem,) = case.problems().values()
-    assert problem["id"] == "other_program" and "what runs is /opt/node" in problem["found"]
+    assert problem["id"] == "other_program" and "the running binary is /opt/node" in problem["found"]
 
 
 @pytest.mark.parametrize(
@@ -419,8 +419,8 @@ def test_where_another_program_runs_than_the_unit_names_that_is_all_there_is_to_
     [
         ({}, "info", None),
         ({"stays": True}, "info", None),
-        ({"stays": True}, "warn", "write exec in front of the node's command in /opt/run.sh, and restart"),
-        ({"program_by_root": False}, "info", "put binary: /opt/node into evnode_overrides"),
+        ({"stays": True}, "warn", "add exec before the node's command in /opt/run.sh, and restart"),
+        ({"program_by_root": False}, "info", "if this path is correct, add binary: /opt/node"),
         ({"obstacle": ["also runs geth", "give geth a unit of its own"]}, "info", "give geth a unit of its own"),
     ],
 )
@@ -437,7 +437,7 @@ def test_a_script_that_starts_the_node_is_left_out_where_that_is_safe(
 def test_a_program_that_its_account_chose_is_taken_once_the_operator_confirms_it(case: Case) -> None:
     case.raw["wrapper"] = {"command": "/opt/run.sh", "stays": False, "program_by_root": False, "obstacle": None}
     assert set(case.problems()) == {"started_by_script"}
-    with pytest.raises(HaError, match=r"starts /opt/node, which .* may have chosen"):
+    with pytest.raises(HaError, match=r"starts /opt/node, a path that .* may have chosen"):
         case.reading().material()  # a run may begin behind preflight
     case.overrides["binary"] = "/opt/node"
     assert case.problems() == {}
@@ -450,7 +450,7 @@ def test_an_ev_abci_chain_is_named_as_such_and_nothing_else_is_asked_for(case: C
     assert case.problems() == {}  # a file of that name beside an ev-node signer
     case.probed.update(signer={"present": False, "address": None}, peer_id=None, binary_settings={})
     (problem,) = case.problems().values()
-    assert problem["id"] == "ev_abci" and "no second node can use it" in problem["remedy"]
+    assert problem["id"] == "ev_abci" and "a second node cannot use it" in problem["remedy"]
 
 
 def test_a_program_that_the_unit_names_by_a_link_is_the_same(case: Case) -> None:
@@ -469,11 +469,11 @@ def test_an_environment_file_that_nobody_may_read_is_told_instead_of_a_changed_u
     declared.update(exec_start=["/opt/node", "start"], exposed_files=[{**exposed, "unread": "Permission denied"}])
     (problem,) = case.problems().values()
     assert problem["id"] == "environment_file_unread"
-    assert "/srv/n belongs to user chain, so /srv/n/env is read with the rights of chain" in problem["found"]
+    assert "/srv/n belongs to user chain, so /srv/n/env is read as chain" in problem["found"]
 
 
 @pytest.mark.parametrize(
-    ("exposed_path", "remedy"), [("/srv/n/env", "chown -h root /srv/n/env,"), ("/srv/n", "keep /srv/n/env ")]
+    ("exposed_path", "remedy"), [("/srv/n/env", "run chown -h root /srv/n/env,"), ("/srv/n", "move /srv/n/env ")]
 )
 def test_a_file_by_which_the_account_becomes_root_is_told_with_the_command(
     case: Case, exposed_path: str, remedy: str
@@ -483,7 +483,7 @@ def test_a_file_by_which_the_account_becomes_root_is_told_with_the_command(
     case.raw["unit_settings"]["exposed_root_commands"] = [exposed]
     (problem,) = case.problems().values()
     assert problem["id"] == "root_command_exposed"
-    assert "ExecStartPre=/bin/a and ExecStop=/bin/b as root with what /srv/n/env holds" in problem["found"]
+    assert "ExecStartPre=/bin/a and ExecStop=/bin/b as root with the contents of /srv/n/env" in problem["found"]
     assert problem["remedy"].startswith(remedy)
 
 
@@ -531,12 +531,14 @@ def test_a_lazy_chain_may_be_silent_for_some_intervals(case: Case) -> None:
 
 def test_a_chain_that_is_slower_than_its_block_time(case: Case) -> None:
     case.probed["node"]["interval_s"] = 0.8
-    assert case.problems()["block_time_missed"]["found"] == "a block every 0.8 s with a block time of 0.5 s"
+    assert (
+        case.problems()["block_time_missed"]["found"] == "Blocks are produced every 0.8 s, but the block time is 0.5 s"
+    )
 
 
 def test_a_program_that_does_not_know_raft(case: Case) -> None:
     case.probed["binary_settings"].pop("raft.snap_count")
-    assert "knows no raft.snap_count" in case.problems()["binary_without_raft"]["found"]
+    assert "does not list the Raft settings raft.snap_count" in case.problems()["binary_without_raft"]["found"]
     case.probed["binary_settings"] = None
     assert case.problems() == {}
 

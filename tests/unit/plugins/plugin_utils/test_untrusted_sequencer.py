@@ -80,7 +80,7 @@ def test_an_environment_file_of_the_account_names_no_path_outside_the_home(publi
     (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path_outside_home")
     assert f"{file} belongs to user {CHAIN_USER}" in problem["found"]
     # What the operator is told to do is enough, while the node goes on.
-    command, _semicolon, _comment = problem["remedy"].partition(";")
+    command, _period, _comment = problem["remedy"].removeprefix("run ").partition(". ")
     subprocess.run(command.split(), check=True)
     assert "path-outside-home" not in in_the_way(sequencer.profile())
 
@@ -89,7 +89,7 @@ def test_a_changed_evnode_yaml_does_not_get_from_preflight_into_the_members_file
     sequencer = Sequencer(public_dir)
     assert Reading(sequencer.raw(), {}).material()["base"]
     sequencer.write_yaml(db_path=f"{public_dir}/etc")
-    with pytest.raises(HaError, match=f"names db_path {public_dir}/etc, outside"):
+    with pytest.raises(HaError, match=f"sets db_path to {public_dir}/etc, outside"):
         Reading(sequencer.raw(), {}).material()
     assert Reading(sequencer.raw(), {"db_path": f"{public_dir}/etc"}).material()["base"]
 
