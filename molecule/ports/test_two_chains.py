@@ -48,7 +48,7 @@ def test_a_handover_is_called_off_before_it_ends_another_program(lab: Settings, 
     state = machine.execute(holder, ["systemctl", "is-active", "other-chain"], check=False).stdout.strip()
     machine.execute(holder, ["systemctl", "stop", "other-chain"])
     assert outcome.code != 0 and state == "active", outcome.tail()
-    assert f"{holder.address}:{port} is taken by" in outcome.text and "of other-chain.service" in outcome.text
+    assert f"{holder.address}:{port} is in use by" in outcome.text and "of other-chain.service" in outcome.text
     assert history.single_problems(lab, made) == []
 
 

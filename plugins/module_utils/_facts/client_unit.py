@@ -75,8 +75,8 @@ def read(unit: str, *, host: Host | None = None) -> ClientUnit:
     elsewhere = [flag for flag in flags if flag.lstrip("-").startswith("datadir.") and flag.lstrip("-") != _NO_PLACE]
     if elsewhere:
         raise ClientUnitError(
-            f"Expected all data of {unit}.service below {client.data_dir}, found {', '.join(elsewhere)}: a copy would "
-            'be half of it; let each node fill its client instead (evnode_execution_service: "")'
+            f"{unit}.service uses {', '.join(elsewhere)}, so a copy of {client.data_dir} could miss part of its data. "
+            'Let each node sync its own execution client instead (evnode_execution_service: "")'
         )
     return client
 
@@ -94,21 +94,21 @@ def described(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
     """Return the client from what ``discovery.read`` returned for its unit; ClientUnitError if that runs none."""
     if raw["properties"].get("LoadState") != "loaded":
         raise ClientUnitError(
-            f"Expected the execution client in {unit}.service, as evnode_execution_service says, found no such unit; "
-            "correct that setting, or install the client there"
+            f"evnode_execution_service names {unit}.service, but there is no such unit. Correct that setting, or "
+            "install the execution client as that unit"
         )
     kind = _kind(unit, raw["binary"])
     folder = data_dir(raw["arguments"])
     if folder != data_dir(raw["arguments_by_root"]):
         files = ", ".join(file["path"] for file in raw["unit_settings"]["exposed_files"])
         raise ClientUnitError(
-            f"Expected --datadir of {unit}.service from files that only root can write, found it in {files}; write it "
-            "into ExecStart= of the unit, and run systemctl daemon-reload"
+            f"{unit}.service takes --datadir from {files}, which accounts other than root can write. Put it into "
+            "ExecStart= of the unit, and run systemctl daemon-reload"
         )
     if not folder or not os.path.isabs(folder):
         raise ClientUnitError(
-            f"Expected --datadir with an absolute path in the command line of {unit}.service, found "
-            f"{folder or 'none'}; add it there"
+            f"The command line of {unit}.service needs --datadir with an absolute path, but has {folder or 'none'}. "
+            "Add it there"
         )
     root = os.path.normpath(os.path.join(folder, kind.folder))
     account = raw["account"]
@@ -135,8 +135,8 @@ def _kind(unit: str, program: str) -> Kind:
     if kind:
         return kind
     raise UnknownClientError(
-        f"Expected geth or reth in the unit {unit}.service, found {name or 'no program'}: what of its data may be "
-        'copied is not known; let each node fill its client instead (evnode_execution_service: "")'
+        f"{unit}.service runs {name or 'no binary'}, but only the data of geth and reth can be copied. Let each node "
+        'sync its own execution client instead (evnode_execution_service: "")'
     )
 
 

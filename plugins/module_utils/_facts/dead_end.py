@@ -30,6 +30,6 @@ def of_log(lines: Sequence[str]) -> str:
     if not any(_OTHER_RESULT in line for line in lines):
         return ""
     return (
-        f"it has executed a block that the others have in another form ({_OTHER_RESULT!r} in its log), and cannot go "
-        "on from there"
+        f"it has executed a block that differs from the other members' block at that height ({_OTHER_RESULT!r} in its "
+        "log), and cannot continue from there"
     )

@@ -473,7 +473,8 @@ def _wrapper(
     directory = properties["WorkingDirectory"].lstrip("-!") or "/"
     if not obstacle and root_commands and (node.variables or node.working_directory != directory):
         obstacle = (
-            f"gives the node variables or a directory that {' and '.join(root_commands)} would get too, as root",
+            "sets variables or a working directory for the node that would also apply to "
+            f"{' and '.join(root_commands)}, as root",
             "set Environment= and WorkingDirectory= in the unit instead, and restart the sequencer",
         )
     return {

@@ -96,7 +96,7 @@ def taken(first: int, count: int = 100) -> list[dict[str, t.Any]]:
         {
             "peer": "", "address": "", "port": port, "state": "taken", "unit": chains.get(port), "ms": None,
             "source": None,
-            "reason": f"the chain of {chains[port]} has it" if port in chains else "a process listens there",
+            "reason": f"the chain of {chains[port]} uses it" if port in chains else "a process listens on it",
         }
         for port in range(first, first + count)
         if port in chains or port in listening
@@ -112,7 +112,7 @@ def targets(peers: Sequence[Mapping[str, t.Any]], ports: Sequence[int]) -> list[
     try:
         return [Target(str(peer["name"]), str(peer["address"]), port) for peer in peers for port in ports]
     except KeyError as exc:
-        raise PortError(f"Expected a name and an address for each peer, found one without {exc}; add it") from exc
+        raise PortError(f"Each peer needs a name and an address, but one has no {exc}. Add it") from exc
 
 
 UNIT = "evnode-probe.service"
@@ -149,7 +149,9 @@ def listen(
     if waited.last is None or waited.last:
         log = last_words(UNIT, run=run)
         end(UNIT, run=run)
-        raise PortError(f"Expected to open ports {', '.join(map(str, ports))} at {address} for the probe, found: {log}")
+        raise PortError(
+            f"Cannot open ports {', '.join(map(str, ports))} at {address} for the connectivity check: {log}"
+        )
 
 
 def close(*, run: Runner = _run) -> bool:
@@ -187,7 +189,7 @@ def request(targets: Sequence[Target], *, timeout: float, reply_s: float) -> lis
                 link.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
                 link.recv(1)
         except socket.timeout:
-            reason = f"it accepts connections, and does not answer within {reply_s:g} s"
+            reason = f"it accepts connections, but does not respond within {reply_s:g} s"
             return {**found, "state": "silent", "reason": reason}
         except OSError:
             pass  # it has closed the connection
@@ -212,9 +214,9 @@ def hanging(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, r
     if silent is None:
         return ""
     return (
-        f"Expected an answer of the chain's {silent['peer']} node at {silent['address']}:{silent['port']}, found that "
-        f"{silent['reason']}. A node would make no block for minutes after its start. Nothing was changed. Restart the "
-        f"{silent['peer']} node, and run again."
+        f"The chain's {silent['peer']} node at {silent['address']}:{silent['port']} is unresponsive: "
+        f"{silent['reason']}. A node that starts now would produce no blocks for minutes. Nothing was changed. "
+        f"Restart the {silent['peer']} node, and run the playbook again."
     )
 
 
@@ -255,6 +257,7 @@ def _try(target: Target, timeout: float, as_root: bool) -> dict[str, t.Any]:
         # Network ACLs of clouds, for example, let answers through to high ports only.
         ports = f"{root_port.PORTS.start} to {root_port.PORTS.stop - 1}"
         result["reason"] = (
-            f"no answer to source ports {ports}, which the members use during a handover; let them through"
+            f"connections from source ports {ports} get no answer, and the members use those ports during a handover; "
+            "allow them in the firewall"
         )
     return result

@@ -186,7 +186,7 @@ def collect(
 
 
 def _why(exc: Exception) -> str:
-    return exc.message if isinstance(exc, HaError) else f"an answer of another shape: {exc!r}"
+    return exc.message if isinstance(exc, HaError) else f"a response in an unexpected format: {exc!r}"
 
 
 def watch(
@@ -259,7 +259,7 @@ def _history(questions: Questions, height: int) -> dict[str, t.Any] | None:
     known = read_history(history_path(questions.unit)) if questions.unit else None
     history = extend(node, height, known, most=questions.compare, limit_s=_COMPARE_S) if height else None
     if history is None and height > 1:
-        raise HaError("this node computes the hash of a header in another way, so its blocks cannot be compared")
+        raise HaError("this node computes header hashes differently, so its blocks cannot be compared")
     return history.as_dict() if history else None
 
 

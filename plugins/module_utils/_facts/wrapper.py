@@ -213,19 +213,19 @@ def _obstacle(pid: int, main_pid: int, proc: str) -> tuple[str, str] | None:
     names = ", ".join(sorted({printable(_text(f"{proc}/{other}/comm"), 40) for other in beside}))
     if any((read_link(f"{proc}/{pid}/fd/{stream}") or "").startswith("pipe:") for stream in (1, 2)):
         return (
-            f"writes its log into a pipe{f' to {names}' if names else ''}, which breaks at a stop before the node has "
-            "written its store",
-            "remove the pipe from the script, let StandardOutput= of the unit say where the log goes, and restart the "
-            "sequencer",
+            f"writes its log into a pipe{f' to {names}' if names else ''}, which breaks during shutdown before the "
+            "node has flushed its block store",
+            "remove the pipe from the script, set the log destination with StandardOutput= in the unit, and restart "
+            "the sequencer",
         )
     roots = [
         (read_link(f"{proc}/{process}/ns/mnt"), read_link(f"{proc}/{process}/root")) for process in (pid, main_pid)
     ]
     if roots[0] != roots[1]:
         return (
-            "gives the node a file system of its own",
+            "runs the node in a separate mount namespace or root directory",
             "start the node with the file system of the host, and restart the sequencer",
         )
     if beside:
-        return f"also runs {names}", f"give {names} a unit of its own, and restart the sequencer"
+        return f"also runs {names}", f"move {names} to a separate unit, and restart the sequencer"
     return None

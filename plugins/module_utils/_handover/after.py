@@ -35,7 +35,7 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
     if not joined and not settings.leads:
         return {}  # the coordinator checks whether the chain goes on
     deadline = boot_clock() + settings.health
-    last_answer, first_height = "nothing seen yet", None
+    last_answer, first_height = "no response yet", None
     while True:
         try:
             height = int(machine.client.state()["height"])
@@ -60,8 +60,9 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
             state = f"unit {facts.get('ActiveState')} ({facts.get('SubState')})"
             return {
                 "healthy": False,
-                "problem": f"no block above {n} on {settings.member} within {settings.health:g} s: "
-                f"{last_answer}, {state}",
+                "problem": f"{settings.member} saw no block above height {n} within {settings.health:g} s: "
+                f"{last_answer}, "
+                f"{state}",
                 "log": [COLOUR.sub("", line)[:300] for line in log],
             }
         time.sleep(POLL)
@@ -95,7 +96,9 @@ def _next_block(machine: Machine, n: int, digest: str, height: int, raft: dict[s
             fields["hash_next"] = machine.client.block(n + 2)["parent"]
         if digest and next_block["parent"] != digest:
             fields["healthy"] = False
-            fields["problem"] = f"block {n + 1} has parent {next_block['parent']}, and block {n} had hash {digest}"
+            fields["problem"] = (
+                f"block {n + 1} has the parent hash {next_block['parent']}, but the hash of block {n} was {digest}"
+            )
         # Reports compare the pause with the intervals between the blocks before it.
         block_times.update({height: machine.client.block(height)["time_ns"] for height in range(max(1, n - 8), n)})
     except RpcError as exc:

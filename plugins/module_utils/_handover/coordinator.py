@@ -186,7 +186,7 @@ def _trouble(plan: p.Plan, state: State, peer: Peer) -> str:
 def _freeze(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
     unready = _unready(plan, state)
     if unready:
-        return _abort(state, f"not all members were ready any more: {unready}")
+        return _abort(state, f"not all members were still ready: {unready}")
     if plan.to == p.CLUSTER:
         return dataclasses.replace(state, phase=FREEZING), (*actions, p.Freeze())
     # Members leave the cluster right after a block: the next one is then a whole block time away.
@@ -214,7 +214,9 @@ def _choose_last_block(plan: p.Plan, state: State) -> Result:
     newest_held = state.own_height if plan.trust else max(state.own_height, *(peer.height for peer in state.peers))
     if newest_held < max(plan.floor, state.n) and not plan.trust:
         newest_made = max(plan.floor, state.n)
-        return _abort(state, f"block {newest_made} was made, and the newest that a member still holds is {newest_held}")
+        return _abort(
+            state, f"block {newest_made} was produced, but the newest block that a member still has is {newest_held}"
+        )
     state = dataclasses.replace(state, phase=AGREE, n=newest_held, ready=False)
     return _ask_all(plan, state, (p.Reach(newest_held, ""), p.Note("frozen", (("n", newest_held),))))
 
@@ -222,7 +224,9 @@ def _choose_last_block(plan: p.Plan, state: State) -> Result:
 def _frozen(plan: p.Plan, state: State, event: p.Frozen) -> Result:
     """Ask the joiners for the last block of the single sequencer, which has stopped."""
     if event.n < state.height:
-        return _abort(state, f"the sequencer stopped at height {event.n}, below {state.height} seen before")
+        return _abort(
+            state, f"the sequencer stopped at height {event.n}, although it had already reported height {state.height}"
+        )
     state = dataclasses.replace(state, phase=AGREE, n=event.n, hash=event.hash, ready=not plan.clients)
     hold_block: tuple[p.Action, ...] = (p.Reach(event.n, event.hash),) if plan.clients else ()
     note = p.Note("frozen", (("n", event.n), ("hash", event.hash)))
@@ -275,8 +279,8 @@ def _agree(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
         if plan.clients and not plan.trust and peer.client != state.client:
             participant_block, coordinator_block = peer.client or "no hash", state.client or "no hash"
             reason = (
-                f"the execution client of {peer.id} has {participant_block} at block {state.n}, "
-                f"that of {plan.me} {coordinator_block}"
+                f"the execution client of {peer.id} has {participant_block} at block {state.n}, but that of {plan.me} "
+                f"has {coordinator_block}"
             )
             return _abort(state, reason)
     stop_timers = (p.Timer("agree", None), p.Timer("grace", None))
@@ -323,21 +327,27 @@ def _ended(state: State, event: p.Done) -> Result:
         return state, ()
     state = _with(state, peer._replace(ended=True))
     if state.phase in BEFORE_THE_COMMIT and state.phase != COMMITTING:
-        return _abort(state, f"{event.member} was interrupted, and does again what it did before")
+        return _abort(state, f"{event.member} was interrupted and returned to its previous mode")
     return state, ()
 
 
 def _due(plan: p.Plan, state: State, timer: str) -> Result:
     if timer == "arm" and state.phase == LISTEN:
-        unready = _unready(plan, state) or f"{plan.coordinator} does not tell its height"
+        unready = _unready(plan, state) or f"{plan.coordinator} did not report its height"
         return _abort(state, f"not all members were ready within {plan.limits.arm:g} s: {unready}")
     if timer == "freeze" and state.phase == FREEZING:
         return _pause(plan, state, ())
     if timer == "grace" and state.phase in (PAUSING, AGREE):
         lost_members = [peer.id for peer in state.peers if not peer.connected]
-        return _abort(state, f"lost {', '.join(lost_members)} before the commit") if lost_members else (state, ())
+        return (
+            _abort(state, f"lost the connection to {', '.join(lost_members)} before the commit")
+            if lost_members
+            else (state, ())
+        )
     if timer == "agree" and state.phase in (PAUSING, AGREE):
-        return _abort(state, f"not everybody held the last block within {plan.limits.agree:g} s: {_away(plan, state)}")
+        return _abort(
+            state, f"not all members confirmed the last block within {plan.limits.agree:g} s: {_away(plan, state)}"
+        )
     return state, ()
 
 
@@ -354,13 +364,13 @@ def _away(plan: p.Plan, state: State) -> str:
     """Describe the state of each participant that was asked for block N and has not acknowledged it."""
     peers = [peer for peer in _asked(plan, state) if not peer.acked]
     peer_states = [f"{peer.id}: {peer.trouble or f'no answer, last at block {peer.height}'}" for peer in peers]
-    return "; ".join(peer_states) or "this host itself does not"
+    return "; ".join(peer_states) or f"{plan.me} itself did not confirm it"
 
 
 def _other_history(member: str, n: int, actual_hash: str, expected_hash: str) -> str:
     return (
-        f"{member} holds {actual_hash or 'no known hash'} at height {n}, the others {expected_hash}: "
-        "their histories differ"
+        f"{member} has {actual_hash or 'no known hash'} at height {n}, but the others have {expected_hash}: the chain "
+        "has forked"
     )
 
 

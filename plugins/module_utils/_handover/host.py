@@ -98,7 +98,7 @@ class Machine:
             height = int(self.client.state()["height"])
         except RpcError as exc:
             # A member without a leader does not answer, but can still leave its cluster.
-            return 0, follows, f"its node does not answer: {exc.message}" if self.settings.to == CLUSTER else ""
+            return 0, follows, f"its node does not respond: {exc.message}" if self.settings.to == CLUSTER else ""
         return max(height, self._logged), follows, ""
 
     def check(self) -> None:
@@ -107,14 +107,16 @@ class Machine:
         mode = self.mode()
         # On the way back a member may follow: it missed its cluster's start, or has fetched blocks that it lacked.
         allowed_modes = {settings.before, *(["follower"] if settings.to == SINGLE else [])}
-        problems = [] if mode in allowed_modes else [f"{settings.current} points at {mode}, expected {settings.before}"]
+        problems = (
+            [] if mode in allowed_modes else [f"{settings.current} points at {mode} instead of {settings.before}"]
+        )
         for needed_mode in {settings.before, settings.after, *(["follower"] if settings.to == SINGLE else [])}:
             problems += [
                 f"{path} is missing" for path in missing_files(settings.config_dir, settings.unit, needed_mode)
             ]
         unfinished_copies = ", ".join(sorted(unfinished(settings.state)))
         problems += (
-            [f"the copy to {unfinished_copies} was begun and never proven equal; finish that copy first"]
+            [f"the copy to {unfinished_copies} was started but never verified; finish that copy first"]
             if unfinished_copies
             else []
         )
@@ -137,7 +139,7 @@ class Machine:
                 self.marks.setdefault("intake_closed", boot_clock())
         except HaError as exc:
             if settings.intake_required:
-                return Failed(f"the intake could not be closed: {exc.message}")
+                return Failed(f"the client ports (evnode_intake_ports) could not be closed: {exc.message}")
             self.journal("intake_open", {"reason": exc.message})
             return IntakeClosed()
         if not settings.leads:
@@ -156,7 +158,7 @@ class Machine:
         # A cluster that makes no blocks accepts no transactions either, and a lazy chain had none to put into a block.
         if (settings.to == SINGLE or settings.lazy) and not token.is_set():
             return IntakeClosed()
-        return Failed(f"no new blocks after the intake was closed; last height {scraped_height}")
+        return Failed(f"no new blocks after the client ports were closed; last height {scraped_height}")
 
     # -- the single sequencer's last block
 
@@ -174,14 +176,16 @@ class Machine:
         seen_hashes: dict[int, str] = {}
         block = self._await_block(seen_hashes, limit, token)
         if token.is_set():
-            return Failed("called off before the freeze")
+            return Failed("aborted before the sequencer was stopped")
         if not block:
             return Failed(f"no new block within {limit:g} s; last seen height {max(seen_hashes, default=0)}")
         self.marks["block"] = boot_clock()
         self._logs_blocks = logs_blocks or produced(self.unit.log()) > 0
         missing = missing_files(self.settings.config_dir, self.settings.unit, "follower")
         if missing and not self._logs_blocks:
-            return Failed(f"{', '.join(missing)} is missing, with which the last block is read; run the config stage")
+            return Failed(
+                f"the last block cannot be read because {', '.join(missing)} is missing; run the config stage"
+            )
         self._raise_fence()
         # The joiners can stop while this host still proves its stop: ``commit`` waits for the result of ``_stopping``.
         self._stopping = concurrent.futures.ThreadPoolExecutor(1, "stop").submit(self.unit.stop_proven)
@@ -209,7 +213,9 @@ class Machine:
             return Failed(trouble)
         n, digest = self._stored_block()
         if n < newest:
-            return Failed(f"the store of {self.settings.service} ends at block {n}, its RPC had shown {newest}")
+            return Failed(
+                f"the block store of {self.settings.service} ends at block {n}, but its RPC had reported block {newest}"
+            )
         return Frozen(n, digest)
 
     def _stored_block(self) -> tuple[int, str]:
@@ -234,7 +240,7 @@ class Machine:
                 last_answer = exc.message
             time.sleep(POLL)
         else:
-            raise HostError(f"{settings.service} did not tell the last block in its store: {last_answer}")
+            raise HostError(f"{settings.service} did not report the last block in its block store: {last_answer}")
         self._raise_fence()
         if trouble := self.unit.stop_proven():
             raise HostError(trouble)
@@ -343,18 +349,18 @@ class Machine:
                 height, head = int(self.client.state()["height"]), self.client.p2p_head()
                 last_answer = f"height {height}, header {head['height']}"
                 if height > n or head["height"] > n:
-                    raise HostError(f"its node is at {last_answer}, above block {n}, the last one")
+                    raise HostError(f"its node is at {last_answer}, which is beyond the last block, {n}")
                 if height == n and head["height"] == n:
                     block_hash = str(head["hash"] or "")
                     if digest and block_hash != digest:
-                        raise HostError(f"its node holds block {n} with hash {block_hash}, expected {digest}")
+                        raise HostError(f"its node has block {n} with hash {block_hash} instead of {digest}")
                     return block_hash
             except RpcError as exc:
                 last_answer = exc.message
             if boot_clock() >= deadline:
                 raise HostError(f"its node did not reach block {n} within {limit:g} s: {last_answer}")
             time.sleep(POLL / 4)
-        raise HostError("called off")
+        raise HostError("aborted")
 
     def _client_block(self, n: int) -> str:
         """Return the hash of the execution client's block ``n``, or an empty string without a client.
@@ -370,9 +376,9 @@ class Machine:
             newest = client.block(None)
             block = newest if newest["height"] == n else client.block(n)
         except ExecutionError as exc:
-            raise HostError(f"its execution client does not tell block {n}: {exc.message}") from exc
+            raise HostError(f"its execution client did not return block {n}: {exc.message}") from exc
         if newest["height"] != n and self.settings.to == CLUSTER:
-            raise HostError(f"its execution client is at block {newest['height']}, its node stopped at {n}")
+            raise HostError(f"its execution client is at block {newest['height']}, but its node stopped at {n}")
         return str(block["hash"])
 
     # -- the commit
@@ -383,11 +389,11 @@ class Machine:
         try:
             trouble = self._stop_trouble() if settings.to == CLUSTER else ""
             if not trouble and not os.path.exists(settings.fence):
-                trouble = f"{settings.fence} is gone: somebody lifted the fence"
+                trouble = f"the fence file {settings.fence} was removed during the handover"
             mode = self.mode()
             expected_mode = "single" if settings.to == CLUSTER else "follower"
             if not trouble and mode != expected_mode:
-                trouble = f"{settings.current} points at {mode}, expected {expected_mode}"
+                trouble = f"{settings.current} points at {mode} instead of {expected_mode}"
             if trouble := trouble or self.unit.stopped_trouble():
                 return Failed(trouble)
             record.write(settings, record.COMMITTED, n, digest)
@@ -517,7 +523,9 @@ class Machine:
             except RpcError as exc:
                 last_answer = exc.message
             time.sleep(POLL * 5)
-        raise HostError(f"the cluster goes on from block {n} with hash {digest}, and its node holds {last_answer}")
+        raise HostError(
+            f"the cluster continues from block {n} with hash {digest}, but this member's node has {last_answer}"
+        )
 
     def back(self) -> Returned:
         """Return the node to its mode from before the handover, and start it."""
@@ -557,8 +565,8 @@ class Machine:
             if waited >= settings.limits.agree or (waited >= CATCH_UP and election.listening(other_addresses) < quorum):
                 self.journal("behind", {"height": stored, "expected": height})
                 return (
-                    f"{settings.member} went back into its cluster with its store at block {stored}, although block "
-                    f"{height} was made: see that it gets the missing blocks before it leads"
+                    f"{settings.member} rejoined the cluster with its block store at block {stored}, although block "
+                    f"{height} was produced: make sure that it catches up before it becomes the leader"
                 )
             time.sleep(POLL)
         return ""

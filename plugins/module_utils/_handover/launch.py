@@ -141,10 +141,14 @@ def follow(settings: Settings, *, clock: Clock = SYSTEM_CLOCK, run: Runner = _ru
         return dict(result.last)
     mode = _files.read_link(settings.current)
     log = " / ".join(dict.fromkeys(systemd.unit_log(settings.own_unit, lines=5, run=run))) or "nothing"
-    unit_state = f"its mode is {mode}, {settings.own_unit} says: {log}"
+    unit_state = f"its mode is {mode}, and {settings.own_unit} logged: {log}"
     receipt_fields = result.last or {"run": settings.run, "member": settings.member, "parts": {}, "reason": ""}
     if result.last or mode == settings.after != "follower":
         # The mode link shows the commit, even without a receipt.
-        problem = f"it did not tell whether the chain goes on; {unit_state}"
+        problem = f"it did not report whether block production continues; {unit_state}"
         return {"outcome": "committed", **receipt_fields, "healthy": False, "problem": problem}
-    return {**receipt_fields, "outcome": "waiting", "reason": f"it has not heard how the handover ended; {unit_state}"}
+    return {
+        **receipt_fields,
+        "outcome": "waiting",
+        "reason": f"it has not received the outcome of the handover; {unit_state}",
+    }

@@ -46,7 +46,7 @@ class Channel:
     def pack(self, message: dict[str, t.Any]) -> bytes:
         body = json.dumps(message, separators=(",", ":")).encode()
         if len(body) > MAX_FRAME:
-            raise MessageError(f"a message of {len(body)} bytes is longer than {MAX_FRAME}")
+            raise MessageError(f"a message of {len(body)} bytes exceeds the limit of {MAX_FRAME}")
         tag = _tag(self._send_key, self._sent, body)
         self._sent += 1
         return _HEAD.pack(len(body)) + body + tag
@@ -58,13 +58,13 @@ class Channel:
         while len(self._buffer) >= _HEAD.size:
             (length,) = _HEAD.unpack_from(self._buffer)
             if length > MAX_FRAME:
-                raise MessageError(f"a frame claims {length} bytes, more than {MAX_FRAME}")
+                raise MessageError(f"a frame announces {length} bytes, more than the limit of {MAX_FRAME}")
             end = _HEAD.size + length + TAG
             if len(self._buffer) < end:
                 break
             body, tag = self._buffer[_HEAD.size : end - TAG], self._buffer[end - TAG : end]
             if not hmac.compare_digest(tag, _tag(self._receive_key, self._received, body)):
-                raise MessageError(f"frame {self._received} is not authentic")
+                raise MessageError(f"frame {self._received} failed authentication")
             self._received += 1
             self._buffer = self._buffer[end:]
             messages.append(_object(body))
@@ -80,26 +80,26 @@ def hello(key: bytes, run: str, member: str, nonce: bytes) -> bytes:
 def read_hello(key: bytes, run: str, data: bytes) -> tuple[str, bytes, int] | None:
     """Return the member, its nonce and the opening's length in bytes, or None if ``data`` is incomplete."""
     if not (data.startswith(_MAGIC) or _MAGIC.startswith(data)):
-        raise MessageError("the peer does not speak the protocol of a handover")
+        raise MessageError("the peer does not speak the handover protocol")
     offset = len(_MAGIC)
     if len(data) < offset + _HEAD.size:
         return None
     (length,) = _HEAD.unpack_from(data, offset)
     if length > 1024:
-        raise MessageError(f"an opening claims {length} bytes")
+        raise MessageError(f"a handshake announces an invalid length of {length} bytes")
     offset += _HEAD.size
     if len(data) < offset + length + TAG:
         return None
     body, tag = data[offset : offset + length], data[offset + length : offset + length + TAG]
     if not hmac.compare_digest(tag, _mac(key, b"hello", body)):
-        raise MessageError("the peer has another key")
+        raise MessageError("the peer uses a different handover key")
     opening = _object(body)
     try:
         member, nonce = str(opening["member"]), bytes.fromhex(opening["nonce"])
     except (KeyError, TypeError, ValueError) as exc:
-        raise MessageError("an opening lacks its name or its nonce") from exc
+        raise MessageError("a handshake lacks the member name or the nonce") from exc
     if opening.get("run") != run or len(nonce) != NONCE:
-        raise MessageError(f"{member} belongs to run {opening.get('run')}, this handover to {run}")
+        raise MessageError(f"{member} belongs to run {opening.get('run')}, but this handover belongs to run {run}")
     return member, nonce, offset + length + TAG
 
 
@@ -118,7 +118,7 @@ def read_welcome(key: bytes, run: str, member: str, participant_nonce: bytes, da
     if not hmac.compare_digest(
         tag, _mac(key, b"welcome", run.encode(), member.encode(), participant_nonce, coordinator_nonce)
     ):
-        raise MessageError("the coordinator's port answered without the key of this run")
+        raise MessageError("the process on the coordinator's port does not have the handover key of this run")
     return coordinator_nonce, NONCE + TAG
 
 
@@ -154,13 +154,13 @@ def decode(raw: dict[str, t.Any], *, member: str) -> Told | Report | Ack | Nack 
         if kind == "done":
             return Done(member)
     except (KeyError, TypeError, ValueError) as exc:
-        raise MessageError(f"a message of type {kind} lacks a field or has a wrong one: {exc}") from exc
+        raise MessageError(f"a message of type {kind} has a missing or invalid field: {exc}") from exc
     raise MessageError(f"a message has the unknown type {kind}")
 
 
 def _height(value: t.Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= MAX_HEIGHT:
-        raise ValueError("a height is no number, or out of range")
+        raise ValueError("a height is not a number, or is out of range")
     return value
 
 
@@ -168,7 +168,7 @@ def _object(body: bytes) -> dict[str, t.Any]:
     try:
         parsed = json.loads(body)
     except (ValueError, RecursionError) as exc:
-        raise MessageError("a frame is not JSON, or too deep") from exc
+        raise MessageError("a frame is not JSON, or is nested too deeply") from exc
     if not isinstance(parsed, dict):
         raise MessageError("a frame is not a JSON object")
     return parsed

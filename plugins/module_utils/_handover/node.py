@@ -75,8 +75,9 @@ class NodeUnit:
         for address in addresses:
             for listener in [] if _is_free(address) else _listeners(address):
                 return (
-                    f"{address} is taken by {listener}; stop it there, or let it use another port. For a new cluster "
-                    "evnode_raft_port can be another port, which is free on all members together with the next one"
+                    f"{address} is in use by {listener}; stop that process, or move it to another port. For a new "
+                    "cluster, you can instead set evnode_raft_port to another port. That port and the next one must "
+                    "be free on all members"
                 )
         return ""
 
@@ -85,14 +86,17 @@ class NodeUnit:
         settings = self.settings
         properties = systemd.show(settings.service, ["EnvironmentFiles", "NeedDaemonReload", "LoadState"], run=self.run)
         if properties.get("LoadState") != "loaded":
-            return f"{settings.service} is {properties.get('LoadState', 'unknown')} to systemd"
+            return f"systemd reports {settings.service} as {properties.get('LoadState', 'unknown')}"
         if properties.get("NeedDaemonReload") == "yes":
-            return f"{settings.service} changed on disk and systemd has not read it again; run systemctl daemon-reload"
+            return f"{settings.service} changed on disk and systemd has not reloaded it; run systemctl daemon-reload"
         if os.path.join(settings.current, "args.env") not in properties.get("EnvironmentFiles", ""):
             return f"{settings.service} does not read {settings.current}/args.env; install the member's unit first"
         text = self.run(["systemctl", "cat", "--", settings.service]).stdout
         if f"ConditionPathExists=!{settings.fence}" not in text:
-            return f"{settings.service} has no ConditionPathExists=!{settings.fence}: it could be started by hand"
+            return (
+                f"{settings.service} has no ConditionPathExists=!{settings.fence}, so the fence would not prevent a "
+                "manual start"
+            )
         return ""
 
     def start(self) -> None:
@@ -144,8 +148,9 @@ class NodeUnit:
         # After an unclean exit the log has to show a clean stop. Its last line may come after the process has ended.
         if not clean and not self.await_halted():
             return (
-                f"{self.settings.service} stopped with result {facts.get('Result')}, exit code "
-                f"{facts.get('ExecMainStatus')} and without '{HALTED}' in its log: its store may lack its last writes"
+                f"{self.settings.service} stopped with result {facts.get('Result')} and exit code "
+                f"{facts.get('ExecMainStatus')}, and did not log '{HALTED}': its last writes may be missing from the "
+                "block store"
             )
         trouble = self.stopped_trouble(facts)
         self.marks["proven"] = boot_clock()
@@ -155,10 +160,16 @@ class NodeUnit:
         """Return what still runs, the unit or a process that has the store open, or an empty string."""
         facts = facts or self.facts()
         if facts.get("ActiveState") not in STOPPED or facts.get("MainPID", "0") != "0":
-            return f"{self.settings.service} is {facts.get('ActiveState')} ({facts.get('SubState')}), expected stopped"
+            return (
+                f"{self.settings.service} should be stopped, but is {facts.get('ActiveState')} "
+                f"({facts.get('SubState')})"
+            )
         processes = holders(self.settings.store_paths)
         if processes:
-            return f"the store below {', '.join(self.settings.store_paths)} is still held by {', '.join(processes)}"
+            return (
+                f"the block store in {', '.join(self.settings.store_paths)} is still held open by "
+                f"{', '.join(processes)}"
+            )
         return ""
 
 

@@ -86,7 +86,9 @@ def _begun(plan: p.Plan, state: State, event: p.Begin) -> Result:
         return dataclasses.replace(state, phase=HOLDING), ()
     if event.before and plan.to == p.SINGLE:
         # The cluster may have made blocks with this member since, so it takes no further part in this handover.
-        return _return(state, "its host or its process was interrupted before it had promised anything", ())
+        return _return(
+            state, "its host or its handover process was interrupted before it had confirmed the last block", ()
+        )
     if event.before:
         # It may have acknowledged block N before the interruption, so it waits for the outcome without limit.
         return state, ()
@@ -122,10 +124,15 @@ def _ack(plan: p.Plan, state: State) -> tuple[p.Action, ...]:
 
 def _due(plan: p.Plan, state: State, timer: str) -> Result:
     if timer == "silence" and _may_refuse(plan, state) and not state.connected:
-        return _return(state, f"no word of {plan.coordinator} for {plan.limits.silence:g} s, and nothing promised", ())
+        return _return(
+            state,
+            f"no contact with {plan.coordinator} for {plan.limits.silence:g} s, before this member had confirmed the "
+            "last block",
+            (),
+        )
     if timer == "arm" and state.phase == READY:
-        how = "connected, never asked to stop" if state.connected else f"not connected to {plan.coordinator}"
-        return _return(state, f"nothing happened within {plan.limits.arm + plan.limits.freeze:g} s: {how}", ())
+        how = "connected, but never asked to stop" if state.connected else f"not connected to {plan.coordinator}"
+        return _return(state, f"the handover timed out after {plan.limits.arm + plan.limits.freeze:g} s: {how}", ())
     return state, ()
 
 

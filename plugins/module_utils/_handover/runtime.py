@@ -140,8 +140,8 @@ class _Runtime:
             except OSError as exc:
                 if begin.before:
                     raise  # others wait for the outcome, so systemd has to start the process again
-                port = f"port {self._address[1]} of {self.plan.me}, through which the members talk"
-                trouble = trouble or f"{port}, cannot be opened: {exc.strerror}; end what listens there"
+                port = f"the handover port {self._address[1]} of {self.plan.me}"
+                trouble = trouble or f"{port} cannot be opened: {exc.strerror}; stop the process that listens on it"
             self.deliver(begin)
             if trouble:
                 self.deliver(p.Failed(trouble))
@@ -313,8 +313,8 @@ class CoordinatorRuntime(_Runtime):
         is_member = source in self._strangers
         if not is_member or port >= root_port.PORTS.stop or self._strangers[source] >= MAX_STRANGERS:
             if is_member:
-                limit = f"expected a source port below {root_port.PORTS.stop} and at most {MAX_STRANGERS} connections"
-                self._note_stranger(f"{limit} from {address}, found port {port}")
+                limit = f"a source port below {root_port.PORTS.stop} and at most {MAX_STRANGERS} connections"
+                self._note_stranger(f"rejected a connection from {address}, port {port}: a member needs {limit}")
             writer.close()
             return
         self._strangers[source] += 1
@@ -348,14 +348,14 @@ class CoordinatorRuntime(_Runtime):
         while True:
             chunk = await reader.read(4096)
             if not chunk:
-                raise MessageError("the peer closed before it named itself")
+                raise MessageError("the peer closed the connection before it identified itself")
             data += chunk
             opening = messages.read_hello(self._key, self._run, data)
             if opening:
                 break
         member, participant_nonce, hello_size = opening
         if member not in self.plan.participants:
-            raise MessageError(f"{member} takes no part in this handover")
+            raise MessageError(f"{member} is not a participant in this handover")
         coordinator_nonce = secrets.token_bytes(messages.NONCE)
         writer.write(messages.welcome(self._key, self._run, member, participant_nonce, coordinator_nonce))
         channel = messages.channel(

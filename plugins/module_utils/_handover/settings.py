@@ -190,6 +190,6 @@ def busy(state: str) -> str:
     if remaining <= 0 or (receipt.get("run") == handover.run and receipt.get("final")):
         return ""
     return (
-        f"the handover of run {handover.run} is under way on this host; it ends within {remaining:.0f} s, "
-        "run again then"
+        f"the handover of run {handover.run} is in progress on this host and ends within {remaining:.0f} s; run the "
+        "playbook again after that"
     )

@@ -67,9 +67,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
     mode = os.path.join(member.config_dir, member.unit, "raft")
     saved_arguments = _files.read_bytes(os.path.join(mode, "args.env"))
     if saved_arguments is None:
-        raise ApartError(
-            f"Expected the configuration of the Raft mode in {mode}, found none; run the stage config first"
-        )
+        raise ApartError(f"The configuration for Raft mode is missing from {mode}. Run the config stage first")
     node = member.profile
     variables = {name: value for name, _equals, value in (item.partition("=") for item in member.environment)}
     arguments = read_arguments_file(saved_arguments.decode("utf-8", "surrogateescape"))
@@ -105,8 +103,8 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
         log_excerpt = essence(written_to(log).decode("utf-8", "replace").splitlines())
     if not waited.last[0]:
         raise ApartError(
-            f"Expected {node['binary']} to write the membership into its Raft log within {_LONGEST:g} s, found "
-            f"none after {waited.elapsed:.1f} s: {log_excerpt}"
+            f"{node['binary']} had not written the membership into its Raft log after {waited.elapsed:.1f} s (timeout: "
+            f"{_LONGEST:g} s): {log_excerpt}"
         )
 
 

@@ -46,7 +46,10 @@ def lift(unit: str, config_dir: str, run_dir: str, *, run: Runner = _run) -> lis
     if not os.path.exists(fence):
         return []
     if systemd.active_state(handover_unit(unit), run=run) not in ("inactive", "failed"):
-        raise FenceError(f"{fence} keeps {unit}.service stopped during a handover; run again after it")
+        raise FenceError(
+            f"The fence {fence} keeps {unit}.service stopped during a handover. Run the playbook again when the "
+            "handover has ended"
+        )
     files.fsync_dir(os.path.join(config_dir, unit))
     files.remove_files([fence])
     open_intake(intake_table(unit), run=run)

@@ -40,8 +40,8 @@ def unfinished(state_dir: str) -> list[str]:
         return sorted(json.loads(read_bytes(marker_path(state_dir)) or b"[]"))
     except (ValueError, TypeError):
         raise HalfCopyError(
-            f"Expected names of half copied directories in {marker_path(state_dir)}, found something else; remove it, "
-            "and copy the store again"
+            f"{marker_path(state_dir)} is damaged: it should list the directories whose copy is incomplete. Remove "
+            "it, and copy the block store again"
         ) from None
 
 

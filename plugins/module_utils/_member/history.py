@@ -175,7 +175,7 @@ class HistoryRecord:
         try:
             write_atomic(self._path, json.dumps(self.history.as_dict()).encode(), mode=0o600)
         except (FileError, OSError) as exc:
-            return f"Which blocks were compared is not recorded: {exc}"
+            return f"Could not record which blocks were compared: {exc}"
         self._written = self.history
         return ""
 

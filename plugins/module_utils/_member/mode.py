@@ -55,11 +55,11 @@ def current(config_dir: str, unit: str) -> str:
     target = read_link(link)
     if target is None:
         if os.path.lexists(link):
-            raise ModeError(f"{link} should be a symbolic link, and is a file or directory; move it away")
+            raise ModeError(f"{link} must be a symbolic link, but is a file or directory. Move it away")
         return ABSENT
     name = os.path.basename(target.rstrip("/"))
     if name not in MODES:
-        raise ModeError(f"{link} points at {target}, expected one of {', '.join(MODES)}; remove the link")
+        raise ModeError(f"{link} points at {target}, which is not one of the modes {', '.join(MODES)}. Remove the link")
     return name
 
 
@@ -112,22 +112,22 @@ def switch(
         log, reader = os.path.join(raft_dir, LOG), owner or Account(os.geteuid(), os.getegid())
         if as_account(reader, lambda: last_index(log)) == 0:
             raise ModeError(
-                f"mode raft of {unit} needs the membership that sealing writes into {raft_dir}, found no Raft log "
-                "there. If a rollback was begun and broken off, finish it: run rollback again"
+                f"Cannot switch {unit} to mode raft: {raft_dir} has no Raft log with the membership, which sealing "
+                "writes. If a rollback was interrupted, run rollback again to finish it"
             )
     if state_dir is not None and mode not in (ABSENT, "single"):
         unit_state_dir = os.path.join(state_dir, unit)
         half = unfinished(unit_state_dir)
         if half:
             raise ModeError(
-                f"mode {mode} of {unit} would run on {', '.join(sorted(half))}, whose copy was begun and never proven "
-                f"equal; finish the copy, or empty that directory and remove {marker_path(unit_state_dir)}"
+                f"Cannot switch {unit} to mode {mode}: the copy to {', '.join(sorted(half))} was started but never "
+                f"verified. Finish the copy, or empty that directory and remove {marker_path(unit_state_dir)}"
             )
     if mode != ABSENT:
         missing = missing_files(config_dir, unit, mode)
         if missing:
             raise ModeError(
-                f"mode {mode} of {unit} needs {' and '.join(missing)}, found no such file; run the config stage first"
+                f"Cannot switch {unit} to mode {mode} without {' and '.join(missing)}. Run the config stage first"
             )
     change = Change(before != mode, before, mode)
     if check or not change.changed:
@@ -155,10 +155,10 @@ def restart_reason(
     started = now() - (time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6)
     for path in (os.path.join(config_dir, unit, mode, name) for name in MODE_FILES):
         if os.stat(path).st_mtime > started:
-            return f"{path} changed since the start"
+            return f"{path} changed since the node started"
     if is_replaced(facts.get("MainPID") or 0):
-        return "its program was replaced since the start"
+        return "its binary was replaced since the node started"
     # The link's own modification time is that of the last switch.
     if os.lstat(link_path(config_dir, unit)).st_mtime > started:
-        return "the mode was switched since the start"
+        return "the mode was switched since the node started"
     return ""

@@ -68,7 +68,7 @@ def sequencer_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
     is_writable = as_account(rights_for(yaml, account), lambda: os.access(folder, os.W_OK | os.X_OK))
     refused = None
     if os.path.isdir(folder) and not is_writable:
-        remedy = f"give {folder} to the service user with chown; the node can go on"
+        remedy = f"chown {folder} to the service account; the node can keep running"
         refused = Refusal(f"that {named(account)} can replace {yaml}", f"that it cannot write to {folder}", remedy)
     return [refusal for refusal in (refused, dir_refusal(account, raft_dir)) if refusal]
 
@@ -79,10 +79,10 @@ def program_refusal(program: str) -> Refusal | None:
     weakness = exposure(folder, None)
     if weakness is None:
         return None
-    remedy = f"copy the sequencer's program to {program} on this host yourself"
+    remedy = f"copy the sequencer's binary to {program} on this host yourself"
     if not weakness.remedy.startswith("chown"):  # a login user's home is not to become root's
         remedy = f"run {weakness.remedy}, or {remedy}"
-    return Refusal(f"that only root can put a program into {folder}", f"that {weakness.reason}", remedy)
+    return Refusal(f"that only root can install a binary in {folder}", f"that {weakness.reason}", remedy)
 
 
 def _is_below(path: str, folder: str) -> bool:
@@ -102,7 +102,7 @@ def _foreign_files(home: str, account: Account) -> Refusal | None:
                 # The home itself may be an empty directory of root, such as a mount point.
                 if owner != account.uid and entry.path != path:
                     count += 1
-                    shown = f"{os.path.relpath(entry.path, path)} of user {owner}"
+                    shown = f"{os.path.relpath(entry.path, path)} owned by user {owner}"
                     first += [shown] if count <= _SHOWN else []
                 if time.monotonic() > end:
                     break
@@ -114,7 +114,7 @@ def _foreign_files(home: str, account: Account) -> Refusal | None:
     return Refusal(
         f"everything in {home} to belong to {named(account)}",
         ", ".join(first) + (f" and {count - _SHOWN} more" if count > _SHOWN else ""),
-        f"give all of {home} to the service user with chown -R, or move it away",
+        f"run chown -R to give {home} to the service account, or move it away",
     )
 
 
@@ -131,9 +131,11 @@ def _secret_refusal(path: str, account: Account, *, is_shared: bool) -> Refusal 
         is_shared and not mode & stat.S_IRWXO and as_account(account, lambda: os.access(path, os.R_OK))
     ):
         return None
-    remedy = "find out who needs it, then move it away, or give it to the service user with chown"
+    remedy = "find out what uses the file, then move it away or chown it to the service account"
     if is_shared:
-        remedy = "let the service user read it by its group, and others not (chmod o=)"
+        remedy = "make it readable for the service account's group, and remove access for others (chmod o=)"
     return Refusal(
-        f"nothing at {path}, or a file of {named(account)}", f"one of user {status.st_uid}, mode {mode:04o}", remedy
+        f"nothing at {path}, or a file owned by {named(account)}",
+        f"one owned by user {status.st_uid}, mode {mode:04o}",
+        remedy,
     )

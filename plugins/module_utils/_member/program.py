@@ -118,8 +118,8 @@ def _rights(program: str, service: Account) -> Account:
     status = os.lstat(exposure.exposed_path)
     if status.st_uid == 0:
         raise ProgramError(
-            f"Expected one account alone to be able to replace {program}, found that {exposure.reason}. Run "
-            f"'{exposure.remedy}' on this host, and try again"
+            f"More than one account can replace {program}: {exposure.reason}. Run '{exposure.remedy}' on this host, "
+            "and try again"
         )
     return Account(status.st_uid, status.st_gid)
 
@@ -135,7 +135,9 @@ def _forget_old(path: str) -> None:
 
 def _swap(path: str, sha256: str) -> None:
     if sha256_file(path + _NEXT) != sha256:
-        raise ProgramError(f"Expected the new program in {path}{_NEXT}, found another file: somebody has replaced it")
+        raise ProgramError(
+            f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged"
+        )
     _forget_old(path)  # backups of interrupted upgrades
     before = _before(path, sha256)
     try:

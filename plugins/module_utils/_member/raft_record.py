@@ -57,7 +57,7 @@ class RaftRecord:
         try:
             write_atomic(self._path, json.dumps(record, sort_keys=True).encode(), mode=0o600)
         except (FileError, OSError) as exc:
-            return f"The highest indexes of the Raft logs are not recorded: {exc}"
+            return f"Could not record the highest indexes of the Raft logs: {exc}"
         self._written = dict(self._members)
         return ""
 

@@ -34,22 +34,22 @@ def require_ready(member: Member, *, run: Runner = _run) -> None:
     obstacles = list(_obstacles(member, run))
     if obstacles:
         raise NotReadyError(
-            f"{member.name} was not restarted, because its node could not start: {'; '.join(obstacles)}"
+            f"{member.name} was not restarted, because its node would fail to start: {'; '.join(obstacles)}"
         )
 
 
 def _obstacles(member: Member, run: Runner) -> Iterator[str]:
     node, owner = member.profile, service_account(member.profile, run=run)
     for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
-        yield f"expected {path}, found none. Run the plain command, which restores it"
+        yield f"{path} is missing. Run the playbook again without tags to restore it"
     files = {
-        "the program": (node["binary"], os.X_OK),
+        "the binary": (node["binary"], os.X_OK),
         "the signing key": ((node.get("signer") or {}).get("path"), os.R_OK),
         "the passphrase": (node.get("passphrase_file"), os.R_OK),
         "the JWT secret": (node.get("jwt_file"), os.R_OK),
         "the genesis": (f"{node['home']}/config/genesis.json", os.R_OK),
         "the node key": (f"{node['home']}/config/node_key.json", os.R_OK),
-        "the store": (location(str(node["db_path"])), os.R_OK | os.W_OK | os.X_OK),
+        "the block store": (location(str(node["db_path"])), os.R_OK | os.W_OK | os.X_OK),
         "the Raft directory": (member.raft_dir, os.R_OK | os.W_OK | os.X_OK),
     }
     checked = {name: (str(path), right) for name, (path, right) in files.items() if path}
@@ -60,15 +60,18 @@ def _obstacles(member: Member, run: Runner) -> Iterator[str]:
     for name in as_account(owner, refused):
         path, right = checked[name]
         if not os.path.lexists(path):
-            yield f"expected {name} at {path}, found none. Restore it, or set this member up anew with evnode_wiped"
+            yield f"{name} is missing at {path}. Restore it, or rebuild this member with evnode_wiped"
         elif right & os.X_OK:
-            yield f"expected that {named(owner)} can use {name} at {path}. Give it to that account with chown -R"
+            yield f"{named(owner)} cannot access {name} at {path}. Give it to that account with chown -R"
         else:
             remedy = f"Run chown {node['user']}:{node['group']} {path}"
-            yield f"expected that {named(owner)} can read {name} at {path}. {remedy}"
+            yield f"{named(owner)} cannot read {name} at {path}. {remedy}"
     address, addresses = ipaddress.ip_address(member.me["address"]), _addresses(run)
     if addresses and address not in addresses:
-        yield f"expected the address {address} of {member.name} on this host. Correct the inventory, or the host"
+        yield (
+            f"this host does not have the address {address} of {member.name}. Correct the inventory or the host's "
+            "network configuration"
+        )
 
 
 def _addresses(run: Runner) -> list[ipaddress.IPv4Address | ipaddress.IPv6Address]:

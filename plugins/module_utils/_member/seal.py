@@ -52,13 +52,13 @@ def sealed_state(state_dir: str, unit: str, raft_dir: str) -> Sealed:
     except (ValueError, KeyError, TypeError):
         return Sealed(False, f"{path} is not readable; seal {raft_dir} again")
     if record.get("raft_dir") != raft_dir:
-        return Sealed(False, f"{path} speaks of {record.get('raft_dir')}, not of {raft_dir}; seal it again")
+        return Sealed(False, f"{path} is the seal of {record.get('raft_dir')}, not of {raft_dir}; seal it again")
     try:
         fingerprints = as_account.as_account(owner, lambda: _fingerprints(raft_dir))
     except (OSError, HaError) as exc:
         return Sealed(False, f"{raft_dir} cannot be read: {exc}; seal it again")
     if not files or files != fingerprints:
-        return Sealed(False, f"{raft_dir} is not what sealing left there; seal it again")
+        return Sealed(False, f"{raft_dir} has changed since it was sealed; seal it again")
     return Sealed(True, "")
 
 
@@ -69,7 +69,9 @@ def newest_block(state_dir: str, unit: str) -> int:
         record = json.loads(_files.read_bytes(path) or b"")
         owner, log = as_account.Account(*record["owner"]), os.path.join(record["raft_dir"], LOG)
     except (ValueError, KeyError, TypeError) as exc:
-        raise SealError(f"{path}, which tells where this member's Raft log is, is missing or not readable") from exc
+        raise SealError(
+            f"{path}, which records the location of this member's Raft log, is missing or not readable"
+        ) from exc
     return as_account.as_account(owner, lambda: raft_store.newest_block(log))
 
 
@@ -77,8 +79,8 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, Sealed]:
     """Seal the directory unless it is sealed; return whether anything changed and the state."""
     if current(member.config_dir, member.unit) == "raft":
         raise SealError(
-            f"{member.config_dir}/{member.unit}/current points at raft: this member belongs to a cluster, and is not "
-            "sealed again"
+            f"{member.config_dir}/{member.unit}/current points at raft: this member already belongs to a cluster and "
+            "cannot be sealed again"
         )
     before = sealed_state(member.state_dir, member.unit, member.raft_dir)
     if before.ok:
@@ -86,8 +88,8 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, Sealed]:
     account = service_account(member.profile, may_be_missing=check)
     if as_account.as_account(account, lambda: holds_blocks(member.raft_dir)):
         raise SealError(
-            f"Expected an empty directory at {member.raft_dir}, found the Raft log of a cluster; find out whose it is, "
-            "then move it away"
+            f"{member.raft_dir} must be empty, but contains the Raft log of a cluster. Find out which cluster it "
+            "belongs to, then move it away"
         )
     if check:
         return True, before
@@ -118,12 +120,12 @@ def wipe(folder: str, account: as_account.Account) -> bool:
 def raft_dir_trouble(folder: str) -> str:
     """Return why a directory must not be emptied: it may not be a Raft directory. Empty if it is one."""
     if not os.path.isabs(folder) or os.path.realpath(folder).count("/") < 2:
-        return f"expected an absolute path two directories deep at least as Raft directory, found {folder!r}"
+        return f"the Raft directory must be an absolute path at least two levels deep, but is {folder!r}"
     if os.path.isdir(folder):
         foreign = sorted(set(os.listdir(folder)) - {LOG, STABLE, "snapshots"})
         if foreign:
             examples = ", ".join(foreign[:5])
-            return f"{folder} holds {examples}, which is not of Raft; give the Raft directory a folder of its own"
+            return f"{folder} contains {examples}, which Raft did not create; use a dedicated directory for Raft"
     return ""
 
 

@@ -62,7 +62,7 @@ def decode(text: str) -> bytes:
     try:
         return base64.b64decode("".join(text.split()), validate=True)
     except (binascii.Error, ValueError) as exc:
-        raise SecretError("Expected the content as Base64, found something else; pass what was read") from exc
+        raise SecretError("The content is not valid Base64. Pass it exactly as it was read") from exc
 
 
 def octal(text: str) -> int:
@@ -70,9 +70,11 @@ def octal(text: str) -> int:
     try:
         mode = int(text, 8)
     except ValueError as exc:
-        raise SecretError(f"Expected an octal mode such as '0600', found '{text}'; quote it as a string") from exc
+        raise SecretError(f"'{text}' is not an octal mode such as '0600'. Quote the mode as a string") from exc
     if mode & ~0o755:
-        raise SecretError(f"Expected an octal mode that lets only the owner write, such as '0600', found '{text}'")
+        raise SecretError(
+            f"The mode '{text}' is not allowed. Use an octal mode that lets only the owner write, such as '0600'"
+        )
     return mode
 
 
@@ -87,16 +89,16 @@ def put(secret: Secret, *, check: bool = False) -> Change:
     ):
         return Change(False, before, before)
     if present is not None and (stat.S_ISDIR(present.st_mode) or present.st_uid != secret.owner.uid):
-        kind = "a directory" if stat.S_ISDIR(present.st_mode) else f"a file of user {present.st_uid}"
+        kind = "a directory" if stat.S_ISDIR(present.st_mode) else f"a file owned by user {present.st_uid}"
         raise SecretError(
-            f"Expected nothing at {secret.path}, or a file of user {secret.owner.uid}, found {kind}; find out who "
-            "needs it, then move it away, or give it to that user with chown"
+            f"{secret.path} already exists and is {kind}, not a file owned by user {secret.owner.uid}. Find out what "
+            "uses it, then move it away or chown it to that user"
         )
     if not check:
         folder = os.path.dirname(secret.path)
         if not os.path.isdir(folder):
             if secret.parents_mode is None:
-                raise SecretError(f"Expected the directory {folder}, found none; create it or set parents_mode")
+                raise SecretError(f"The directory {folder} does not exist. Create it, or set parents_mode")
             make_dirs(folder, mode=secret.parents_mode, uid=secret.owner.uid, gid=secret.owner.gid)
         write_atomic(secret.path, secret.content, mode=secret.mode, uid=secret.owner.uid, gid=secret.owner.gid)
         if present is not None and secret.keep_time:
@@ -112,8 +114,8 @@ def take_away(secret: Secret, *, check: bool = False) -> Change:
         return leftovers
     if not stat.S_ISREG(present.st_mode) or not _holds(secret):
         raise SecretError(
-            f"Expected what was written to {secret.path}, or nothing, found something else, which was left; look at "
-            "it, and remove it by hand if no other chain needs it"
+            f"{secret.path} was not removed, because it differs from what the collection wrote there. Check it, and "
+            "remove it by hand if no other chain needs it"
         )
     before = _describe(secret, present)
     if not check:
@@ -160,9 +162,9 @@ def _describe(secret: Secret, present: os.stat_result | None) -> str:
     if present is None:
         return "absent"
     if not stat.S_ISREG(present.st_mode):
-        return "not a plain file"
+        return "not a regular file"
     attributes = _attributes(stat.S_IMODE(present.st_mode), present.st_uid, present.st_gid)
-    return attributes if _holds(secret) else f"another content, {attributes}"
+    return attributes if _holds(secret) else f"different content, {attributes}"
 
 
 def _attributes(mode: int, uid: int, gid: int) -> str:

@@ -113,7 +113,7 @@ def _operator_settings(plan: Member, run: Runner) -> list[tuple[str, str]]:
     """Return the [Service] settings of the sequencer's unit as its operator wrote them, without the collection's."""
     shown = run(["systemctl", "cat", "--", plan.service])
     if shown.rc != 0:
-        raise MemberUnitError(f"systemctl cat {plan.service} failed: {shown.stderr.strip()}; look at the unit")
+        raise MemberUnitError(f"systemctl cat {plan.service} failed: {shown.stderr.strip()}; check the unit")
     # systemctl writes the path of each file above its text.
     own_drop_in = re.compile(rf"^# {re.escape(plan.unit_path)}$.*?(?=^# /\S+\.conf$|\Z)", re.MULTILINE | re.DOTALL)
     return unit_file.service_settings(own_drop_in.sub("", shown.stdout))
@@ -141,7 +141,7 @@ def _require_same_meaning(plan: Member, *, check: bool) -> None:
     staged_path = os.path.join(plan.config_dir, plan.unit, "single", "evnode.yaml")
     if (live or b"") != (read_bytes(staged_path) or b""):
         raise MemberUnitError(
-            f"{plan.yaml_path} is no longer what {staged_path} was made from; run the config stage again"
+            f"{plan.yaml_path} has changed since {staged_path} was generated from it; run the config stage again"
         )
 
 
@@ -169,7 +169,7 @@ def _environment(plan: Member) -> dict[str, str]:
     unread = ", ".join(sorted(names.keys() - values.keys()))
     if unread:
         raise MemberUnitError(
-            f"Expected the values of {unread}, which the sequencer's unit sets, found none; read them with the option "
+            f"The sequencer's unit sets {unread}, but no values were passed for them. Read them with the option "
             "material"
         )
     return {name: values[name] for name in names}
@@ -256,17 +256,17 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
         return Outcome(False, False, [], [])
     mode = _mode.current(plan.config_dir, plan.unit)
     if active and plan.role == "joiner":
-        raise MemberUnitError(f"{plan.unit}.service runs (mode {mode}); stop it before its unit is taken away")
+        raise MemberUnitError(f"{plan.unit}.service is running (mode {mode}). Stop it before its unit is removed")
     if plan.role == "sequencer" and mode == "raft":
         # Also if it is stopped: with its old command line it would start as a second block producer.
         raise MemberUnitError(
-            f"{plan.unit}.service is switched to raft, so a cutover was committed; only a rollback, which turns the "
-            "switch first, may give it its old command line back"
+            f"{plan.unit}.service is in mode raft, so a cutover was committed. Only a rollback, which switches the "
+            "mode first, can restore its original command line"
         )
     if record is None and plan.role == "sequencer" and yaml_is_managed:
         raise MemberUnitError(
-            f"Expected in {record_path} what was at {plan.yaml_path} before, found no such file; put {plan.config_dir}/"
-            f"{plan.unit}/single/evnode.yaml there by hand and run again"
+            f"Cannot restore the original {plan.yaml_path}, because the record {record_path} is missing. Copy "
+            f"{plan.config_dir}/{plan.unit}/single/evnode.yaml to {plan.yaml_path} by hand and run the playbook again"
         )
     yaml_saved = (record or {}).get("yaml")
     unit_saved = (record or {}).get("unit")
@@ -299,7 +299,9 @@ def _record(path: str) -> dict[str, t.Any] | None:
     try:
         parsed = json.loads(data)
     except ValueError as exc:
-        raise MemberUnitError(f"{path} is not JSON; it holds what to put back, so repair it before going on") from exc
+        raise MemberUnitError(
+            f"{path} is not JSON. It records the original files to restore, so repair it before you continue"
+        ) from exc
     return t.cast("dict[str, t.Any]", parsed)
 
 

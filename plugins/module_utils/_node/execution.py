@@ -61,7 +61,9 @@ class ExecutionClient:
     def chain_id(self) -> int:
         value = self._call("eth_chainId", [])
         if not isinstance(value, str) or not _HEX.match(value):
-            raise ExecutionError(f"Expected a chain id from {self.url} in hex, found {printable(repr(value), 80)}")
+            raise ExecutionError(
+                f"{self.url} returned the chain id {printable(repr(value), 80)}, which is not a hex number"
+            )
         return int(value, 16)
 
     def engine_methods(self) -> list[str]:
@@ -87,8 +89,8 @@ class ExecutionClient:
         if not all(isinstance(value, str) and _HEX.match(value) for value in (number, digest)):
             values = " and ".join(printable(repr(value), 80) for value in (number, digest))
             raise ExecutionError(
-                f"Expected number and hash of block {name} from {self.url} in hex, found {values}; "
-                "check that an execution client answers there"
+                f"{self.url} did not return the number and hash of block {name} in hex, but {values}. Check that this "
+                "is the URL of an execution client"
             )
         return {"height": int(str(number), 16), "hash": bare_hex(digest)}
 
@@ -102,14 +104,14 @@ class ExecutionClient:
         try:
             status, body = self._server.request(json_body=question, headers=headers)
             if status != 200:
-                raise ExecutionError(f"{self.url} answered {status} to {method}")
+                raise ExecutionError(f"{self.url} returned HTTP {status} for {method}")
             reply = parse_json(body)
         except http_client.HttpError as exc:
             # pylint does not follow the base class of HttpError into another package.
             # pylint: disable-next=bad-exception-cause
-            raise ExecutionError(f"{self.url} gave no answer to {method}: {exc.reason}") from exc
+            raise ExecutionError(f"{self.url} did not respond to {method}: {exc.reason}") from exc
         except ValueError as exc:
-            raise ExecutionError(f"{self.url} gave no answer to {method}: {exc}") from exc
+            raise ExecutionError(f"{self.url} did not respond to {method}: {exc}") from exc
         if not isinstance(reply, dict) or reply.get("error"):
             refusal = reply.get("error") if isinstance(reply, dict) else reply
             raise ExecutionError(f"{self.url} refused {method}: {printable(str(refusal))}")
@@ -127,7 +129,7 @@ def make_jwt(secret: str) -> str:
     try:
         key = bytes.fromhex(bare_hex(secret.strip()) or "")
     except ValueError:
-        raise ExecutionError("Expected a JWT secret in hex, found something else; look at the file") from None
+        raise ExecutionError("The JWT secret is not valid hex. Check the contents of its file") from None
     return f"{text}.{encoded(hmac.new(key, text.encode(), hashlib.sha256).digest())}"
 
 

@@ -48,7 +48,7 @@ def _bytes_field(number: int, value: bytes, *, keep_empty: bool = False) -> byte
 
 def _varint(value: int) -> bytes:
     if value < 0:
-        raise ValueError(f"Expected a number from 0 on in a header, found {value}")
+        raise ValueError(f"A block header contains the negative number {value}")
     encoded = b""
     while value > 0x7F:
         encoded += bytes([value & 0x7F | 0x80])

@@ -69,7 +69,7 @@ class Server:
         """
         url, seconds = f"{self._url}{path}", self._deadline - time.monotonic()
         if seconds <= 0:
-            raise HttpError("timeout", url, f"the answers before took {self._total:g} s")
+            raise HttpError("timeout", url, f"earlier requests used up the timeout of {self._total:g} s")
         return request(url, json_body=json_body, timeout=min(times * self._timeout, seconds), headers=headers)
 
 
@@ -109,7 +109,7 @@ def request(
     except (http.client.RemoteDisconnected, ConnectionResetError, BrokenPipeError) as exc:
         raise HttpError("empty", url, "connection closed without an answer") from exc
     except _TooLongError:
-        raise HttpError("bad_answer", url, f"more than {most} bytes") from None
+        raise HttpError("bad_answer", url, f"the response is larger than {most} bytes") from None
     except (OSError, ValueError, http.client.HTTPException) as exc:
         raise HttpError("bad_answer", url, printable(str(exc) or repr(exc))) from exc
 

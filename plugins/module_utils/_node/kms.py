@@ -65,7 +65,7 @@ def access(key: Key, user: str, *, run: UserRunner = run_as, places: str = _PLAC
     result: dict[str, t.Any] = {"command": "", "user": user, "readable": None, "reason": None}
     pattern = _NAMES.get(key.provider)
     if pattern and not pattern.fullmatch(key.key):
-        reason = f"expected a key's id, ARN, alias or resource name, found {key.key!r}; correct signer.kms"
+        reason = f"{key.key!r} is not a key id, ARN, alias or resource name; correct signer.kms"
         return {**result, "readable": False, "reason": reason}
     command = argv(key)
     result["command"] = shlex.join(command)

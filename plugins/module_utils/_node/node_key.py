@@ -46,7 +46,9 @@ def create(
         content = read_file(owner, os.path.join(scratch, _KEY))
     if content is None:
         error = next((line for line in done.stderr.splitlines() if line.startswith("Error:")), f"exit code {done.rc}")
-        raise NodeKeyError(f"{node['binary']} init made no node key ({error}); check that it is an ev-node binary")
+        raise NodeKeyError(
+            f"{node['binary']} init did not create a node key ({error}); check that it is an ev-node binary"
+        )
     path = os.path.join(node["home"], _KEY)
     peer_id = peer_id_of_key(content, path)
     write_file(owner, path, content, mode=0o600)

@@ -27,7 +27,7 @@ class NodeKeyError(HaError):
 def peer_id(public_key: bytes) -> str:
     """Return the peer id (``12D3KooW…``) of a raw Ed25519 public key of 32 bytes."""
     if len(public_key) != _KEY_BYTES:
-        raise NodeKeyError(f"Expected an Ed25519 public key of {_KEY_BYTES} bytes, found {len(public_key)}")
+        raise NodeKeyError(f"The public key has {len(public_key)} bytes, but an Ed25519 public key has {_KEY_BYTES}")
     return base58(_PREFIX + public_key)
 
 
@@ -56,8 +56,8 @@ def peer_id_of_key(content: bytes, path: str) -> str:
         public = base64.b64decode(key["pub_key"], validate=True)
         private = base64.b64decode(key["priv_key"], validate=True)
     except (ValueError, KeyError, TypeError, binascii.Error) as exc:
-        raise NodeKeyError(f"Expected a node key in {path}, found something else; {remedy}") from exc
+        raise NodeKeyError(f"{path} is not a valid node key; {remedy}") from exc
     # The private half is seed and public key in one; halves of two keys would give an id that no peer accepts.
     if len(private) != 2 * _KEY_BYTES or private[_KEY_BYTES:] != public:
-        raise NodeKeyError(f"The private and public halves in {path} do not belong together; {remedy}")
+        raise NodeKeyError(f"The private key and the public key in {path} do not match; {remedy}")
     return peer_id(public)

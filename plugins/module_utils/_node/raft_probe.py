@@ -51,7 +51,9 @@ def ask(address: str, *, asker: str = "", asker_address: str = "", timeout: floa
     field_types = {"ID": str, "Addr": str, "Term": int, "LastLog": int}
     values = [(answer.get(name), kind) for name, kind in field_types.items()]
     if not answer.get("ID") or any(isinstance(value, bool) or not isinstance(value, kind) for value, kind in values):
-        raise RaftProbeError(f"Expected a Raft member at {address}, found an answer without id, term or last index")
+        raise RaftProbeError(
+            f"The response from {address} has no id, term or last index. Check that a Raft member listens there"
+        )
     return RaftMember(*(answer[name] for name in field_types))
 
 
@@ -63,9 +65,7 @@ def stand_for_election(address: str, *, timeout: float = 1.0, has_log: bool = Fa
     ``has_log`` says that the caller has just seen entries in its log.
     """
     if not has_log and ask(address, timeout=timeout).last_index == 0:
-        raise RaftProbeError(
-            f"Expected a Raft log with the membership at {address}, found an empty one; ask again later"
-        )
+        raise RaftProbeError(f"The Raft log at {address} is empty and has no membership yet; try again later")
     _call(address, _TIMEOUT_NOW, {}, timeout)
 
 
@@ -122,7 +122,7 @@ def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float)
             link.sendall(message(kind, fields))
             error = _read(take)
             if error:
-                raise RaftProbeError(f"The Raft member at {address} refused: {printable(str(error))}")
+                raise RaftProbeError(f"The Raft member at {address} refused the request: {printable(str(error))}")
             (count,) = take(1)
             if count & 0xF0 != 0x80:
                 raise ValueError

@@ -157,7 +157,7 @@ def _term(path: str, entry: bytes) -> int:
 def _height(path: str, entry: bytes) -> int:
     match = _HEIGHT.search(entry)
     if not match:
-        raise RaftStoreError(f"{path} has an entry that is no block of ev-node")
+        raise RaftStoreError(f"{path} has an entry that is not an ev-node block")
     return int(match["json"]) if match["json"] else _varint(match["varint"])
 
 
@@ -235,10 +235,10 @@ def _root(data: bytes) -> tuple[int, int, int]:
 def _leaves(fd: int, size: int, number: int, depth: int) -> Iterator[tuple[bytes, bytes]]:
     """Yield key and value of each item below a page, the greatest key first."""
     if depth > _DEEPEST:
-        raise ValueError("a tree without an end")
+        raise ValueError("the page tree is too deep or has a cycle")
     _id, flags, count, overflow = _PAGE.unpack(os.pread(fd, _PAGE.size, number * size))
     if (overflow + 1) * size > _LARGEST_PAGE:
-        raise ValueError(f"a page of {overflow + 1} times {size} bytes")
+        raise ValueError(f"a page is too large: {overflow + 1} times {size} bytes")
     page = os.pread(fd, (overflow + 1) * size, number * size)
     if not flags & _IS_BRANCH:
         yield from _items(page)

@@ -53,7 +53,7 @@ def _checked(method: Method) -> Method:
             return method(self, *arguments)
         except (AttributeError, KeyError, TypeError, ValueError) as exc:
             raise RpcError(
-                "bad_answer", f"{self.address} gave an answer of another shape: {printable(str(exc))}"
+                "bad_answer", f"{self.address} returned a response in an unexpected format: {printable(str(exc))}"
             ) from exc
 
     return t.cast("Method", read)
@@ -194,14 +194,14 @@ def _number(value: t.Any) -> int:
     if value is None:
         return 0
     if not _NUMBER.fullmatch(str(value)):
-        raise ValueError(f"{str(value)[:40]!r} is no number")
+        raise ValueError(f"{str(value)[:40]!r} is not a number")
     return int(value)
 
 
 def _text(value: t.Any) -> str | None:
     """Return a name or a hash. Those of many blocks are kept, so none may be as long as a whole reply."""
     if value is not None and not (isinstance(value, str) and len(value) <= _LONGEST_TEXT):
-        raise ValueError(f"{str(value)[:40]!r} is no name and no hash")
+        raise ValueError(f"{str(value)[:40]!r} is not a valid name or hash")
     return value
 
 

@@ -48,15 +48,13 @@ def address_of(content: bytes | None, path: str) -> str:
     ``path`` is for the message of a failure.
     """
     if content is None:
-        raise SignerError(f"Expected a signer at {path}, found none; place the chain's signer.json there")
+        raise SignerError(f"The signing key {path} does not exist. Copy the chain's signer.json there")
     try:
         public = base64.b64decode(parse_json(content)["pub_key"], validate=True)
     except (ValueError, KeyError, TypeError, binascii.Error) as exc:
-        raise SignerError(
-            f"Expected a signer in {path}, found something else; place the chain's signer.json there"
-        ) from exc
+        raise SignerError(f"{path} is not a valid signing key file. Copy the chain's signer.json there") from exc
     if len(public) != 32:
-        raise SignerError(f"Expected an Ed25519 public key of 32 bytes in {path}, found {len(public)}")
+        raise SignerError(f"The public key in {path} has {len(public)} bytes, but an Ed25519 public key has 32 bytes")
     return base64.b64encode(hashlib.sha256(public).digest()).decode()
 
 
@@ -76,14 +74,16 @@ def prove(
     address = address_of(read_file(user, path), path)
     if signer.expected_address is not None and address != signer.expected_address:
         raise SignerError(
-            f"Expected the signer of address {signer.expected_address} in {path}, found {address}; "
-            "place the signer of the chain's sequencer there"
+            f"The signing key in {path} has the address {address} instead of {signer.expected_address}. Copy the "
+            "signing key of the chain's sequencer there"
         )
     passphrase = read_file(user, signer.passphrase_file)
     if passphrase is None:
-        raise SignerError(f"Expected a passphrase file at {signer.passphrase_file}, found none; place it there")
+        raise SignerError(
+            f"The passphrase file {signer.passphrase_file} does not exist. Copy the signing key's passphrase there"
+        )
     if not passphrase.strip():
-        raise SignerError(f"{signer.passphrase_file} is empty; place the signer's passphrase there")
+        raise SignerError(f"{signer.passphrase_file} is empty. Copy the signing key's passphrase there")
     with home_for(signer.user) as scratch:
         # A link: the key file is not copied, and the service user has to be able to read the real one.
         as_account(user, lambda: _link(path, os.path.join(scratch, "config")))
@@ -92,9 +92,8 @@ def prove(
         done = run(command, signer.user, home=scratch, keep_output=False, rights=user)
     if done.rc != 0:
         raise SignerError(
-            f"The passphrase in {signer.passphrase_file} does not open {path} as user {signer.user} "
-            f"(exit code {done.rc}); "
-            "check that both files are the sequencer's and that this user can read them"
+            f"The passphrase in {signer.passphrase_file} does not decrypt {path} as user {signer.user} (exit code "
+            f"{done.rc}). Check that both files are the sequencer's and that this user can read them"
         )
     return address
 

@@ -90,7 +90,7 @@ def account(user: str | None, group: str | None, *, may_be_missing: bool = False
                 return Account(NOBODY.uid, gid, (gid,))
             return NOBODY
         raise AccountError(
-            f"Expected the {missing} on this host, found none; run the stage provision, or create it"
+            f"The {missing} does not exist on this host. Run the provision stage, or create it"
         ) from None
     if entry is None:
         return Account(os.geteuid(), gid)
@@ -193,7 +193,7 @@ def make_dir(account: Account, path: str, *, mode: int, check: bool = False) -> 
             os.chmod(path, mode)
         return f"empty, owned by {status.st_uid}:{status.st_gid}, mode {stat.S_IMODE(status.st_mode):04o}"
 
-    return _name_path("made", path, lambda: as_account(rights_for(path, account), make))
+    return _name_path("created", path, lambda: as_account(rights_for(path, account), make))
 
 
 def dir_refusal(account: Account, path: str) -> Refusal | None:
@@ -202,9 +202,9 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
     is_handed_over = rights.uid != account.uid
     if is_handed_over and is_system_dir(os.path.realpath(path)):
         return Refusal(
-            f"a directory of the node's own for {path}",
-            "one of the system, which is not given away",
-            "name another one; if this one is meant, create it by hand and give it to the service user with chown",
+            f"a dedicated directory for the node at {path}",
+            "a system directory, whose owner is never changed",
+            "choose another directory; if you do mean this one, create it by hand and chown it to the service account",
         )
 
     def look() -> list[str]:
@@ -213,20 +213,20 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
             existing_path = os.path.dirname(existing_path)
         if not os.path.exists(existing_path):
             link = f"a link to {os.readlink(existing_path)}, which does not exist"
-            return [f"a directory at {existing_path}", link, "create what it leads to, or remove it"]
+            return [f"a directory at {existing_path}", link, "create the link's target, or remove the link"]
         if not os.path.isdir(existing_path):
-            return [f"a directory at {existing_path}", "something else", "move it away"]
+            return [f"a directory at {existing_path}", "a file that is not a directory", "move it away"]
         owner = os.stat(existing_path).st_uid
         if existing_path != path:
             # A separate check reports read-only file systems.
             if os.access(existing_path, os.W_OK | os.X_OK) or os.statvfs(existing_path).f_flag & os.ST_RDONLY:
                 return []
-            remedy = f"give {existing_path} to the service user with chown -R"
+            remedy = f"run chown -R to give {existing_path} to the service account"
             return [f"that {named(account)} can create {path}", f"that it cannot write to {existing_path}", remedy]
         if owner == account.uid:
             return []
         if not is_handed_over or owner != rights.uid:
-            remedy = "find out whose it is, then give it to the service user with chown -R, or move it away"
+            remedy = "find out what uses it, then run chown -R to give it to the service account, or move it away"
             return [f"{path} to belong to {named(account)}", f"user {owner}", remedy]
         # Every new ext4 file system has lost+found, which belongs to root.
         names = sorted(set(os.listdir(path)) - {"lost+found"})
@@ -234,11 +234,12 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
             return []
         return [
             f"{path} to be empty or to belong to {named(account)}",
-            f"that it is root's and holds {', '.join(names[:4])}{', ...' if len(names) > 4 else ''}",
-            "name a directory of the node's own; if all of it is the node's, give it to the service user with chown -R",
+            f"that it belongs to root and contains {', '.join(names[:4])}{', ...' if len(names) > 4 else ''}",
+            "choose a dedicated directory for the node; if everything in this one is the node's, run chown -R to "
+            "give it to the service account",
         ]
 
-    answer = _name_path("looked at", path, lambda: as_account(rights, look))
+    answer = _name_path("inspected", path, lambda: as_account(rights, look))
     return Refusal(*answer) if answer else None
 
 
@@ -357,7 +358,7 @@ def _outcome(account: Account, work: t.Callable[[], t.Any], root: str | None) ->
         # The change of user also clears the dumpable flag, so the account cannot read this copy of root's memory.
         os.setresuid(account.uid, account.uid, account.uid)
         if os.geteuid() != account.uid:  # setresuid(2) ignores -1, and root's ID would stay
-            raise PermissionError(errno.EPERM, f"{account.uid} is no user id")
+            raise PermissionError(errno.EPERM, f"{account.uid} is not a valid user id")
         value = work()
     except OSError as exc:
         return {"os_error": [exc.errno, exc.strerror, exc.filename]}, b""
@@ -381,9 +382,7 @@ def _answer(child: socket.socket, limit: float) -> t.Any:
                 break
             answer += piece
     except socket.timeout as exc:
-        raise files.FileError(
-            f"Expected work on files to end within {limit:g} s, it did not; look at the disk"
-        ) from exc
+        raise files.FileError(f"A file operation did not finish within {limit:g} s. Check the disk") from exc
     line, _end, body = bytes(answer).partition(b"\n")
     head = json.loads(
         line or b'{"failure": "The process that works on files as the service user was ended; run again"}'

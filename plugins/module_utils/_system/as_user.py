@@ -56,7 +56,7 @@ def _entry(user: str) -> pwd.struct_passwd:
     try:
         return pwd.getpwnam(user)
     except KeyError:
-        raise AsUserError(f"Expected the user {user} on this host, found none; create it first") from None
+        raise AsUserError(f"The user {user} does not exist on this host. Create it first") from None
 
 
 def run_as(
@@ -97,7 +97,9 @@ def run_as(
         raise AsUserError(exc.message) from exc
     except (OSError, subprocess.SubprocessError) as exc:
         text = exc.strerror if isinstance(exc, OSError) and exc.strerror else str(exc)
-        raise AsUserError(f"{argv[0]} cannot be run as {user}: {text}; run this with become, check the binary") from exc
+        raise AsUserError(
+            f"{argv[0]} cannot be run as {user}: {text}; run this with become, and check the binary"
+        ) from exc
     return Outcome(done.rc, done.stderr, done.stdout)
 
 

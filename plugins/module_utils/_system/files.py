@@ -50,7 +50,7 @@ def open_plain(path: str) -> Iterator[t.BinaryIO]:
     place = os.open(path, os.O_PATH | os.O_CLOEXEC)
     try:
         if not stat.S_ISREG(os.fstat(place).st_mode):
-            raise FileError(f"Expected a plain file at {path}, found something else; move it away")
+            raise FileError(f"{path} is not a regular file. Move it away")
         fd = _reopen(place, path)
     finally:
         os.close(place)
@@ -79,7 +79,7 @@ def read_bytes(path: str, *, most: int = LARGEST) -> bytes | None:
     except OSError as exc:
         raise FileError(f"{path} cannot be read: {exc.strerror}") from exc
     if len(content) > most:
-        raise FileError(f"Expected at most {most} bytes in {path}, found more; is it the right file?")
+        raise FileError(f"{path} is larger than the limit of {most} bytes. Check that it is the right file")
     return content
 
 
@@ -197,7 +197,7 @@ def sha256_file(path: str, *, most: int = LARGEST_PROGRAM) -> str:
                 digest.update(piece)
                 size += len(piece)
                 if size > most:
-                    raise FileError(f"Expected at most {most} bytes in {path}, found more; is it the right file?")
+                    raise FileError(f"{path} is larger than the limit of {most} bytes. Check that it is the right file")
     except OSError as exc:
         raise FileError(f"{path} cannot be read: {exc.strerror}") from exc
     return digest.hexdigest()

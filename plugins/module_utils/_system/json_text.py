@@ -52,5 +52,5 @@ def _int(digits: str) -> int:
 def _float(digits: str) -> float:
     value = float(digits)
     if not math.isfinite(value):
-        raise ValueError(f"{digits[:_MAX_DIGITS]} is no number")
+        raise ValueError(f"{digits[:_MAX_DIGITS]} is not a valid number")
     return value

@@ -77,7 +77,7 @@ def read(path: str) -> dict[str, t.Any]:
     try:
         record = json.loads(read_bytes(path) or b"{}")
     except ValueError as exc:
-        raise LockError(f"{path} is not JSON; if no run is under way, remove it") from exc
+        raise LockError(f"{path} is not JSON. If no run is in progress, remove it") from exc
     return record if isinstance(record, dict) else {}
 
 
@@ -152,8 +152,8 @@ def _guarded(path: str, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     try:
         if not wait_until(is_ours, bool, timeout=_GUARD_S, interval=0.05, clock=clock).ok:
             raise LockError(
-                f"Expected {guard} to be free within {_GUARD_S} s, found that another process holds it; find it with "
-                f"'fuser {guard}', end it, and run again"
+                f"Another process still holds {guard} after {_GUARD_S} s. Find it with 'fuser {guard}', stop it, and "
+                "run the playbook again"
             )
         yield
     finally:

@@ -30,11 +30,11 @@ def new(kind: str, purpose: str) -> Iterator[None]:
     The first process in a ``pid`` namespace is its init: the kernel ends all others when it ends, wherever they went.
     """
     with open(f"/proc/self/ns/{kind}", "rb") as before:
-        _call("unshare", f"{purpose} cannot be made", _FLAGS[kind])
+        _call("unshare", f"{purpose} cannot be created", _FLAGS[kind])
         try:
             yield
         finally:
-            enter(kind, before.fileno(), "The former namespace")
+            enter(kind, before.fileno(), "The previous namespace")
 
 
 def enter(kind: str, fd: int, subject: str) -> None:

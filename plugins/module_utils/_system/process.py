@@ -59,7 +59,7 @@ def run(argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -
     try:
         return run_bounded(argv, timeout=timeout, stdin=stdin, env=environment)
     except FileNotFoundError as exc:
-        raise ProcessError(f"{argv[0]} is needed and was not found on this host; install it") from exc
+        raise ProcessError(f"{argv[0]} is required but was not found on this host; install it") from exc
     except OSError as exc:
         raise ProcessError(f"{argv[0]} cannot be run: {exc.strerror}") from exc
 
@@ -88,7 +88,7 @@ def run_bounded(
         stdout, stderr = _read(process, deadline)
         _await_exit(process.pid, deadline)
     except TimeoutError:
-        raise ProcessError(f"{' '.join(argv[:3])} did not end within {timeout:g} s") from None
+        raise ProcessError(f"{' '.join(argv[:3])} timed out after {timeout:g} s") from None
     except OverflowError:
         raise ProcessError(f"{' '.join(argv[:3])} wrote more than {MAX_OUTPUT} bytes") from None
     finally:
@@ -109,7 +109,7 @@ def containment() -> contextlib.AbstractContextManager[None]:
     The program is to be started within. It has the process id 1, and so no signal ends it that it does not handle,
     but SIGKILL.
     """
-    return namespaces.new("pid", "Process ids of its own") if os.geteuid() == 0 else contextlib.nullcontext()
+    return namespaces.new("pid", "A PID namespace") if os.geteuid() == 0 else contextlib.nullcontext()
 
 
 @contextlib.contextmanager

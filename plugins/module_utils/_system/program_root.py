@@ -99,8 +99,8 @@ def measure(pid: int, rights: Account, skipped: Collection[str], root: str) -> N
     most = min(LARGEST, (disk.free_bytes(root) or 0) // 2)
     if size > most:
         raise ProgramRootError(
-            f"Expected at most {most >> 20} MiB in the image of process {pid}, for which {root} has room, found "
-            f"{size >> 20} MiB; use a smaller image, or a static program"
+            f"The image of process {pid} has {size >> 20} MiB, but at most {most >> 20} MiB can be copied to {root}. "
+            "Use a smaller image, or a statically linked binary"
         )
 
 
@@ -200,7 +200,7 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
             archive.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             path, total = os.path.normpath(f"/{member.name}"), total + member.size
             if total > LARGEST:
-                raise ProgramRootError(f"Expected at most {LARGEST >> 20} MiB of files, found more")
+                raise ProgramRootError(f"The files of the image exceed the limit of {LARGEST >> 20} MiB")
             if path == "/":
                 continue
             os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)

@@ -60,11 +60,13 @@ def everything(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
     bus_object = ["org.freedesktop.systemd1", f"/org/freedesktop/systemd1/unit/{escaped}"]
     done = run(["busctl", "--json=short", "call", *bus_object, "org.freedesktop.DBus.Properties", "GetAll", "s", ""])
     if done.rc != 0:
-        raise UnitError(f"systemd does not tell of {unit}: {done.stderr.strip() or done.stdout.strip()}")
+        raise UnitError(
+            f"Cannot read the properties of {unit} from systemd: {done.stderr.strip() or done.stdout.strip()}"
+        )
     try:
         return {name: value["data"] for name, value in json.loads(done.stdout)["data"][0].items()}
     except (ValueError, LookupError, TypeError) as exc:
-        raise UnitError(f"Expected the properties of {unit} as JSON from busctl, found {done.stdout[:80]!r}") from exc
+        raise UnitError(f"busctl did not return the properties of {unit} as JSON: {done.stdout[:80]!r}") from exc
 
 
 def active_state(unit: str, *, run: Runner = _run) -> str:
@@ -197,7 +199,9 @@ def later(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -
         ]
     )
     if done.rc != 0:
-        raise UnitError(f"The timer {unit} cannot be armed, so nothing was done: {done.stderr.strip()}")
+        raise UnitError(
+            f"The timer {unit} cannot be started, so the action that depends on it was not run: {done.stderr.strip()}"
+        )
 
 
 def end(unit: str, *, timeout: float = 60, run: Runner = _run) -> None:
@@ -223,17 +227,17 @@ def essence(log: Sequence[str]) -> str:
     """Return the line with the error in a program's log, without the usage text after it, or else the last lines."""
     lines = [line for line in log if line.strip()]
     errors = [line for line in lines if line.startswith(("Error:", "Fatal:"))]
-    return " | ".join(printable(line) for line in errors[-1:] or lines[-3:]) or "it wrote nothing"
+    return " | ".join(printable(line) for line in errors[-1:] or lines[-3:]) or "no output"
 
 
 @contextlib.contextmanager
 def isolated_network(address: str) -> Iterator[None]:
     """Enter a new network namespace without links, where ``address`` is local; processes started there stay in it."""
-    with namespaces.new("net", "A network without links"):
+    with namespaces.new("net", "An isolated network namespace"):
         for step in (["link", "set", "lo", "up"], ["address", "add", address, "dev", "lo"]):
             done = _run(["ip", *step])
             if done.rc != 0:
-                raise UnitError(f"ip {' '.join(step)} failed in a network without links: {done.stderr.strip()}")
+                raise UnitError(f"ip {' '.join(step)} failed in an isolated network namespace: {done.stderr.strip()}")
         yield
 
 
@@ -241,8 +245,8 @@ def isolated_network(address: str) -> Iterator[None]:
 def network_of(pid: int) -> Iterator[None]:
     """Enter the network namespace of a process, with this thread."""
     with open("/proc/self/ns/net", "rb") as back, open(f"/proc/{pid}/ns/net", "rb") as network:
-        namespaces.enter("net", network.fileno(), "The network of a process")
+        namespaces.enter("net", network.fileno(), "The network namespace of a process")
         try:
             yield
         finally:
-            namespaces.enter("net", back.fileno(), "The network of the host")
+            namespaces.enter("net", back.fileno(), "The network namespace of the host")

@@ -94,7 +94,7 @@ def _entries(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
             return
         if not levels:
             raise TreeError(
-                f"Expected at most {_MOST_LEVELS} directories in each other, found more in {path}; move them away"
+                f"The directories in {path} are nested more than {_MOST_LEVELS} levels deep. Move them away"
             )
         readable = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=fd)
         try:
@@ -131,7 +131,7 @@ def hand_over(path: str, uid: int, gid: int, *, former: Collection[int] = (), ke
     for entry in entries(path):
         trouble = examiner.trouble(entry)
         if trouble and not keeps_unsuitable:
-            raise TreeError(f"Expected files and directories of a node in {path}, found {trouble}")
+            raise TreeError(f"Cannot change the owner of {path}, because it contains {trouble}")
         if not trouble:
             _give(entry, uid, gid)
 
@@ -181,16 +181,18 @@ class _Examiner:
             return ""
         if path in self._mounts or status.st_dev != self._device:
             return (
-                f"a mount point or a subvolume ({path}), which would be at its old place again after a boot; mount it "
-                f"outside of {self._top}, and name its new path in the node's settings (db_path for the store)"
+                f"a mount point or a subvolume ({path}), which would be back at its old path after a reboot; mount it "
+                f"outside of {self._top}, and set its new path in the node's configuration (db_path for the block "
+                "store)"
             )
         if stat.S_ISCHR(status.st_mode) or stat.S_ISBLK(status.st_mode):
             return f"a device ({path}); remove it"
         if stat.S_ISREG(status.st_mode) and status.st_nlink > 1:
-            return f"a file with a second name (hard link) ({path}); put a copy in its place, or move it away"
+            return f"a file with a second name (hard link) ({path}); replace it with a copy, or move it away"
         if status.st_uid not in self._owners:
             return (
-                f"something of {user_name(status.st_uid)} ({path}); give it to the owner of {self._top} with chown -R"
+                f"an entry owned by {user_name(status.st_uid)} ({path}); give it to the owner of {self._top} with "
+                "chown -R"
             )
         return ""
 

@@ -78,7 +78,7 @@ def exposure(path: str, account: Account | None, *, content: bool = True) -> Exp
             continue
         links += 1
         if links > _MOST_LINKS:
-            return Exposure(entry_path, f"{entry_path} is a link that leads to itself", f"remove {entry_path}")
+            return Exposure(entry_path, f"{entry_path} is a symbolic link loop", f"remove {entry_path}")
         target = os.readlink(entry_path)
         names = target.split("/") + names
         folder = "/" if target.startswith("/") else folder

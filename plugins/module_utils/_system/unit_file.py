@@ -145,5 +145,5 @@ def read_arguments_file(text: str) -> list[str]:
     """Return the arguments in an ``args.env``; UnitFileError where the variable is missing."""
     variables = parse_environment_file(text)
     if ARGUMENTS_VARIABLE not in variables:
-        raise UnitFileError(f"the arguments file sets no {ARGUMENTS_VARIABLE}; run the config stage again")
+        raise UnitFileError(f"the arguments file does not set {ARGUMENTS_VARIABLE}; run the config stage again")
     return split_variable(variables[ARGUMENTS_VARIABLE])

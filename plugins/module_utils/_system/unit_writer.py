@@ -48,7 +48,7 @@ class Command(t.NamedTuple):
         program, *others = self.arguments
         if not str(program).startswith("/"):
             # systemd would look for it in directories, or take its first character for a prefix such as +.
-            raise UnitFileError(f"Expected the absolute path of a program, found {str(program)[:200]!r}")
+            raise UnitFileError(f"{str(program)[:200]!r} is not the absolute path of a binary")
         words = [self.prefix + _quoted(_escaped(str(program)))]
         for word in others:
             text, name = word if isinstance(word, Variable) else (word, "")
@@ -74,7 +74,7 @@ class Units(t.NamedTuple):
         names = list(self.names)
         for name in names:
             if not _UNIT_NAME.match(name):
-                raise UnitFileError(f"Expected the name of a unit, found {name!r}; correct the unit that names it")
+                raise UnitFileError(f"{name!r} is not a valid unit name. Correct the unit that refers to it")
         return " ".join(names)
 
 
@@ -122,7 +122,7 @@ def environment_file(variables: Mapping[str, str]) -> str:
     for name, value in variables.items():
         if not VARIABLE_NAME.match(name):
             raise UnitFileError(
-                f"Expected the name of a variable, found {name[:40]!r}: systemd accepts letters, digits and underscores"
+                f"{name[:40]!r} is not a valid variable name: systemd accepts letters, digits and underscores"
             )
         escaped = re.sub(r'([\\"`$])', r"\\\1", value)
         lines.append(f'{name}="{escaped}"\n')
@@ -148,14 +148,14 @@ def arguments_file(arguments: Sequence[str]) -> str:
 
 def _line(name: str, value: Value, *, literal: bool = True) -> str:
     if not _SETTING_NAME.match(name):
-        raise UnitFileError(f"Expected the name of a setting of systemd, found {name[:40]!r}")
+        raise UnitFileError(f"{name[:40]!r} is not a valid name for a systemd setting")
     text = (_escaped(value) if literal else value) if isinstance(value, str) else value.written()
     _refuse_control_characters(text, f"{name}=")
     # systemd strips blanks, and joins a line that ends with a backslash with the next one.
     if text != text.strip() or text.endswith("\\"):
         raise UnitFileError(
-            f"Expected {name}= without a blank at its ends and without a backslash at its end, found {text[-80:]!r}; "
-            "rename what it names"
+            f"The value of {name}= must not start or end with whitespace, or end with a backslash: {text[-80:]!r}. "
+            "Rename what it refers to"
         )
     return f"{name}={text}"
 
@@ -166,8 +166,8 @@ def _refuse_control_characters(text: str, name: str) -> None:
         # A command may hold a secret.
         shown = found[0] if name.startswith("Exec") else text
         raise UnitFileError(
-            f"Expected no line break or other control character in {name} of a unit, found {shown[:200]!r}; rename "
-            "that path or change that argument, and find out who chose it"
+            f"{name} of a unit contains a line break or another control character: {shown[:200]!r}. Rename that path "
+            "or change that argument, and find out who set it"
         )
 
 
@@ -190,7 +190,7 @@ def _quoted_in_variable(argument: str) -> str:
     """Write one argument so that ``split_variable`` returns it unchanged."""
     if _CONTROL_CHARACTER.search(argument):
         name = argument.partition("=")[0]
-        raise UnitFileError(f"the argument {name[:40]!r} holds a control character; correct the unit's command line")
+        raise UnitFileError(f"the argument {name[:40]!r} contains a control character; correct the unit's command line")
     if _PLAIN_ARGUMENT.match(argument):
         return argument
     escaped = argument.replace("\\", "\\\\")

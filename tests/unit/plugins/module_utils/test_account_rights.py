@@ -47,8 +47,8 @@ def test_a_refusal_names_the_place_where_it_is_another_one(refused_at: str | Non
         raise OSError(errno.EACCES, "Permission denied", refused_at)
 
     with pytest.raises(FileError) as refused:
-        as_account._name_path("made", "/srv/a", work)
-    assert str(refused.value) == f"/srv/a cannot be made: Permission denied{where}"
+        as_account._name_path("created", "/srv/a", work)
+    assert str(refused.value) == f"/srv/a cannot be created: Permission denied{where}"
 
 
 def test_groups_have_names_or_numbers_and_may_be_missing() -> None:

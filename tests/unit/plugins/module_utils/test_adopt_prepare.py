@@ -91,7 +91,7 @@ def test_a_refusal_stops_no_node_and_leaves_no_copy_of_a_secret(
     with pytest.raises(AdoptError, match=r"Expected the RPC of the running node at 127\.0\.0\.1:1,"):
         prepare(dataclasses.replace(plan, old_rpc_address="127.0.0.1:1"), folder, commands)
     # Found after all copies were written.
-    with pytest.raises(HaError, match="Expected a signer in"):
+    with pytest.raises(HaError, match="is not a valid signing key file"):
         prepare(plan, folder, commands)
     assert os.listdir(os.path.dirname(plan.home)) == []
     assert not os.path.exists(plan.environment_file)
@@ -266,7 +266,7 @@ def test_no_node_is_stopped_while_its_da_node_hangs(
     plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(adopt_prepare, "_CONNECT_S", 0.2)
-    message = r"Expected an answer of the chain's DA node .* does not answer"
+    message = r"The chain's DA node .* does not respond"
     with socket.create_server(("127.0.0.1", 0)) as mute, pytest.raises(AdoptError, match=message):
         adopt_prepare.check(dataclasses.replace(plan, da_node=mute.getsockname()), folder, run=commands)
 

@@ -70,7 +70,7 @@ def test_what_root_has_open_is_closed_to_the_account(home: Path) -> None:
 
 def test_a_pipe_is_refused_and_does_not_hold_anybody_up(home: Path) -> None:
     os.mkfifo(home / "pipe")
-    with pytest.raises(files.FileError, match="found something else"):
+    with pytest.raises(files.FileError, match="is not a regular file"):
         as_account.read_file(CHAIN, str(home / "pipe"))
 
 
@@ -136,7 +136,7 @@ def test_it_works_beside_other_threads(home: Path) -> None:
 
 
 def test_an_account_that_stops_the_work_or_ends_it_is_not_waited_for(home: Path) -> None:
-    with pytest.raises(files.FileError, match=r"to end within 0\.2 s"):
+    with pytest.raises(files.FileError, match=r"did not finish within 0\.2 s"):
         as_account.as_account(CHAIN, lambda: os.kill(os.getpid(), signal.SIGSTOP), limit=0.2)
     with pytest.raises(files.FileError, match="was ended; run again"):
         as_account.as_account(CHAIN, lambda: os.kill(os.getpid(), signal.SIGKILL))
@@ -215,8 +215,8 @@ def test_a_directory_that_is_used_by_others_is_not_given_away(home: Path) -> Non
     os.chown(other, 61002, 61002)
     (shared / "postgres").mkdir(parents=True)
     for path, reason in (
-        (other, "to belong to user 61001, found user 61002; find out whose it is"),
-        (shared, "found that it is root's and holds postgres; name a directory of"),
+        (other, "to belong to user 61001, found user 61002; find out what uses it"),
+        (shared, "found that it belongs to root and contains postgres; choose a dedicated directory"),
     ):
         before = path.stat()
         with pytest.raises(files.FileError, match=reason):
@@ -236,7 +236,7 @@ def test_a_directory_that_is_used_by_others_is_not_given_away(home: Path) -> Non
 def test_directories_of_the_system_are_not_given_away(path: str, is_given: bool) -> None:
     refused = as_account.dir_refusal(CHAIN, path)
     assert (refused is None) == is_given
-    assert refused is None or refused.found == "one of the system, which is not given away"
+    assert refused is None or refused.found == "a system directory, whose owner is never changed"
 
 
 def test_what_keeps_a_directory_from_being_made_is_named(home: Path) -> None:
@@ -246,7 +246,7 @@ def test_what_keeps_a_directory_from_being_made_is_named(home: Path) -> None:
     for path, found in (
         ("away", "a link to /nowhere/at/all, which does not exist"),
         ("away/config", "a link to /nowhere/at/all, which does not exist"),
-        ("file/config", "something else"),
+        ("file/config", "a file that is not a directory"),
         ("roots/config", f"that it cannot write to {home}/roots"),
     ):
         refused = as_account.dir_refusal(CHAIN, str(home / path))

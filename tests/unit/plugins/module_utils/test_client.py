@@ -58,15 +58,15 @@ def test_what_is_copied_of_reth(tmp_path: Path, program: str) -> None:
 @pytest.mark.parametrize(
     ("exec_start", "properties", "words"),
     [
-        ("/usr/bin/geth --http", {}, "found none; add it there"),
-        ("/usr/bin/geth --datadir data", {}, "found data; add it there"),
+        ("/usr/bin/geth --http", {}, "but has none. Add it there"),
+        ("/usr/bin/geth --datadir data", {}, "but has data. Add it there"),
         (
             "/usr/bin/geth --datadir /x/y --datadir.ancient=/z",
             {},
-            "found --datadir.ancient: a copy would be half of it",
+            "uses --datadir.ancient, so a copy of /x/y could miss part of its data",
         ),
-        ("/usr/bin/besu --datadir /x/y", {}, "found besu: what of its data may be copied is not known"),
-        ("/usr/bin/geth --datadir /x/y", {"LoadState": "not-found"}, "found no such unit; correct that setting"),
+        ("/usr/bin/besu --datadir /x/y", {}, "runs besu, but only the data of geth and reth can be copied"),
+        ("/usr/bin/geth --datadir /x/y", {"LoadState": "not-found"}, "there is no such unit. Correct that setting"),
     ],
 )
 def test_what_cannot_be_copied(tmp_path: Path, exec_start: str, properties: dict[str, str], words: str) -> None:
@@ -178,5 +178,5 @@ def test_what_answers_like_no_client_does_not_count(
     commands.answer(["systemctl", "show"], "NRestarts=0\n")
     commands.answer(["journalctl"], "")
     monkeypatch.setattr(pause, "_ANSWER_S", 0.1)
-    with pytest.raises(UnitError, match=r"Expected number and hash of block latest .* found 7 and None"):
+    with pytest.raises(UnitError, match=r"did not return the number and hash of block latest .* but 7 and None"):
         pause.start_client(Client("reth", node.address), run=commands)

@@ -206,7 +206,7 @@ def test_an_armed_unit_is_read_from_the_saved_single_mode(fake: FakeHost) -> Non
     assert base64.b64decode(raw["raft_yaml"]) == b"raft: {enable: true}\n"
     assert raw["restart"] == "", "not while a file is missing that it needs to start"
     (single.parent / "raft" / "args.env").write_text("")
-    assert "changed since the start" in fake.read()["restart"]
+    assert "changed since the node started" in fake.read()["restart"]
     assert raw["can_follow"] is False
     shutil.copytree(single, single.parent / "follower")
     assert fake.read()["can_follow"] is True

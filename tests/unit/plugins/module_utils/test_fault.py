@@ -34,7 +34,7 @@ def test_the_way_back_is_armed_first_and_nothing_is_done_without_it(kind: str, d
         asked.append([*argv, stdin or ""])
         return Result(int(len(asked) == 1), "", "no bus")
 
-    with pytest.raises(UnitError, match="so nothing was done: no bus"):
+    with pytest.raises(UnitError, match="was not run: no bus"):
         fault.begin(LEADER, kind, run=run)
     fault.begin(LEADER, kind, run=run)
     refused, first, second = asked

@@ -56,6 +56,6 @@ def test_one_that_was_left_behind_is_removed_once_the_mode_is_on_disk(
 @pytest.mark.parametrize("state", ["active", "activating", "deactivating"])
 def test_that_of_a_running_handover_stays(tmp_path, commands, left_behind, state: str) -> None:
     commands.answer(["systemctl", "show"], f"ActiveState={state}\n")
-    with pytest.raises(fence.FenceError, match="during a handover; run again after it"):
+    with pytest.raises(fence.FenceError, match=r"during a handover\. Run the playbook again when"):
         fence.lift("chain", str(tmp_path / "etc"), str(tmp_path), run=commands)
     assert left_behind.exists() and not commands.starting_with("nft")

@@ -135,7 +135,7 @@ def test_only_plain_files_are_read(tmp_path, alarm, monkeypatch, read, kind):
         path = "/dev/null"
     else:
         path.mkdir()
-    with pytest.raises(files.FileError, match=f"Expected a plain file at {path}"):
+    with pytest.raises(files.FileError, match=f"{path} is not a regular file"):
         read(str(path))
     assert opened and all(flags & os.O_PATH for flags in opened)
 
@@ -145,7 +145,7 @@ def test_no_more_is_read_than_was_asked_for(tmp_path, read):
     path = tmp_path / "file"
     path.write_bytes(b"12345")
     assert read(str(path), most=5)
-    with pytest.raises(files.FileError, match="Expected at most 4 bytes"):
+    with pytest.raises(files.FileError, match="larger than the limit of 4 bytes"):
         read(str(path), most=4)
 
 

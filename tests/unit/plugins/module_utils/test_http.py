@@ -61,7 +61,7 @@ def test_a_block_may_take_three_times_as_long_as_other_replies(serve, monkeypatc
 
 
 def test_a_reply_is_limited_in_what_arrives_and_not_believed_in_what_it_announces(serve, ask):
-    with pytest.raises(HaError, match="more than 33554432 bytes"):
+    with pytest.raises(HaError, match="larger than 33554432 bytes"):
         ask(serve(OK, b'{"result": "geth"}', *[b" " * (1 << 20)] * 33).address)
     with pytest.raises(HaError, match="IncompleteRead"):
         ask(serve(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n{}" % 10**15).address)
@@ -74,7 +74,7 @@ def test_a_reply_is_limited_in_what_arrives_and_not_believed_in_what_it_announce
         pytest.param(b'{"result": ' + b"[" * 100 + b"]" * 100 + b"}", "nested more than 32 levels", id="deep"),
         pytest.param(b'{"result": [' + b"[]," * 1_000_001 + b"1]}", "more than 1000000 values", id="many-values"),
         pytest.param(b'{"result": ' + b"9" * 5000 + b"}", "a number of 5000 digits", id="long-number"),
-        pytest.param(b'{"result": 1e999}', "1e999 is no number", id="endless-number"),
+        pytest.param(b'{"result": 1e999}', "1e999 is not a valid number", id="endless-number"),
         pytest.param(b'{"result": "\\ud800"}', "surrogates not allowed", id="half-a-character"),
         pytest.param(b'{"result": "\xff"}', "can't decode byte 0xff", id="no-utf-8"),
     ],
@@ -86,7 +86,7 @@ def test_json_that_would_cause_trouble_later_is_refused_at_once(serve, ask, body
 
 @pytest.mark.parametrize("height", ["many", "-1", "9" * 30, [1], 1.5, True])
 def test_a_height_that_is_no_number_is_a_bad_answer(serve, height):
-    with pytest.raises(RpcError, match="another shape") as caught:
+    with pytest.raises(RpcError, match="an unexpected format") as caught:
         NodeClient(serve(OK, json.dumps({"state": {"lastBlockHeight": height}}).encode()).address).state()
     assert caught.value.kind == "bad_answer"
 
@@ -103,7 +103,7 @@ def test_a_height_that_is_no_number_is_a_bad_answer(serve, height):
 )
 def test_a_name_as_long_as_a_reply_is_a_bad_answer(serve, question, reply):
     """They are kept for every block, and returned to the controller."""
-    with pytest.raises(RpcError, match="is no name and no hash"):
+    with pytest.raises(RpcError, match="is not a valid name or hash"):
         getattr(NodeClient(serve(OK, json.dumps(reply).encode()).address, timeout=60), question)()
 
 
@@ -124,7 +124,7 @@ def test_a_file_is_no_address(tmp_path):
 def test_nobody_is_sent_elsewhere(serve):
     elsewhere = serve(OK, b'{"result": "geth"}')
     moved = serve(b"HTTP/1.1 302 Found\r\nLocation: http://%s/\r\n\r\n" % elsewhere.address.encode())
-    with pytest.raises(HaError, match="answered 302"):
+    with pytest.raises(HaError, match="returned HTTP 302"):
         ExecutionClient(moved.address).version()
     assert elsewhere.requests == []
 
@@ -138,7 +138,7 @@ def test_the_account_of_a_url_is_sent_and_not_shown(serve):
     refusing = serve(b"HTTP/1.1 401 Unauthorized\r\n\r\n")
     with pytest.raises(HaError) as caught:
         ExecutionClient(f"http://node:p%40ss@{refusing.address}").version()
-    assert caught.value.message == f"http://<hidden>@{refusing.address} answered 401 to web3_clientVersion"
+    assert caught.value.message == f"http://<hidden>@{refusing.address} returned HTTP 401 for web3_clientVersion"
 
 
 def test_a_client_behind_a_password_is_asked_with_the_one_of_the_members_configuration(serve, tmp_path, monkeypatch):

@@ -48,12 +48,10 @@ def test_peer_id_of_the_worked_example(tmp_path):
 @pytest.mark.parametrize(
     ("content", "reason"),
     [
-        pytest.param(b"not json", "found something else", id="not-json"),
-        pytest.param(b'{"pub_key": "AAAA"}', "found something else", id="half-a-key"),
-        pytest.param(key_file(pub_key="!!"), "found something else", id="not-base64"),
-        pytest.param(
-            key_file(pub_key=base64.b64encode(bytes(32)).decode()), "do not belong together", id="halves-of-two-keys"
-        ),
+        pytest.param(b"not json", "is not a valid node key", id="not-json"),
+        pytest.param(b'{"pub_key": "AAAA"}', "is not a valid node key", id="half-a-key"),
+        pytest.param(key_file(pub_key="!!"), "is not a valid node key", id="not-base64"),
+        pytest.param(key_file(pub_key=base64.b64encode(bytes(32)).decode()), "do not match", id="halves-of-two-keys"),
     ],
 )
 def test_broken_node_keys_are_refused(content, reason):
@@ -148,12 +146,12 @@ def test_signer_that_opens(signer, tmp_path):
 
 
 def test_signer_that_does_not_open_or_is_of_another_chain(signer, tmp_path):
-    with pytest.raises(_signer.SignerError, match="does not open") as caught:
+    with pytest.raises(_signer.SignerError, match="does not decrypt") as caught:
         prove(signer, Binary(Outcome(1, "")), tmp_path)
     assert "canary-passphrase" not in caught.value.message
     other = base64.b64encode(hashlib.sha256(b"other").digest()).decode()
     binary = Binary(Outcome(0, ""))
-    with pytest.raises(_signer.SignerError, match="place the signer of the chain's sequencer"):
+    with pytest.raises(_signer.SignerError, match="Copy the signing key of the chain's sequencer"):
         prove(signer._replace(expected_address=other), binary, tmp_path)
     assert binary.calls == [], "it is not even opened"
 
@@ -161,10 +159,10 @@ def test_signer_that_does_not_open_or_is_of_another_chain(signer, tmp_path):
 @pytest.mark.parametrize(
     ("file", "content", "reason"),
     [
-        ("path", None, "found none"),
-        ("path", "{}", "found something else"),
-        ("path", '{"pub_key": "AAAA"}', "found 3"),
-        ("passphrase_file", None, "found none"),
+        ("path", None, "does not exist"),
+        ("path", "{}", "is not a valid signing key file"),
+        ("path", '{"pub_key": "AAAA"}', "has 3 bytes"),
+        ("passphrase_file", None, "does not exist"),
         ("passphrase_file", " \n", "is empty"),
     ],
 )
@@ -184,7 +182,7 @@ def test_decoding_ignores_line_breaks():
 def test_accounts():
     assert account(None, None) == Account(os.geteuid(), os.getegid())
     assert account("no-such-user", "no-such-group", may_be_missing=True) == NOBODY
-    with pytest.raises(AccountError, match="the user no-such-user"):
+    with pytest.raises(AccountError, match="The user no-such-user"):
         account("no-such-user", None)
     with pytest.raises(AccountError, match="the group no-such-group"):
         account(None, "no-such-group")
@@ -197,5 +195,5 @@ def test_putting_a_secret(tmp_path):
     assert secret_files.put(secret._replace(parents_mode=0o750)).changed is True
     assert secret_files.put(secret).changed is False
     assert os.stat(tmp_path / "d").st_mode & 0o777 == 0o750
-    with pytest.raises(secret_files.SecretError, match="found a directory"):
+    with pytest.raises(secret_files.SecretError, match="is a directory"):
         secret_files.put(secret._replace(path=str(tmp_path)))

@@ -18,9 +18,9 @@ DEEP = b"[" * 200_000
 
 
 def test_a_file_nested_without_an_end_is_no_key_and_names_no_chain():
-    with pytest.raises(HaError, match="Expected a node key"):
+    with pytest.raises(HaError, match="is not a valid node key"):
         peer_id_of_key(DEEP, "/home/chain/node_key.json")
-    with pytest.raises(HaError, match="Expected a signer"):
+    with pytest.raises(HaError, match="is not a valid signing key file"):
         address_of(DEEP, "/home/chain/signer.json")
     assert (_genesis(DEEP) or {})["chain_id"] is None
 

@@ -215,7 +215,7 @@ def test_what_was_there_before_is_never_made_up_later(sequencer: Tree) -> None:
     os.chmod(plan.unit_path, 0o600)
     assert member_unit.put(plan).changed is True
     assert not os.path.exists(original)
-    with pytest.raises(member_unit.MemberUnitError, match=r"put .*/single/evnode\.yaml there by hand"):
+    with pytest.raises(member_unit.MemberUnitError, match=r"Copy .*/single/evnode\.yaml to .* by hand"):
         member_unit.remove(plan, active=False)
     assert sequencer.yaml.read_bytes() == LIVE and os.path.exists(plan.unit_path)
 
@@ -274,7 +274,7 @@ def test_a_raft_member_keeps_its_unit_running_or_not(sequencer: Tree) -> None:
     sequencer.stage("raft")
     _mode.switch(plan.config_dir, "chain", "raft")
     for active in (True, False):
-        with pytest.raises(member_unit.MemberUnitError, match="only a rollback, which turns the switch first"):
+        with pytest.raises(member_unit.MemberUnitError, match="Only a rollback, which switches the mode first"):
             member_unit.remove(plan, active=active)
     assert os.path.exists(plan.unit_path)
 
@@ -324,7 +324,7 @@ def test_every_variable_is_in_a_file_that_only_root_reads(tree: Tree) -> None:
 
 def test_what_hides_a_value_is_never_written_in_its_place(tree: Tree) -> None:
     tree.profile["environment"].append("DB_PWD=<hidden>")
-    with pytest.raises(member_unit.MemberUnitError, match="Expected the values of DB_PWD"):
+    with pytest.raises(member_unit.MemberUnitError, match="sets DB_PWD, but no values were passed"):
         member_unit.put(tree.plan("joiner"))
     assert not os.path.exists(tree.plan("joiner").unit_path)
 
@@ -347,7 +347,7 @@ def test_a_unit_that_was_there_before_comes_back_and_is_not_shown(tree: Tree) ->
 def test_a_joiner_that_runs_is_not_taken_away(tree: Tree) -> None:
     plan = tree.plan("joiner")
     member_unit.put(plan)
-    with pytest.raises(member_unit.MemberUnitError, match="stop it before"):
+    with pytest.raises(member_unit.MemberUnitError, match="Stop it before"):
         member_unit.remove(plan, active=True)
 
 
@@ -396,5 +396,5 @@ def test_a_drop_in_that_wins_over_the_collections_is_warned_about(tree: Tree) ->
 @pytest.mark.parametrize("setting", ["binary", "working_directory"])
 def test_a_path_writes_no_setting_into_a_unit(tree: Tree, setting: str) -> None:
     tree.profile[setting] = "/srv/node\nUser=root"
-    with pytest.raises(HaError, match=r"no line break .* in (ExecStart|WorkingDirectory)= of a unit"):
+    with pytest.raises(HaError, match=r"(ExecStart|WorkingDirectory)= of a unit contains a line break"):
         member_unit.unit_text(tree.plan("joiner"))

@@ -61,7 +61,7 @@ def test_a_link_that_was_taken_away_does_not_come_back_after_a_power_cut(
 def test_a_mode_without_its_files_is_refused_and_the_old_one_stays(config: str) -> None:
     mode.switch(config, "chain", "single")
     os.unlink(os.path.join(config, "chain", "raft", "args.env"))
-    with pytest.raises(mode.ModeError, match=r"raft/args\.env.*run the config stage"):
+    with pytest.raises(mode.ModeError, match=r"raft/args\.env.*Run the config stage"):
         mode.switch(config, "chain", "raft")
     assert mode.current(config, "chain") == "single"
 
@@ -98,7 +98,7 @@ def test_something_else_in_the_place_of_the_link_is_named(config: str) -> None:
         mode.current(config, "chain")
     os.unlink(link)
     os.mkdir(link)
-    with pytest.raises(mode.ModeError, match="should be a symbolic link"):
+    with pytest.raises(mode.ModeError, match="must be a symbolic link"):
         mode.switch(config, "chain", "single")
 
 
@@ -106,7 +106,7 @@ def test_nothing_runs_on_half_a_copy(config: str, tmp_path: Path) -> None:
     state = tmp_path / "state"
     (state / "chain").mkdir(parents=True)
     (state / "chain" / ".copying").write_text('{"/srv/chain/data": {"phase": "warm", "from": "10.0.0.1"}}')
-    with pytest.raises(mode.ModeError, match=r"/srv/chain/data.*never proven"):
+    with pytest.raises(mode.ModeError, match=r"/srv/chain/data.*never verified"):
         mode.switch(config, "chain", "raft", state_dir=str(state))
     assert mode.current(config, "chain") == "absent"
     assert mode.switch(config, "chain", "single", state_dir=str(state)).changed is True
@@ -116,7 +116,7 @@ def test_nothing_runs_on_half_a_copy(config: str, tmp_path: Path) -> None:
 
 def test_a_member_without_a_raft_log_does_not_join(config: str, tmp_path: Path) -> None:
     log = tmp_path / "raft-log.db"
-    with pytest.raises(mode.ModeError, match="found no Raft log there"):
+    with pytest.raises(mode.ModeError, match="has no Raft log with the membership"):
         mode.switch(config, "chain", "raft", raft_dir=str(tmp_path))
     log.write_bytes(SEALED_LOG)
     assert mode.switch(config, "chain", "raft", raft_dir=str(tmp_path)).changed
@@ -139,7 +139,7 @@ def test_a_node_whose_program_was_replaced_is_restarted(config: str, tmp_path: P
         program.unlink()
         after = reason()
         node.kill()
-    assert (before, after) == ("", "its program was replaced since the start")
+    assert (before, after) == ("", "its binary was replaced since the node started")
 
 
 def test_the_raft_log_is_read_with_the_rights_of_the_nodes_account(

@@ -70,8 +70,8 @@ def test_all_owners_below_the_home_are_told_at_once(host: Host) -> None:
     os.chown(host.home / "data", 61002, 61002)
     (refused,) = host.refused()
     assert refused.startswith(
-        f"Expected everything in {host.home} to belong to user {CHAIN_USER}, found config of user 0, "
-        "config/genesis.json of user 0, config/node_key.json of user 0, data of user 61002 and 2 more; give all of"
+        f"Expected everything in {host.home} to belong to user {CHAIN_USER}, found config owned by user 0, "
+        "config/genesis.json owned by user 0, config/node_key.json owned by user 0, data owned by user 61002 and 2 more; run chown -R to give"
     )
     subprocess.run(["chown", "-R", f"{CHAIN_USER}:", str(host.home)], check=True)
     assert host.refused() == []
@@ -81,8 +81,8 @@ def test_a_link_in_the_home_that_leads_nowhere_is_told(host: Host) -> None:
     (host.home / "data").symlink_to("/nowhere")
     os.chown(host.home / "data", *os.stat(host.home)[4:6], follow_symlinks=False)
     assert host.refused() == [
-        f"Expected a directory at {host.home}/data, found a link to /nowhere, which does not exist; create what it "
-        "leads to, or remove it"
+        f"Expected a directory at {host.home}/data, found a link to /nowhere, which does not exist; create the "
+        "link's target, or remove the link"
     ]
 
 
@@ -92,7 +92,7 @@ def test_a_key_of_somebody_else_is_told_and_a_jwt_secret_may_be_the_clients(host
         (host.keys / name).chmod(0o640)
         shutil.chown(host.keys / name, "root", CHAIN_USER)
     (refused,) = host.refused()
-    assert "passphrase, or a file of user" in refused
+    assert "passphrase, or a file owned by user" in refused
     (host.keys / "jwt").chmod(0o644)
     assert ["chmod o=" in refused for refused in host.refused()] == [False, True]
 

@@ -31,7 +31,7 @@ def test_run_finds_a_system_tool_that_is_not_on_the_path_of_the_login(monkeypatc
 
 
 def test_run_of_a_missing_program_says_what_to_do():
-    with pytest.raises(process.ProcessError, match="no-such-program is needed and was not found"):
+    with pytest.raises(process.ProcessError, match="no-such-program is required but was not found"):
         process.run(["no-such-program"])
 
 
@@ -51,7 +51,7 @@ def test_a_program_that_writes_without_an_end_is_ended_at_the_limit(run_program)
 
 @pytest.mark.parametrize("program", ["while True: print(flush=True); time.sleep(0.01)", "time.sleep(60)"])
 def test_a_program_is_ended_at_the_deadline_whether_it_writes_or_not(run_program, program):
-    with pytest.raises(HaError, match=r"did not end within 0\.2 s"):
+    with pytest.raises(HaError, match=r"timed out after 0\.2 s"):
         run_program(f"import time\n{program}", timeout=0.2)
 
 
@@ -77,7 +77,7 @@ def test_a_service_users_program_leaves_nobody_behind(tmp_path, ends):
     number = tmp_path / "pid"
     start = f"setsid sh -c 'read pid rest </proc/self/stat; echo $pid >{number}; exec sleep 100' >/dev/null 2>&1 &"
     program = f"{start} while [ ! -s {number} ]; do sleep 0.01; done; {'' if ends else 'exec sleep 100'}"
-    with contextlib.nullcontext() if ends else pytest.raises(HaError, match="did not end within 5 s"):
+    with contextlib.nullcontext() if ends else pytest.raises(HaError, match="timed out after 5 s"):
         as_user.run_as(["/bin/sh", "-c", program], USER, home=str(tmp_path), timeout=60 if ends else 5)
     assert not is_running(int(number.read_text()))
 
@@ -163,7 +163,7 @@ def test_launch_ends_what_a_killed_run_left(commands):
     [
         ("starting\nError: no such store\nUsage:\n  node start\n\n", "Error: no such store"),
         ("one\ntwo\n\nthree\nfour\n", "two | three | four"),
-        ("", "it wrote nothing"),
+        ("", "no output"),
     ],
 )
 def test_last_words(commands, log, words):
@@ -186,10 +186,10 @@ def test_a_command_as_the_user_has_an_almost_empty_environment(tmp_path, monkeyp
 
 
 def test_a_user_that_does_not_exist():
-    with pytest.raises(as_user.AsUserError, match="Expected the user nobody-knows"):
+    with pytest.raises(as_user.AsUserError, match="The user nobody-knows does not exist"):
         as_user.run_as(["/bin/true"], "nobody-knows", home="/")
     with (
-        pytest.raises(as_user.AsUserError, match="Expected the user nobody-knows"),
+        pytest.raises(as_user.AsUserError, match="The user nobody-knows does not exist"),
         as_user.passing_home("nobody-knows"),
     ):
         pytest.fail("there is no home for nobody")

@@ -102,7 +102,7 @@ def test_only_the_program_that_was_sent_is_put_in_place(host: Host, as_chain: As
     upgrade = host.upgrade()
     upgrade.put_beside()
     as_chain(["cp", "/dev/null", f"{host.program}.next"])
-    with pytest.raises(HaError, match="found another file"):
+    with pytest.raises(HaError, match="does not have the checksum of the new binary"):
         upgrade.swap()
     assert host.program.read_text() == "the old program"
 

@@ -121,7 +121,7 @@ def test_an_image_that_is_too_large_is_refused_before_it_is_copied(
 ) -> None:
     program_root.measure(process, ACCOUNT, [], str(public_dir / "root"))
     monkeypatch.setattr(program_root, "LARGEST", 1 << 10)
-    with pytest.raises(program_root.ProgramRootError, match="use a smaller image"):
+    with pytest.raises(program_root.ProgramRootError, match="Use a smaller image"):
         program_root.measure(process, ACCOUNT, [], str(public_dir / "root"))
 
 

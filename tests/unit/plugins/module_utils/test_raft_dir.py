@@ -19,7 +19,7 @@ ME = Account(os.geteuid(), os.getegid())
 
 @pytest.mark.parametrize("folder", ["/srv", "/", "srv/raft"])
 def test_a_directory_of_raft_is_two_directories_deep(folder: str) -> None:
-    assert seal.raft_dir_trouble(folder).startswith("expected an absolute path two directories deep")
+    assert seal.raft_dir_trouble(folder).startswith("the Raft directory must be an absolute path at least two")
     assert seal.raft_dir_trouble("/srv/raft") == ""
 
 

@@ -32,9 +32,9 @@ def test_an_answer_names_the_member(serve):
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
-        pytest.param(REFUSAL, "refused: operation not supported", id="refusal"),
-        pytest.param(b"\xa0\x80", "without id, term or last index", id="empty-map"),
-        pytest.param(b"\xa0\x81\xa2ID\xa6node-1", "without id, term or last index", id="id-only"),
+        pytest.param(REFUSAL, "refused the request: operation not supported", id="refusal"),
+        pytest.param(b"\xa0\x80", "has no id, term or last index", id="empty-map"),
+        pytest.param(b"\xa0\x81\xa2ID\xa6node-1", "has no id, term or last index", id="id-only"),
         pytest.param(b"\xa0\xc0", "something that is not Raft", id="nil"),
         pytest.param(b"\xff\xfe", "something that is not Raft", id="noise"),
         pytest.param(b"\xda\xff\xff" + b"x" * 65535, "something that is not Raft|cannot be reached", id="flood"),
@@ -70,7 +70,7 @@ def test_a_member_is_told_to_stand_for_election_once_it_has_a_membership(serve):
     member, blank = serve(ANSWER), serve(ANSWER.replace(b"LastLog\x01", b"LastLog\x00"))
     raft_probe.stand_for_election(member.address, timeout=60)
     assert member.requests[1] == b"\x03\x81\xafProtocolVersion\x03"
-    with pytest.raises(RaftProbeError, match="with the membership"):
+    with pytest.raises(RaftProbeError, match="has no membership yet"):
         raft_probe.stand_for_election(blank.address, timeout=60)
     assert len(blank.requests) == 1
     raft_probe.stand_for_election(member.address, timeout=60, has_log=True)

@@ -105,7 +105,7 @@ def test_the_newest_block_is_found_below_entries_that_are_none(log, block):
 
 def test_an_entry_that_is_no_block_is_not_passed_over(log):
     log.write_bytes(log_of([entry(0, BLOCK_205), entry(0, b"something else")]))
-    with pytest.raises(raft_store.RaftStoreError, match="is no block of ev-node"):
+    with pytest.raises(raft_store.RaftStoreError, match="is not an ev-node block"):
         raft_store.newest_block(str(log))
 
 
@@ -157,7 +157,7 @@ def test_a_page_of_any_size_fills_no_memory(log):
         root = int.from_bytes(large[meta_page + 32 : meta_page + 40], "little") * 4096
         large[root + 12 : root + 16] = b"\xff" * 4
     log.write_bytes(large)
-    with pytest.raises(raft_store.RaftStoreError, match="a page of 4294967296 times 4096 bytes"):
+    with pytest.raises(raft_store.RaftStoreError, match="a page is too large: 4294967296 times 4096 bytes"):
         raft_store.last_index(str(log))
 
 
@@ -165,6 +165,6 @@ def test_only_a_plain_file_is_a_raft_log(tmp_path):
     os.mkfifo(tmp_path / "raft-log.db")
     # With a writer, so that opening it does not wait for one.
     writer = os.open(tmp_path / "raft-log.db", os.O_RDWR)
-    with pytest.raises(raft_store.RaftStoreError, match="Expected a plain file"):
+    with pytest.raises(raft_store.RaftStoreError, match="is not a regular file"):
         raft_store.last_index(str(tmp_path / "raft-log.db"))
     os.close(writer)

@@ -51,9 +51,9 @@ def test_a_member_that_can_start(member: Member, host: Commands) -> None:
 @pytest.mark.parametrize(
     ("path", "part"),
     [
-        ("home/config/signer.json", "expected the signing key at .*, found none"),
-        ("home/program", "expected the program at"),
-        ("etc/chain/raft/args.env", "which restores it"),
+        ("home/config/signer.json", "the signing key is missing at"),
+        ("home/program", "the binary is missing at"),
+        ("etc/chain/raft/args.env", "without tags to restore it"),
     ],
 )
 def test_what_a_start_lacks_is_named(member: Member, host: Commands, tmp_path: Path, path: str, part: str) -> None:
@@ -65,5 +65,5 @@ def test_what_a_start_lacks_is_named(member: Member, host: Commands, tmp_path: P
 def test_an_address_that_the_host_has_no_more_is_named(member: Member, commands: Commands) -> None:
     commands.answer(["systemctl", "show"])
     commands.answer(["ip"], '[{"addr_info": [{"local": "10.0.0.9"}]}]')
-    with pytest.raises(readiness.NotReadyError, match=r"the address 10\.0\.0\.2 of node-2 on this host"):
+    with pytest.raises(readiness.NotReadyError, match=r"this host does not have the address 10\.0\.0\.2 of node-2"):
         readiness.require_ready(member, run=commands)

@@ -179,7 +179,7 @@ def test_status_of_a_node_that_can_never_start_again_says_so(line, named):
         return Result(0, line, "") if argv[0] == "journalctl" else Result(1, "", "")
 
     status = _status.collect(_status.Questions("127.0.0.1:1", unit="ev-node"), run=run)
-    assert ("cannot go on from there" in status["reasons"].get("start", "")) is named
+    assert ("cannot continue from there" in status["reasons"].get("start", "")) is named
 
 
 def test_status_of_a_node_that_hangs_takes_two_time_outs(monkeypatch):
@@ -265,12 +265,12 @@ def test_a_client_that_fetches_blocks_from_peers(serve, answer, syncing):
 @pytest.mark.parametrize(
     ("answer", "words"),
     [
-        (b"garbage\r\n", "gave no answer to eth_getBlockByNumber: garbage"),
-        (b"HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{", "gave no answer to eth_getBlockByNumber: IncompleteRead"),
-        (b"HTTP/1.1 200 OK\r\n\r\n<html>", "gave no answer to eth_getBlockByNumber: Expecting value"),
-        (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": "0x1"}}', "found '0x1' and None"),
-        (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": 1, "hash": "0x1"}}', "found 1 and '0x1'"),
-        (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": "one", "hash": "0x1"}}', "found 'one' and '0x1'"),
+        (b"garbage\r\n", "did not respond to eth_getBlockByNumber: garbage"),
+        (b"HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{", "did not respond to eth_getBlockByNumber: IncompleteRead"),
+        (b"HTTP/1.1 200 OK\r\n\r\n<html>", "did not respond to eth_getBlockByNumber: Expecting value"),
+        (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": "0x1"}}', "in hex, but '0x1' and None"),
+        (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": 1, "hash": "0x1"}}', "in hex, but 1 and '0x1'"),
+        (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": "one", "hash": "0x1"}}', "in hex, but 'one' and '0x1'"),
     ],
 )
 def test_execution_client_that_answers_something_else(serve, answer, words):
@@ -281,10 +281,10 @@ def test_execution_client_that_answers_something_else(serve, answer, words):
 
 @pytest.mark.parametrize("url", ["://nowhere", "http://127.0.0.1:port", "127.0.0.1:1"])
 def test_execution_client_at_no_address(recorded_node, url):
-    assert "gave no answer to web3_clientVersion" in execution.facts(url)["reason"]
+    assert "did not respond to web3_clientVersion" in execution.facts(url)["reason"]
     status = ask(recorded_node("single"), execution_rpc=url)
     assert status["execution"] is None
-    assert "gave no answer to eth_getBlockByNumber" in status["reasons"]["execution"]
+    assert "did not respond to eth_getBlockByNumber" in status["reasons"]["execution"]
 
 
 class Minute:
@@ -405,4 +405,4 @@ def test_a_node_that_takes_its_time_for_every_answer_is_not_asked_for_ever(recor
     status = ask(node, heights=range(1, 41))
     assert status["height"] == 41
     assert now[0] < 65
-    assert "the answers before took 60 s" in status["reasons"]["headers.1"]
+    assert "earlier requests used up the timeout of 60 s" in status["reasons"]["headers.1"]

@@ -88,7 +88,7 @@ def test_the_directory_is_as_the_record_says_until_a_byte_changes(joiner, tmp_pa
     with open(tmp_path / "raft" / "raft-log.db", "ab") as log:
         log.write(b"!")
     state = seal.sealed_state(joiner.state_dir, "ev-node", joiner.raft_dir)
-    assert not state.ok and "is not what sealing left there" in state.reason
+    assert not state.ok and "has changed since it was sealed" in state.reason
 
 
 def test_the_node_runs_once_in_raft_mode_with_a_home_and_a_signer_that_vanish(joiner, tmp_path):
@@ -120,7 +120,7 @@ def test_what_a_program_keeps_in_its_home_is_found_out_once_for_each_program(joi
 
 def test_a_node_that_ends_is_reported_with_its_error_and_can_be_sealed_later(joiner, tmp_path):
     (tmp_path / "complaint").write_text("local bind address is not advertisable")
-    with pytest.raises(HaError, match=r"found none after .* not advertisable"):
+    with pytest.raises(HaError, match=r"had not written the membership into its Raft log after .* not advertisable"):
         seal.seal(joiner)
     assert not os.path.exists(seal.record_path(joiner.state_dir, "ev-node"))
     os.unlink(tmp_path / "complaint")
@@ -160,8 +160,8 @@ def test_what_an_interrupted_sealing_left_is_done_again(joiner, tmp_path):
 @pytest.mark.parametrize(
     ("entry", "reason"),
     [
-        ("snapshots/2-10-1", "found the Raft log of a cluster"),
-        ("thesis.txt", r"holds thesis\.txt, which is not of Raft"),
+        ("snapshots/2-10-1", "contains the Raft log of a cluster"),
+        ("thesis.txt", r"contains thesis\.txt, which Raft did not create"),
     ],
 )
 def test_what_sealing_has_not_left_is_never_sealed_over(joiner, tmp_path, entry, reason):
@@ -180,7 +180,7 @@ def test_a_member_of_a_cluster_is_not_sealed(joiner, tmp_path):
 
 def test_without_the_configuration_of_the_raft_mode_the_stage_is_named(joiner, tmp_path):
     os.unlink(tmp_path / "etc" / "ev-node" / "raft" / "args.env")
-    with pytest.raises(HaError, match="run the stage config first"):
+    with pytest.raises(HaError, match="Run the config stage first"):
         seal.seal(joiner)
 
 

@@ -202,7 +202,7 @@ def test_a_member_that_stands_still_or_has_no_raft_log_is_not_settled(settle, he
         # As the real node ends, with a restart every few seconds.
         (
             ["INF starting", f"Error: follower worker: validate block: invalid last app hash {'ab' * 3000}", "Usage:"],
-            "it has executed a block that the others have in another form .*-e evnode_wiped=node-2",
+            "it has executed a block that differs from the other members' block .*-e evnode_wiped=node-2",
         ),
         (["Error: listen tcp :7331: address already in use", "Usage:", "  --x"], "its log: Error: listen tcp :7331"),
     ],

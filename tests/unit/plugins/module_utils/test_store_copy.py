@@ -305,7 +305,7 @@ def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) 
     (tmp_path / "run/send").touch()
     store = Directory("chain", str(tmp_path), "no-such-user", GROUP)
     client = Client("reth", "http://account:password@127.0.0.1:8545")
-    with pytest.raises(StoreError, match="Expected the user no-such-user on this host, found none"):
+    with pytest.raises(StoreError, match="The user no-such-user does not exist on this host"):
         checkpoint.take([store], 60, client=client, folder=str(tmp_path / "run"), run=run)
     assert started and not any("password" in word for word in started)
     assert sorted(os.listdir(tmp_path / "run")) == ["checkpoint", "send"]

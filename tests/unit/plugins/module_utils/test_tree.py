@@ -100,8 +100,8 @@ def _deep(entry: Path) -> None:
     [
         (_device, "a device"),
         (_hard_link, "a file with a second name (hard link)"),
-        (_file_of_root, "something of user root"),
-        (_deep, "directories in each other"),
+        (_file_of_root, "an entry owned by user root"),
+        (_deep, "are nested more than"),
     ],
 )
 def test_an_entry_that_is_not_the_trees_is_refused_by_name(
@@ -118,7 +118,7 @@ def test_an_entry_that_is_not_the_trees_is_refused_by_name(
         return
     assert reason in tree.unsuitable_entry(str(home))
     assert str(entry) in tree.unsuitable_entry(str(home))
-    with pytest.raises(tree.TreeError, match="Expected files and directories of a node"):
+    with pytest.raises(tree.TreeError, match="Cannot change the owner of"):
         tree.hand_over(str(home), NEW, NEW)
     tree.hand_over(str(home), NEW, NEW, former=[pwd.getpwnam(CHAIN_USER).pw_uid], keeps_unsuitable=True)
     assert entry.lstat().st_uid == owner

@@ -126,7 +126,7 @@ def test_links_of_the_account_and_loops_are_not_relied_on(etc: Path) -> None:
     os.chown(etc / "link", CHAIN.uid, CHAIN.gid, follow_symlinks=False)
     (etc / "loop").symlink_to("loop")
     assert reason(etc / "link") == f"{etc}/link belongs to user 61001"
-    assert "leads to itself" in reason(etc / "loop")
+    assert "is a symbolic link loop" in reason(etc / "loop")
 
 
 def test_root_alone_means_no_other_account_and_no_group_with_members(

@@ -45,7 +45,7 @@ def test_the_arguments_file_gives_back_every_word_it_was_given() -> None:
 
 
 def test_what_an_arguments_file_cannot_hold_or_lacks_is_named_without_its_value() -> None:
-    with pytest.raises(unit_file.UnitFileError, match="'--token' holds a control character") as caught:
+    with pytest.raises(unit_file.UnitFileError, match="'--token' contains a control character") as caught:
         unit_writer.arguments_file(["--token=hush\nhush"])
     assert "hush" not in caught.value.message
     with pytest.raises(unit_file.UnitFileError, match="run the config stage again"):
@@ -117,7 +117,9 @@ def test_random_variables_survive_an_environment_file() -> None:
     ],
 )
 def test_no_value_becomes_a_setting(value: unit_writer.Value) -> None:
-    with pytest.raises(unit_file.UnitFileError, match=r"^Expected"):
+    with pytest.raises(
+        unit_file.UnitFileError, match=r"line break|not the absolute path|not a valid unit name|end with a backslash"
+    ):
         unit_writer.unit({"Service": [("WorkingDirectory", value)]})
 
 
@@ -125,7 +127,7 @@ def test_names_and_transient_properties_are_checked_too() -> None:
     for name in (INJECTED, "A B", "", "a=b"):
         with pytest.raises(unit_file.UnitFileError):
             unit_writer.unit({"Service": [(name, "yes")]})
-        with pytest.raises(unit_file.UnitFileError, match="name of a variable"):
+        with pytest.raises(unit_file.UnitFileError, match="not a valid variable name"):
             unit_writer.environment_file({name: "value"})
     with pytest.raises(unit_file.UnitFileError):
         unit_writer.transient_properties({"User": INJECTED})

@@ -152,7 +152,7 @@ def test_variables_of_a_script_do_not_reach_commands_that_run_as_root(host: Host
     host.unit["ExecStartPre"] = [["/bin/check", ["/bin/check"], False]]
     host.unit["ExecStartPreEx"] = [["/bin/check", ["/bin/check"], ["privileged"]]]
     script = host.runs_below_script(environment=["BASH_ENV=/tmp/x"])
-    assert "/bin/check would get too" in host.read(script)["wrapper"]["obstacle"][0]
+    assert "would also apply to ExecStartPre=/bin/check" in host.read(script)["wrapper"]["obstacle"][0]
 
 
 def test_a_node_in_a_container_of_the_unit_is_none_that_a_unit_could_start(host: Host) -> None:
@@ -165,7 +165,7 @@ def test_a_node_in_a_container_of_the_unit_is_none_that_a_unit_could_start(host:
 
 def test_a_node_with_another_root_is_not_started_without_its_script(host: Host) -> None:
     script = host.runs_below_script(f"chroot /srv/image {host.node} start --home {host.home}", root="/srv/image")
-    assert "file system of its own" in host.read(script)["wrapper"]["obstacle"][0]
+    assert "a separate mount namespace" in host.read(script)["wrapper"]["obstacle"][0]
 
 
 @pytest.mark.parametrize("command", [("/usr/bin/docker", "run", "evm", "start"), ("/usr/sbin/cron", "-f")])

@@ -56,7 +56,7 @@ def test_binary_is_read_with_the_rights_of_its_account(export, public_dir):
 
 
 def test_directory_in_place_of_a_binary_is_refused(export, public_dir):
-    assert "plain file" in export(public_dir, binary=BINARY)["msg"]
+    assert "not a regular file" in export(public_dir, binary=BINARY)["msg"]
 
 
 def test_path_with_a_parent_reference_is_refused(export, public_dir):

@@ -105,7 +105,7 @@ def test_a_full_node_is_started_once(tmp_path: Path, tools: Path, profile: dict[
 def test_a_step_that_cannot_be_done_fails_in_one_sentence(tools: Path, profile: dict[str, t.Any]) -> None:
     answer = step("following", profile, tools)
     assert answer["failed"] is True
-    assert "run the config stage first" in answer["msg"]
+    assert "Run the config stage first" in answer["msg"]
     replaced = step("installed", {**profile, "binary_sha256": "other"}, tools)["msg"]
     assert "it was replaced during this run. Run again" in replaced, "no node key is made with another program"
     del profile["yaml_path"]

@@ -81,7 +81,7 @@ def test_rtt_module_takes_a_list_of_members_as_it_is(run_module):
     members = [{"name": "a", "address": "127.0.0.1", "node_id": "n", "peer_id": None, "sequencer": True}]
     result = run_module(rtt_info, {"peers": members, "count": 2, "interval": 0.001, "port": 1})
     assert [(entry["peer"], entry["sent"], entry["received"]) for entry in result["rtt"]] == [("a", 2, 2)]
-    assert "one without 'address'" in run_module(rtt_info, {"peers": [{"name": "a"}], "port": 1})["msg"]
+    assert "one has no 'address'" in run_module(rtt_info, {"peers": [{"name": "a"}], "port": 1})["msg"]
     assert "above zero" in run_module(rtt_info, {"peers": members, "count": 0, "port": 1})["msg"]
 
 

@@ -50,7 +50,7 @@ def test_only_a_member_that_is_as_it_was_read_is_locked(lock):
 
 def test_a_handover_keeps_others_out_until_it_has_ended_here_or_waits_for_a_lost_host(lock, handover):
     settings, path = handover
-    assert "the handover of run run-1 is under way on this host" in lock("single")["msg"]
+    assert "the handover of run run-1 is in progress on this host" in lock("single")["msg"]
     with open(settings.receipt, "w", encoding="utf-8") as file:
         json.dump({"run": "run-1", "final": True}, file)
     assert "failed" not in lock("single")

@@ -45,7 +45,7 @@ def test_reading_what_is_absent_or_too_big(run_module, tmp_path):
     folder.mkdir()
     paths = [str(none), str(path), str(folder)]
     refused = run_module(secret_files, {"state": "read", "paths": paths}, no_log=True)
-    assert f"at most {secret_files.LARGEST} bytes" in refused["msg"] and "Expected a plain file" in refused["msg"]
+    assert f"the limit of {secret_files.LARGEST} bytes" in refused["msg"] and "is not a regular file" in refused["msg"]
     assert "files" not in refused
 
 
@@ -95,7 +95,7 @@ def test_nothing_is_written_where_one_of_the_files_is_asked_for_wrongly(run_modu
 def test_in_check_mode_the_owner_may_be_missing(run_module, tmp_path):
     arguments = written(tmp_path / "secret", owner="no-such-user")
     assert run_module(secret_files, arguments, check=True)["changed"] is True
-    assert "Expected the user no-such-user" in run_module(secret_files, arguments)["msg"]
+    assert "The user no-such-user does not exist" in run_module(secret_files, arguments)["msg"]
 
 
 def test_only_the_very_content_is_taken_away(run_module, tmp_path):
@@ -105,7 +105,7 @@ def test_only_the_very_content_is_taken_away(run_module, tmp_path):
     path.write_text("the key of another chain")
     for check in (True, False):
         refused = run_module(secret_files, arguments, check=check)
-        assert "found something else, which was left" in refused["msg"]
+        assert "was not removed, because it differs" in refused["msg"]
     assert path.read_text() == "the key of another chain"
     path.write_text(CANARY)
     foreseen = run_module(secret_files, arguments, check=True)
@@ -137,7 +137,7 @@ def test_what_a_killed_write_has_left_is_taken_away(run_module, tmp_path, signs)
 def test_a_link_is_not_taken_away(run_module, tmp_path):
     (tmp_path / "real").write_text(CANARY)
     (tmp_path / "secret").symlink_to("real")
-    assert "was left" in run_module(secret_files, {**written(tmp_path / "secret"), "state": "absent"})["msg"]
+    assert "was not removed" in run_module(secret_files, {**written(tmp_path / "secret"), "state": "absent"})["msg"]
     assert (tmp_path / "secret").is_symlink()
 
 
@@ -191,7 +191,9 @@ def test_a_file_stays_only_where_the_owner_can_read_it(run_module, public_dir, g
     shutil.chown(path, "root", group)
     arguments = written(path, if_held="keep_closed", owner="nobody", group="nogroup")
     result = run_module(secret_files, arguments, check=True)
-    assert (result["changed"] is False) if stays else ("found a file of user 0; find out who needs it" in result["msg"])
+    assert (
+        (result["changed"] is False) if stays else ("is a file owned by user 0, not a file owned by" in result["msg"])
+    )
 
 
 def test_in_a_directory_of_the_service_account_its_own_rights_count(run_module, public_dir):
@@ -225,7 +227,7 @@ def test_the_proof_lets_the_binary_decide(run_module, tmp_path, opens):
         assert result["host"]["signer_problem"] is None
         assert result["host"]["signer_address"] == "Zmh6rfhivXdsj8GLjp+OIAiXFIVu4jOzkCpZHQ1fKSU="
     else:
-        assert "does not open" in result["host"]["signer_problem"]
+        assert "does not decrypt" in result["host"]["signer_problem"]
     assert signer.exists()
 
 
@@ -236,4 +238,4 @@ def test_a_file_of_root_on_a_joiner_stays_roots(public_dir, run_module):
     for content in (CONTENT, base64.b64encode(b"another").decode()):
         result = run_module(secret_files, written(profile, content, owner=CHAIN_USER, group=CHAIN_USER))
         assert (os.stat(profile).st_uid, profile.read_text()) == (0, CANARY)
-        assert str(profile) in result["msg"] and "found a file of user 0" in result["msg"]
+        assert str(profile) in result["msg"] and "is a file owned by user 0" in result["msg"]

@@ -92,7 +92,7 @@ def test_another_parent_is_another_history(cluster):
     cluster[1].hashes[20] = "other"
     found = watch(cluster[1])
     assert not found["healthy"]
-    assert found["problem"] == "block 21 has parent other, and block 20 had hash h20"
+    assert found["problem"] == "block 21 has the parent hash other, but the hash of block 20 was h20"
 
 
 def test_a_member_without_a_block_says_what_it_saw(cluster):
@@ -102,7 +102,7 @@ def test_a_member_without_a_block_says_what_it_saw(cluster):
     cluster[1].log.append("\x1b[31mno quorum\x1b[0m")
     found = watch(cluster[1])
     assert not found["healthy"]
-    assert "no block above 20 on node-2 within 0.3 s: height 20, unit active (running)" in found["problem"]
+    assert "node-2 saw no block above height 20 within 0.3 s: height 20, unit active (running)" in found["problem"]
     assert "no quorum" in found["log"]
 
 
@@ -111,7 +111,7 @@ def test_who_was_to_go_on_after_an_abort_is_asked_for_a_new_block(tmp_path, goes
     node = Node(Chain(block_time=0.05 if goes_on else 1000), member(tmp_path, health=2 if goes_on else 0.1))
     found = watch(node, "aborted")
     assert found["healthy"] is goes_on
-    assert found["gap_s"] == 1.0 if goes_on else "no block above 20 on node-1" in found["problem"]
+    assert found["gap_s"] == 1.0 if goes_on else "node-1 saw no block above height 20" in found["problem"]
 
 
 def test_what_ended_two_handovers_in_a_row_is_counted():

@@ -117,13 +117,13 @@ def other_raft_log(it):
 @pytest.mark.parametrize(
     ("spoil", "reason"),
     [
-        (lambda it: files.switch_link(it.settings.current, "raft"), "points at raft, expected single"),
+        (lambda it: files.switch_link(it.settings.current, "raft"), "points at raft instead of single"),
         (missing_file, "raft/evnode.yaml is missing"),
-        (half_a_copy, "the copy to /srv/reth was begun and never proven equal"),
-        (other_raft_log, "is not what sealing left there"),
+        (half_a_copy, "the copy to /srv/reth was started but never verified"),
+        (other_raft_log, "has changed since it was sealed"),
         (lambda it: setattr(it.node, "text", ""), "has no ConditionPathExists"),
         (lambda it: it.node.loaded.update(NeedDaemonReload="yes"), "run systemctl daemon-reload"),
-        (lambda it: it.node.loaded.update(LoadState="not-found"), "is not-found to systemd"),
+        (lambda it: it.node.loaded.update(LoadState="not-found"), "systemd reports ev-node.service as not-found"),
     ],
 )
 def test_a_member_that_is_not_ready_says_why(scene, spoil, reason):
@@ -133,7 +133,7 @@ def test_a_member_that_is_not_ready_says_why(scene, spoil, reason):
         it.host.check()
 
 
-@pytest.mark.parametrize(("to", "trouble"), [("cluster", "its node does not answer"), ("single", "")])
+@pytest.mark.parametrize(("to", "trouble"), [("cluster", "its node does not respond"), ("single", "")])
 def test_a_node_that_is_down_may_leave_a_cluster_and_not_join_one(scene, to, trouble):
     it = scene("node-2", to)
     it.node.stop()
@@ -250,7 +250,7 @@ def test_where_the_log_does_not_tell_the_last_block_the_store_does(scene, spoil)
 def test_a_node_that_is_killed_at_the_stop_may_lack_blocks(scene):
     it = scene()
     it.node.last_words, it.node.result, it.node.status = [], "timeout", "9"
-    assert "result timeout, exit code 9 and without" in reason(it.host.freeze(GO_ON))
+    assert "result timeout and exit code 9, and did not log" in reason(it.host.freeze(GO_ON))
 
 
 def test_nothing_is_stopped_where_neither_log_nor_store_could_tell_the_last_block(scene):
@@ -273,14 +273,14 @@ def test_a_store_that_ends_below_what_was_shown_is_a_contradiction(scene):
         it.node.height = 19
 
     it.node.stop = stop
-    assert "ends at block 19, its RPC had shown " in reason(it.host.freeze(GO_ON))
+    assert "ends at block 19, but its RPC had reported block " in reason(it.host.freeze(GO_ON))
 
 
 def test_without_a_new_block_nothing_is_stopped(scene):
     it, called_off = scene(block_time=1000, limits=Limits(freeze=0.1)), threading.Event()
     assert it.host.freeze(GO_ON) == Failed("no new block within 0.1 s; last seen height 20")
     called_off.set()
-    assert it.host.freeze(called_off) == Failed("called off before the freeze")
+    assert it.host.freeze(called_off) == Failed("aborted before the sequencer was stopped")
     assert it.node.runs_as == "single" and not os.path.exists(it.settings.fence)
 
 
@@ -360,9 +360,9 @@ def test_a_joiner_waits_for_a_last_block_that_is_still_on_its_way(scene):
 @pytest.mark.parametrize(
     ("height", "header", "hashes", "reason"),
     [
-        (20, 20, {20: "other"}, "its node holds block 20 with hash other, expected h20"),
-        (21, 21, {}, "its node is at height 21, header 21, above block 20, the last one"),
-        (20, 21, {}, "its node is at height 20, header 21, above block 20, the last one"),
+        (20, 20, {20: "other"}, "its node has block 20 with hash other instead of h20"),
+        (21, 21, {}, "its node is at height 21, header 21, which is beyond the last block, 20"),
+        (20, 21, {}, "its node is at height 20, header 21, which is beyond the last block, 20"),
         (19, 19, {}, "its node did not reach block 20 within 0.1 s: height 19, header 19"),
         (19, 20, {}, "its node did not reach block 20 within 0.1 s: height 19, header 20"),
     ],
@@ -379,9 +379,9 @@ def test_another_last_block_is_refused_and_nothing_is_stopped(scene, height, hea
     ("to", "height", "reason"),
     [
         ("cluster", 20, ""),
-        ("cluster", 19, "its execution client is at block 19, its node stopped at 20"),
-        ("cluster", 21, "its execution client is at block 21, its node stopped at 20"),
-        ("cluster", None, "its execution client does not tell block 20: gave no answer"),
+        ("cluster", 19, "its execution client is at block 19, but its node stopped at 20"),
+        ("cluster", 21, "its execution client is at block 21, but its node stopped at 20"),
+        ("cluster", None, "its execution client did not return block 20: gave no answer"),
         ("single", 21, ""),  # a leader may have run a block that was never agreed on
     ],
 )
@@ -446,9 +446,9 @@ def test_no_commit_without_a_stop_of_this_handover(scene):
 @pytest.mark.parametrize(
     ("spoil", "expected"),
     [
-        (lambda it: os.unlink(it.settings.fence), "somebody lifted the fence"),
-        (lambda it: setattr(it.node, "runs_as", "single"), "is active (running), expected stopped"),
-        (lambda it: files.switch_link(it.settings.current, "follower"), "points at follower, expected single"),
+        (lambda it: os.unlink(it.settings.fence), "was removed during the handover"),
+        (lambda it: setattr(it.node, "runs_as", "single"), "should be stopped, but is active (running)"),
+        (lambda it: files.switch_link(it.settings.current, "follower"), "points at follower instead of single"),
     ],
 )
 def test_no_commit_where_anything_changed_since_the_stop(scene, spoil, expected):
@@ -465,7 +465,7 @@ def test_no_commit_while_a_process_holds_the_store(scene):
     with open(os.path.join(it.settings.store_paths[0], "000001.vlog"), "w", encoding="utf-8") as store:
         holder = subprocess.Popen(["sleep", "30"], stdout=store)
     try:
-        assert f"is still held by {holder.pid} (sleep)" in reason(it.host.commit(*last_block))
+        assert f"is still held open by {holder.pid} (sleep)" in reason(it.host.commit(*last_block))
     finally:
         holder.kill()
         holder.wait()
@@ -634,7 +634,7 @@ def test_a_member_that_lags_and_is_needed_says_that_it_went_back_so(scene, monke
     it = scene("node-2", "single", block_time=1000)
     n = it.leave()
     it.node.follows, it.node.height = False, n - 2
-    assert f"its store at block {n - 2}, although block {n} was made" in it.host.back().trouble
+    assert f"its block store at block {n - 2}, although block {n} was produced" in it.host.back().trouble
     assert it.host.notes == [("behind", {"height": n - 2, "expected": n})]
     assert mode_of(it.settings) == "raft"
 

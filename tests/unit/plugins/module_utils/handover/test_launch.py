@@ -66,7 +66,7 @@ def test_the_key_is_in_no_argument_and_in_one_file_of_root(settings, node, tmp_p
 def test_a_handover_is_started_once_and_another_runs_is_left_alone_while_it_is_busy(settings, node):
     assert launch.start(settings, KEY, run=node)
     assert not launch.start(settings, KEY, run=node), "it is under way"
-    with pytest.raises(launch.LaunchError, match="the handover of run run-cluster is under way on this host"):
+    with pytest.raises(launch.LaunchError, match="the handover of run run-cluster is in progress on this host"):
         launch.start(dataclasses.replace(settings, run="run-2"), KEY, run=node)
     assert launch.under_way(settings.state).run == "run-cluster"
     launch.end(settings.state, run=node)
@@ -146,7 +146,7 @@ def test_the_units_program_runs_from_its_one_file_and_leaves_a_receipt_only(tmp_
     assert subprocess.run(command, env=environment, cwd="/", capture_output=True, check=True).stderr == b""
     found = launch.receipt(settings)
     assert (found["outcome"], found["final"]) == ("aborted", True)
-    assert "ev-node.service is unknown to systemd" in found["reason"]
+    assert "systemd reports ev-node.service as unknown" in found["reason"]
     assert not os.path.exists(unit) and not os.path.exists(settings.folder)
     assert "systemctl start --no-block -- ev-node.service" in (tmp_path / "said").read_text()
 

@@ -61,7 +61,7 @@ def test_a_changed_byte_ends_the_connection(at):
     below, above = pair()
     data = bytearray(below.pack(messages.encode(Ack("node-2", 7, "ab"))))
     data[at] -= 1
-    with pytest.raises(MessageError, match="not authentic"):
+    with pytest.raises(MessageError, match="failed authentication"):
         above.feed(bytes(data))
 
 
@@ -69,7 +69,7 @@ def test_a_changed_byte_ends_the_connection(at):
 def test_frames_in_another_order_than_they_were_sent_end_the_connection(order):
     below, above = pair()
     frames = below.pack({"type": "alive"}), below.pack(messages.encode(Ack("node-2", 7, "ab")))
-    with pytest.raises(MessageError, match=f"frame {int(order == (0, 0))} is not authentic"):
+    with pytest.raises(MessageError, match=f"frame {int(order == (0, 0))} failed authentication"):
         above.feed(b"".join(frames[index] for index in order))
 
 
@@ -122,7 +122,7 @@ def test_an_opening_names_the_member():
 @pytest.mark.parametrize(
     ("opening", "reason"),
     [
-        (messages.hello(b"x" * 32, RUN, "node-2", NONCES[0]), "another key"),
+        (messages.hello(b"x" * 32, RUN, "node-2", NONCES[0]), "a different handover key"),
         (messages.hello(KEY, "run-0", "node-2", NONCES[0]), "belongs to run run-0"),
         (b"\x04", "does not speak"),
     ],
@@ -137,7 +137,7 @@ def test_a_welcome_proves_the_key_for_this_nonce():
     data = messages.welcome(KEY, RUN, "node-2", *NONCES)
     assert messages.read_welcome(KEY, RUN, "node-2", NONCES[0], data) == (NONCES[1], len(data))
     assert messages.read_welcome(KEY, RUN, "node-2", NONCES[0], data[:-1]) is None
-    with pytest.raises(MessageError, match="without the key"):
+    with pytest.raises(MessageError, match="does not have the handover key"):
         messages.read_welcome(KEY, RUN, "node-2", b"q" * 32, data)
 
 

@@ -158,7 +158,7 @@ def test_a_stop_is_proven_by_its_result_or_by_the_last_line_of_the_log(tmp_path,
 @pytest.mark.parametrize("facts", [{"ActiveState": "inactive", "MainPID": "7"}, {"ActiveState": "deactivating"}])
 def test_a_unit_has_stopped_once_its_process_is_gone_too(tmp_path, facts):
     settings = member(tmp_path)
-    assert "expected stopped" in machine(settings, Node(Chain(), settings)).unit.stopped_trouble(facts)
+    assert "should be stopped" in machine(settings, Node(Chain(), settings)).unit.stopped_trouble(facts)
 
 
 def test_only_who_listens_at_an_address_is_found_there():
@@ -206,5 +206,5 @@ def test_a_handover_is_refused_while_another_program_has_one_of_its_ports(tmp_pa
     host.check()
     with listener("127.0.0.1", port) as other, pytest.raises(HostError) as refused:
         host.check()
-    assert f"127.0.0.1:{port} is taken by {other.pid} (python" in refused.value.message
-    assert "of ev-node-testnet.service; stop it there" in refused.value.message
+    assert f"127.0.0.1:{port} is in use by {other.pid} (python" in refused.value.message
+    assert "of ev-node-testnet.service; stop that process" in refused.value.message

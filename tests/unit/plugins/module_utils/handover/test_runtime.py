@@ -83,7 +83,7 @@ def test_a_port_that_somebody_uses_stops_nothing_and_is_named(tmp_path):
     with socket.create_server(("127.0.0.1", taken)):
         receipts = fleet.run(port=taken)
     assert outcomes(receipts) == {"aborted"}
-    assert f"port {taken} of node-1, through which the members talk, cannot be opened" in receipts["node-1"]["reason"]
+    assert f"the handover port {taken} of node-1 cannot be opened" in receipts["node-1"]["reason"]
     assert all(len(node.starts) == 1 for node in fleet.nodes.values())
 
 
@@ -218,7 +218,7 @@ def test_members_that_have_left_and_promised_nothing_go_back_without_their_coord
         go_on.set()
 
     receipts = fleet.run(cut_off, wire=wire)
-    assert outcomes(receipts) == {"aborted"} and "no word of node-1" in receipts["node-2"]["reason"]
+    assert outcomes(receipts) == {"aborted"} and "no contact with node-1" in receipts["node-2"]["reason"]
     goes_on(fleet, BEFORE["single"])
 
 
@@ -295,14 +295,14 @@ def test_who_may_only_use_ports_of_other_accounts_is_turned_away(tmp_path):
         await until(lambda: "stranger" in fleet.events("node-1"))
 
     assert outcomes(fleet.run(connect)) == {"committed"}
-    assert f"found port {root_port.PORTS.stop}" in fleet.events("node-1")["stranger"]["reason"]
+    assert f"from 127.0.0.2, port {root_port.PORTS.stop}" in fleet.events("node-1")["stranger"]["reason"]
 
 
 def test_who_has_another_key_takes_no_part(tmp_path):
     fleet = Fleet(tmp_path, limits=Limits(arm=2, freeze=0.5))
     fleet.keys["node-3"] = "x" * 64
     assert outcomes(fleet.run()) == {"aborted"}
-    assert fleet.events("node-1")["stranger"]["reason"] == "the peer has another key"
+    assert fleet.events("node-1")["stranger"]["reason"] == "the peer uses a different handover key"
     goes_on(fleet, BEFORE["cluster"])
 
 
