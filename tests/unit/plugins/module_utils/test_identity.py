@@ -184,7 +184,7 @@ def test_accounts():
     assert account("no-such-user", "no-such-group", may_be_missing=True) == NOBODY
     with pytest.raises(AccountError, match="The user no-such-user"):
         account("no-such-user", None)
-    with pytest.raises(AccountError, match="the group no-such-group"):
+    with pytest.raises(AccountError, match="The group no-such-group"):
         account(None, "no-such-group")
 
 

@@ -71,7 +71,8 @@ def test_all_owners_below_the_home_are_told_at_once(host: Host) -> None:
     (refused,) = host.refused()
     assert refused.startswith(
         f"Expected everything in {host.home} to belong to user {CHAIN_USER}, found config owned by user 0, "
-        "config/genesis.json owned by user 0, config/node_key.json owned by user 0, data owned by user 61002 and 2 more; run chown -R to give"
+        "config/genesis.json owned by user 0, config/node_key.json owned by user 0, "
+        "data owned by user 61002 and 2 more; run chown -R to give"
     )
     subprocess.run(["chown", "-R", f"{CHAIN_USER}:", str(host.home)], check=True)
     assert host.refused() == []
