@@ -39,7 +39,7 @@ class Follow:
         """``target`` is the lowest height to reach, ``now`` the time of a monotonic clock in seconds."""
         self.name, self.target = name, target
         self.height: int | None = None
-        self._reason = "it was not asked yet"
+        self._reason = "not polled yet"
         self._grew = now
         self._head_known, self._compared, self._distance = False, now, target
         self._fell_behind = False
@@ -76,14 +76,14 @@ class Follow:
     def stuck(self, now: float) -> str | None:
         """Return why the follower will not reach the tip, None while it may."""
         if self._fell_behind and not self.reached:
-            return f"{self.name} is no closer to the tip than {_GAIN:.0f} s before: {self.state()}"
+            return f"{self.name} is no closer to the chain tip than {_GAIN:.0f} s ago: {self.state()}"
         if now - self._grew < _STALL:
             return None
-        return f"{self.name} got no new block for {now - self._grew:.0f} s: {self.state()}"
+        return f"{self.name} has received no new block for {now - self._grew:.0f} s: {self.state()}"
 
     def state(self) -> str:
         if self.height is None:
-            return f"it does not answer ({self._reason or 'no reason given'})"
+            return f"it does not respond ({self._reason or 'no reason given'})"
         return f"height {self.height} of {self.target}"
 
     def rate(self) -> float | None:
@@ -111,7 +111,7 @@ class Follow:
 def sight_of(answer: t.Mapping[str, t.Any]) -> Sight:
     status = answer.get("status")
     if answer.get("failed") or not isinstance(status, dict):
-        return Sight(None, None, str(answer.get("msg") or "no status came back"))
+        return Sight(None, None, str(answer.get("msg") or "no status was returned"))
     head = (status.get("p2p_head") or {}).get("height")
     return Sight(status.get("height"), head, str((status.get("reasons") or {}).get("height", "")))
 
@@ -149,21 +149,21 @@ class ActionModule(ActionBase):
             if block_hash and args["target_hash"] and block_hash != args["target_hash"]:
                 result.update(
                     failed=True,
-                    msg=f"Expected block {args['target_height']} with hash {args['target_hash']} on {name}, found "
-                    f"{block_hash}: it follows another history; stop it, and find out where its blocks are from",
+                    msg=f"{name} is on a fork: its block {args['target_height']} has hash {block_hash} instead of "
+                    f"{args['target_hash']}. Stop its node and find out where it got its blocks from.",
                 )
                 break
             if (follow.reached and (block_hash or not args["target_hash"])) or self._task.check_mode:
                 break
             stuck = follow.stuck(now)
             if stuck:
-                result.update(failed=True, msg=f"{stuck}; look at the node's log, and run again once it follows")
+                result.update(failed=True, msg=f"{stuck}. Check the node's log, and run again once it is syncing.")
                 break
             if args["timeout"] and now - started >= args["timeout"]:
                 result.update(
                     failed=True,
-                    msg=f"Expected {name} within {TIP} blocks of the tip after {args['timeout']} s, found "
-                    f"{follow.state()}; give it more time or look at the node's log",
+                    msg=f"{name} did not sync to within {TIP} blocks of the chain tip in {args['timeout']} s: "
+                    f"{follow.state()}. Allow more time, or check the node's log.",
                 )
                 break
             remaining_s = started + args["timeout"] - now if args["timeout"] else _INTERVAL

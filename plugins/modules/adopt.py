@@ -132,11 +132,10 @@ def _plan(params: dict[str, t.Any]) -> adopt_prepare.Plan:
 
 def _reversed(unit: str, adoption: adopt_record.Adoption | None, run: str) -> adopt_record.Adoption:
     if adoption is None:
-        raise adopt_record.AdoptError(f"Expected that --tags adopt has made {unit}.service, found no record of it")
+        raise adopt_record.AdoptError(f"There is no record that --tags adopt created {unit}.service: nothing to undo.")
     if current(CONFIG_DIR, unit) not in (ABSENT, "single"):
         raise adopt_record.AdoptError(
-            f"Expected a single sequencer in {unit}.service, found a member of a cluster; go back with --tags rollback "
-            "first"
+            f"{unit}.service is a cluster member. Return to a single sequencer with --tags rollback first."
         )
     return dataclasses.replace(adoption, phase=adopt_record.RETURNING, run=run, block=None, reason="", pause_s=None)
 

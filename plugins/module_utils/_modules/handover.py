@@ -43,9 +43,11 @@ def settings_of(params: dict[str, t.Any]) -> Settings:
     members = {member["name"]: member for member in params["members"]}
     sequencer_ids = [member["node_id"] for member in params["members"] if member["sequencer"]]
     if params["member"] not in members or len(sequencer_ids) != 1:
-        raise HaError(f"expected {params['member']} and one sequencer among the members, found {', '.join(members)}")
+        raise HaError(
+            f"The members must include {params['member']} and exactly one sequencer, but they are {', '.join(members)}"
+        )
     if len(params["key"]) < 32:
-        raise HaError("expected a one-time key of 32 characters or more, found a shorter one")
+        raise HaError("The one-time key is too short: it must have at least 32 characters")
     # A slow chain takes longer to make the last block, and a lazy chain may have no transactions for it.
     idle = max(0.0, node["longest_interval_s"] - node["block_time_s"])
     settings["limits"] = {"freeze": 30 + 3 * node["block_time_s"] + node["scrape_interval_s"] + idle}

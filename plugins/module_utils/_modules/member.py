@@ -41,7 +41,7 @@ def main() -> None:
         key for key in ("unit", "binary", "home", "yaml_path", "user", "group") if not params["profile"].get(key)
     ]
     if missing:
-        module.fail_json(msg=f"the profile has no {', '.join(missing)}; pass what sequencer_info returned")
+        module.fail_json(msg=f"The profile has no {', '.join(missing)}. Pass the result of sequencer_info unchanged.")
     params["profile"] = profile_of(params["name"], params["profile"], params["cluster"].get("members") or [])
     try:
         done = step(Member(**params, client=Client(**client) if client else None), module.check_mode)

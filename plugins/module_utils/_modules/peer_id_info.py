@@ -35,10 +35,10 @@ def main() -> None:
     except HaError as exc:
         module.fail_json(msg=exc.message)
     if key_peer_id is None and not module.check_mode:
-        module.fail_json(msg=f"Expected a node key at {path}, found none; run the stage provision")
+        module.fail_json(msg=f"There is no node key at {path}. Run the provision stage to create it.")
     if running_peer_id and key_peer_id and running_peer_id != key_peer_id:
         module.fail_json(
-            msg=f"{path} belongs to {key_peer_id}, the node that answers at {address} is {running_peer_id}; "
-            "restart the node, or give the path of the key it uses"
+            msg=f"The key in {path} has peer ID {key_peer_id}, but the node at {address} reports {running_peer_id}. "
+            "Restart the node, or pass the path of the key that it uses."
         )
     module.exit_json(changed=False, peer_id=key_peer_id)

@@ -42,7 +42,7 @@ def main() -> None:
     )
     params = module.params
     if params["count"] < 1 or params["interval"] <= 0 or params["timeout"] <= 0:
-        module.fail_json(msg="Expected count, interval and timeout above zero, found one that is not; correct it")
+        module.fail_json(msg="count, interval and timeout must all be greater than zero.")
     peers = params["peers"]
     try:
         # In a handover members connect from privileged ports, so the check does the same.

@@ -25,7 +25,7 @@ def _moved(unit: str, mode: str) -> str:
     """Return why the mode that this run has read is no longer valid, empty if it is."""
     now = current(CONFIG_DIR, unit)
     if now != (mode if mode in MODES else ABSENT):
-        return f"found mode {now} on this host, which was {mode} when this run began; run again"
+        return f"the mode of this host has changed from {mode} to {now} since this run started; run the playbook again"
     return busy(os.path.join(STATE_DIR, unit))
 
 
@@ -68,9 +68,9 @@ def main() -> None:
         holder = taken.holder
         module.fail_json(
             msg=(
-                f"Expected no other run on this host, found run {holder.get('run')} of {holder.get('user')} on "
-                f"{holder.get('host')}, since {holder.get('since')}. Wait for its end; if that controller is gone, run "
-                "again with evnode_take_over=true"
+                f"The run lock on this host is held by run {holder.get('run')} of {holder.get('user')} on "
+                f"{holder.get('host')}, since {holder.get('since')}. Wait for that run to finish. If its controller is "
+                "dead, run again with -e evnode_take_over=true."
             ),
             holder=holder,
         )
@@ -78,5 +78,5 @@ def main() -> None:
         release(path, this_run)
         module.fail_json(msg=f"Nothing was changed by this run: {trouble}")
     if taken.holder:
-        module.warn("Took over from run {run} of {user} on {host}, which is gone".format(**taken.holder))
+        module.warn("Took over the run lock from run {run} of {user} on {host}.".format(**taken.holder))
     module.exit_json(**answer)

@@ -100,7 +100,7 @@ def _read(module: Call) -> list[dict[str, t.Any]]:
     files: list[dict[str, t.Any]] = []
     unread = []
     if not module.no_log:
-        module.fail_json(msg="Expected no_log: true on the task that reads secrets, found none; the result is a secret")
+        module.fail_json(msg="This task returns secrets, so it requires no_log: true. Add that to the task.")
     try:
         service = service_account(module.params)
     except HaError as exc:

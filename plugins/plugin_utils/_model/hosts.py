@@ -45,8 +45,8 @@ def hosts_from(profiles: Mapping[str, Profile | None]) -> dict[str, Host]:
             hosts[name] = _host(profile) if profile else Host()
         except KeyError as exc:
             raise ProfileError(
-                f"Expected {exc.args[0]} in what {name} returned, found none. Nothing was changed. Use one version of "
-                "the collection for the whole run"
+                f"The result from {name} has no {exc.args[0]}. Nothing was changed. Use the same version of the "
+                "collection for the whole run"
             ) from exc
     return hosts
 

@@ -34,7 +34,7 @@ def settings_apart(settings: Mapping[str, Mapping[str, object]], reference: str)
             if member_settings[name] == expected:
                 continue
             if isinstance(expected, t.Mapping):
-                sentences.append(f"{name} of {member} is not that of {reference}.")
+                sentences.append(f"{name} differs between {member} and {reference}.")
             else:
                 values = f"{json.dumps(member_settings[name])} on {member} and {json.dumps(expected)} on {reference}"
                 sentences.append(f"{name} is {values}.")
@@ -72,24 +72,24 @@ def living_cluster(hosts: Mapping[str, Host], sequencer: str) -> str:
         return ""
     number, newest = host.cluster, max(hosts[name].cluster for name in members)
     wipe = (
-        f"To make {sequencer} a member again, put another member into evnode_sequencer, remove the node's home on "
-        f"{sequencer}, and run with -e evnode_wiped={sequencer}."
+        f"To make {sequencer} a member again, put another member into evnode_sequencer, remove the node's home "
+        f"directory on {sequencer}, and run with -e evnode_wiped={sequencer}."
     )
     if newest > number:
         newer = [name for name in members if hosts[name].cluster == newest]
-        known = f"cluster {number}" if number else "none"
+        known = f"only knows cluster {number}" if number else "knows no cluster"
         return (
-            f"{sequencer} runs an old state, as after a restored snapshot: {_listed(newer)} in cluster {newest}, and "
-            f"{sequencer} knows of {known}. Stop its unit at once: its blocks would be second ones at their heights. "
-            f"{wipe}"
+            f"{sequencer} has outdated state, for example from a restored snapshot: {_listed(newer)} in cluster "
+            f"{newest}, but {sequencer} {known}. Stop its unit immediately to prevent double-signing. {wipe}"
         )
     size = max(len(hosts[name].membership) for name in members)
     if host.mode == "raft" or not size or len(members) < quorum(size):
         return ""
     return (
-        f"{sequencer} produces alone, and {_listed(members)} still in cluster {newest}, which is a quorum of it. See "
-        f"with --tags status who makes the chain's blocks. If it is the cluster, stop the unit on {sequencer} at once. "
-        f"{wipe} If it is {sequencer}, stop the units of the others, and remove the node's home there."
+        f"Possible split brain: {sequencer} is set up as the single sequencer, but {_listed(members)} still in "
+        f"cluster {newest}, enough for a quorum. Run --tags status to see which side produces the chain's blocks. If "
+        f"it is the cluster, stop the unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the units on "
+        "the other hosts and remove the node's home directory there."
     )
 
 
@@ -142,19 +142,19 @@ def cluster_gaps(
         name, node_id, address = str(member["name"]), str(member["node_id"]), str(member["raft_address"])
         raft_address = membership.pop(node_id, None)
         if raft_address is None:
-            apart.append(f"{name} ({node_id}) is no member of the cluster.")
+            apart.append(f"{name} ({node_id}) is not a member of the cluster.")
         elif _canonical(raft_address) != _canonical(address):
             apart.append(f"{name} ({node_id}) is at {raft_address} in the cluster and at {address} in the inventory.")
         elif _is_of_an_older(hosts, name, sequencer):
-            apart.append(f"{name} ({node_id}) is a member of an older cluster, and not of the one that runs.")
+            apart.append(f"{name} ({node_id}) belongs to an older cluster, not to the running one.")
         elif hosts.get(name, Host()).mode == "absent" and name != wiped:
             apart.append(
-                f"{name} ({node_id}) is a member of the cluster, and its host holds nothing of it any more. If its "
-                f"old machine is wiped or destroyed for good, -e evnode_wiped={name} puts this one into its place "
-                "without a pause."
+                f"{name} ({node_id}) is a member of the cluster, but its host no longer has any cluster state. If the "
+                f"old host was wiped or permanently destroyed, run with -e evnode_wiped={name} to replace it with this "
+                "one, without downtime."
             )
     apart += [
-        f"{node_id} at {raft_address} is a member of the cluster and not in the inventory."
+        f"{node_id} at {raft_address} is a member of the cluster but is not in the inventory."
         for node_id, raft_address in membership.items()
     ]
     return Gaps(sorted(membership), apart)
@@ -219,13 +219,13 @@ def regroup_obstacle(hosts: Mapping[str, Host], sequencer: str, left_out: Sequen
     mode = hosts.get(sequencer, Host()).mode
     if mode != "raft":
         return (
-            f"expected {sequencer}, the host in evnode_sequencer, to be a member of the cluster that runs, found it in "
-            f"mode {mode}. Put a member there that stays."
+            f"{sequencer}, the host in evnode_sequencer, is in mode {mode} and is not a member of the running cluster. "
+            "Put a member that will remain in the cluster into that group."
         )
     if len(left_out) >= quorum(total):
         return (
-            f"{', '.join(left_out)} are a quorum of the {total} members, and may hold blocks that no other has. Take "
-            f"out {(total - 1) // 2} at a time."
+            f"{', '.join(left_out)} are a quorum of the {total} members and may hold blocks that no other member has. "
+            f"Remove at most {(total - 1) // 2} at a time."
         )
     return ""
 

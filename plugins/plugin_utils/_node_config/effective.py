@@ -162,7 +162,7 @@ def namespace_hex(name: str) -> str:
 def port_of(address: str, key: str) -> int:
     """Return the port of ``host:port`` or of a TCP/UDP multiaddr; SettingError where there is none."""
     if not _ADDRESS.fullmatch(address):
-        raise SettingError(f"{key} is no address: {address!r}; correct it")
+        raise SettingError(f"{key} is not a valid address: {address!r}; correct it")
     if address.startswith("/"):
         parts = address.split("/")
         for at, part in enumerate(parts[:-1]):
@@ -172,7 +172,7 @@ def port_of(address: str, key: str) -> int:
         port = address.rpartition(":")[2]
         if port.isdigit() and ":" in address:
             return int(port)
-    raise SettingError(f"{key} names no port: {address!r}; correct it")
+    raise SettingError(f"{key} has no valid port: {address!r}; correct it")
 
 
 def on_loopback(address: str) -> str:

@@ -65,11 +65,11 @@ FOR_TRIPS = "# Its timings are for round trips of up to"
 _RAFT_LOG = {"raft.snap_count": 3, "raft.snapshot_threshold": 5000, "raft.trailing_logs": 18000}
 # Settings that evnode_config_overrides cannot set because the collection does, with the remedy for each.
 _MADE = {
-    "db_path": "leave it out: every member has its store where the sequencer has it",
-    "node.aggregator": "leave it out: the collection turns it on and off",
-    "raft.enable": "leave it out: the collection turns it on and off",
+    "db_path": "remove it: every member uses the same data directory as the sequencer",
+    "node.aggregator": "remove it: the collection manages this setting",
+    "raft.enable": "remove it: the collection manages this setting",
     "raft.node_id": "set evnode_node_id",
-    "raft.peers": "leave it out: the members are those of the inventory",
+    "raft.peers": "remove it: the members are taken from the inventory",
     "raft.raft_addr": "set evnode_address and evnode_raft_port",
     "signer.signer_path": "set signer_path in evnode_overrides",
 }
@@ -159,13 +159,13 @@ def members_from(items: Sequence[MemberFacts]) -> list[Member]:
             value = str(getattr(member, what))
             if value in seen:
                 raise MemberConfigError(
-                    f"{member.name} and {seen[value]} have the same {what} {value}; each member needs its own"
+                    f"{member.name} and {seen[value]} have the same {what} {value}; it must be unique"
                 )
             seen[value] = member.name
     for member in members:
         if not NODE_ID.match(member.node_id):
             raise MemberConfigError(
-                f"{member.name}: node_id {member.node_id!r} may hold letters, digits, dots, dashes and underscores only"
+                f"{member.name}: node_id {member.node_id!r} may only contain letters, digits, dots, dashes and underscores"
             )
     if sum(member.sequencer for member in members) != 1:
         raise MemberConfigError("members: exactly one must be the sequencer; check the group evnode_sequencer")
@@ -176,7 +176,7 @@ def _address(address: object, name: str) -> str:
     text = str(address).strip("[]")
     problem = address_problem(text)
     if problem:
-        raise MemberConfigError(f"{name}: expected the private IP address of this member, found {problem}")
+        raise MemberConfigError(f"{name}: the member needs a private IP address, but its address is {problem}")
     return str(ipaddress.ip_address(text))
 
 
@@ -186,13 +186,13 @@ def address_problem(address: str) -> str | None:
         parsed = ipaddress.ip_address(address)
         parsed = getattr(parsed, "ipv4_mapped", None) or parsed
     except ValueError:
-        return f"'{address}', which is no IP address: a name may resolve to loopback on its own host"
+        return f"'{address}', which is not an IP address (a host name may resolve to loopback on its own host)"
     if parsed.is_unspecified:
         return f"{address}, on which a Raft member refuses to start"
     if parsed.is_loopback:
         return f"{address}, which no other member can reach"
     if parsed.is_multicast or (parsed.version == 6 and parsed.is_link_local):
-        return f"{address}, which is no address of one host on every network"
+        return f"{address}, which is a multicast or link-local address"
     return None
 
 
@@ -218,13 +218,13 @@ def override_problems(overrides: Mapping[str, object]) -> dict[str, str]:
     remedies = {}
     for key, value in overrides.items():
         if isinstance(value, dict):
-            remedies[key] = f"write whole keys, such as {key}.{next(iter(value), 'key')}"
+            remedies[key] = f"use full dotted keys, such as {key}.{next(iter(value), 'key')}"
         elif key != key.lower():
             remedies[key] = "write it in lower case"
         elif key in _MADE:
             remedies[key] = _MADE[key]
         elif key.startswith("raft.") and key not in RAFT_SETTINGS:
-            remedies[key] = f"there is no such setting; there are {', '.join(sorted(RAFT_SETTINGS - set(_MADE)))}"
+            remedies[key] = f"there is no such setting; valid keys are {', '.join(sorted(RAFT_SETTINGS - set(_MADE)))}"
     return remedies
 
 

@@ -33,13 +33,13 @@ _MOST_LEVELS = 32
 class NodeYamlError(HaError):
     """ev-node cannot parse this file, and silently uses its defaults instead."""
 
-    consequence = "the node ignores this file without a word"
+    consequence = "the node silently ignores this file"
 
 
 class NodeYamlLimitError(NodeYamlError):
     """ev-node accepts this file, but the collection refuses it, for example because it exceeds a limit."""
 
-    consequence = "the node reads this file, the collection does not"
+    consequence = "the node can read this file, but the collection cannot"
 
 
 class _Loader(yaml.SafeLoader):
@@ -53,7 +53,7 @@ class _Loader(yaml.SafeLoader):
         event = self.peek_event()
         line = event.start_mark.line + 1
         if isinstance(event, yaml.AliasEvent):
-            raise NodeYamlLimitError(f"it repeats a value by an alias (line {line}); write the value out there")
+            raise NodeYamlLimitError(f"it uses a YAML alias (line {line}); replace the alias with its value")
         self._values += 1
         if self._values > _MOST_VALUES:
             raise NodeYamlLimitError(f"it has more than {_MOST_VALUES} keys and values (line {line})")
@@ -96,7 +96,7 @@ def _construct_mapping(loader: _Loader, node: yaml.MappingNode) -> dict[str, obj
     for key, _value in node.value:
         name = str(key.value)
         if name in seen and name != "<<":
-            raise NodeYamlError(f"the key {name[:80]} stands twice (line {key.start_mark.line + 1})")
+            raise NodeYamlError(f"the key {name[:80]} appears twice (line {key.start_mark.line + 1})")
         seen.add(name)
     loader.flatten_mapping(node)
     return {str(loader.construct_object(key)): loader.construct_object(value, deep=True) for key, value in node.value}
@@ -132,7 +132,7 @@ def _decode(data: bytes) -> str:
     """Return the text of a file. A byte-order mark tells UTF-16 from UTF-8, for the node as well."""
     wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     if not wide and b"\0" in data:
-        raise NodeYamlError("it is UTF-16 text without a byte-order mark, or no text at all; save it as UTF-8")
+        raise NodeYamlError("it is UTF-16 without a byte-order mark, or not a text file; save it as UTF-8")
     try:
         return data.decode("utf-16" if wide else "utf-8-sig")
     except UnicodeDecodeError as exc:
@@ -157,13 +157,13 @@ def load(source: str | bytes) -> dict[str, object]:
             f"it is not valid YAML{where}: {str(getattr(exc, 'problem', None) or 'cannot be parsed')[:200]}"
         ) from exc
     except ValueError as exc:
-        raise NodeYamlError(f"a number in it cannot be read: {exc}") from exc
+        raise NodeYamlError(f"it contains an invalid number: {exc}") from exc
     finally:
         loader.dispose()
     if document is None:
         return {}
     if not isinstance(document, dict):
-        raise NodeYamlError("it holds no settings, only a single value or a list")
+        raise NodeYamlError("it contains a single value or a list instead of a mapping of settings")
     return document
 
 

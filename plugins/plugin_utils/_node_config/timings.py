@@ -67,7 +67,7 @@ def timings(rtt_max_ms: float, overrides: Mapping[str, object] | None = None) ->
     evnode.yaml by dotted key; those of a timing (``raft.heartbeat_timeout`` ...) are taken as they are.
     """
     if isinstance(rtt_max_ms, bool) or not math.isfinite(float(rtt_max_ms)) or float(rtt_max_ms) < 0:
-        raise TimingError(f"Expected the largest round-trip time in milliseconds, found '{rtt_max_ms}'")
+        raise TimingError(f"The maximum RTT must be a non-negative number of milliseconds, not '{rtt_max_ms}'")
     # A leader hears from a follower after a round trip and a fifth of the heartbeat. With a lease of fewer than four
     # round trips it ends where one answer is late and another member is away.
     lease = math.ceil(4 * float(rtt_max_ms)) if rtt_max_ms > NEAR_MS else 0
@@ -137,16 +137,16 @@ def check(values: Mapping[str, float]) -> None:
     """Raise for timings (milliseconds) that ev-node or hashicorp/raft would refuse at start."""
     for name in (HEARTBEAT, ELECTION, LEASE):
         if values[name] < _LEAST_MS:
-            raise TimingError(f"Expected {name} of at least {_LEAST_MS:g} ms, found {values[name]:g} ms")
+            raise TimingError(f"{name} must be at least {_LEAST_MS:g} ms, but it is {values[name]:g} ms")
     if values[SEND] <= 0:
-        raise TimingError(f"Expected {SEND} above zero, found {values[SEND]:g} ms")
+        raise TimingError(f"{SEND} must be greater than zero, but it is {values[SEND]:g} ms")
     if values[LEASE] > values[HEARTBEAT]:
         raise TimingError(
-            f"Expected {LEASE} of at most {HEARTBEAT} ({values[HEARTBEAT]:g} ms), found {values[LEASE]:g} ms"
+            f"{LEASE} must not exceed {HEARTBEAT} ({values[HEARTBEAT]:g} ms), but it is {values[LEASE]:g} ms"
         )
     if values[ELECTION] < values[HEARTBEAT]:
         raise TimingError(
-            f"Expected {ELECTION} of at least {HEARTBEAT} ({values[HEARTBEAT]:g} ms), found {values[ELECTION]:g} ms"
+            f"{ELECTION} must be at least {HEARTBEAT} ({values[HEARTBEAT]:g} ms), but it is {values[ELECTION]:g} ms"
         )
 
 

@@ -20,8 +20,8 @@ def readable(message: str) -> str:
     if _OTHER_KEY in message:
         entry = _OLD_ENTRY.search(message)
         command = f"ssh-keygen -R {entry[1]}" if entry else "ssh-keygen -R ADDRESS"
-        return f"its ssh host key has changed. If the machine was installed anew, remove the old key: {command}"
+        return f"its SSH host key has changed. If the host was reinstalled, remove the old key: {command}"
     if _UNKNOWN_KEY in message:
-        return "its ssh host key is not known here. Log in to it once by hand, and accept the key"
+        return "its SSH host key is unknown to this controller. Log in once with ssh and accept the key"
     wrong = _PASSWORD.search(message)
-    return f"{wrong[0]}. Give it with --ask-become-pass" if wrong else message
+    return f"{wrong[0]}. Provide it with --ask-become-pass" if wrong else message

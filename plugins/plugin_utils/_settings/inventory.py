@@ -109,7 +109,7 @@ class Inventory:
         host = host or self.sequencer or next(iter(self.names), "")
         configured = plain(self._templated(name, host))
         if configured is None and name in self._of(host) and specs()[name]["type"] in ("int", "float", "bool"):
-            raise SettingError(f"Expected a value in {name}, found none. Leave it out to keep its default.")
+            raise SettingError(f"{name} is set but has no value. Give it one, or remove it to use the default.")
         value: t.Any = specs()[name].get("default") if configured is None else typed(name, configured)
         if name == "evnode_config_overrides":
             value = {**moved_overrides({name: plain(self._templated(name, host)) for name in MOVED}), **value}
@@ -146,8 +146,8 @@ class Inventory:
         # ansible-core 2.16 returns such a template as it is.
         if isinstance(value, str) and "{{" in value:
             raise SettingError(
-                f"Expected every variable in the template of {name} to be defined, found one that is not{cause}. Facts "
-                "are in ansible_facts, such as ansible_facts['default_ipv4']['address']. Correct it and run again."
+                f"The template in {name} uses an undefined variable{cause}. Facts are in ansible_facts, for example "
+                "ansible_facts['default_ipv4']['address']. Correct it and run again."
             )
         return value
 
@@ -258,7 +258,7 @@ def cluster_suffix(number: int) -> str:
 def reason_of(result: Registered | None) -> str | None:
     """Return why a registered result is missing or failed, None if it is usable."""
     if not result:
-        return "gave no answer"
+        return "returned no result"
     if result.get("unreachable"):
         # Remove the texts that Ansible puts around the message of ssh.
         message = re.split("(?:via|over) ssh: ", str(result.get("msg", "no message")))[-1]
@@ -275,7 +275,7 @@ def unreadable(results: Mapping[str, Registered | None], key: str) -> dict[str, 
         reason = reason_of(result)
         # failed_when: false in the play hides the failure flag, never the missing value.
         if reason or key not in (result or {}):
-            reasons[member] = reason or str((result or {}).get("msg", f"gave no {key}"))
+            reasons[member] = reason or str((result or {}).get("msg", f"returned no {key}"))
     return reasons
 
 

@@ -63,9 +63,9 @@ def pipelining_problem(action: ActionBase) -> str:
     connection = action._connection
     become = f" and become method {connection.become.name}" if connection.become else ""
     return (
-        f"Expected pipelining, found it off for connection {connection.transport}{become}: the chain's keys would be "
-        "written to disks on the way. Use ssh and sudo, remove ansible_ssh_pipelining: false and "
-        "ANSIBLE_KEEP_REMOTE_FILES where they are set, and run again; nothing was sent."
+        f"Pipelining is off for connection {connection.transport}{become}, so Ansible would write the chain's keys "
+        "to temporary files. Use ssh and sudo, remove ansible_ssh_pipelining: false and ANSIBLE_KEEP_REMOTE_FILES if "
+        "they are set, and run again. Nothing was sent."
     )
 
 

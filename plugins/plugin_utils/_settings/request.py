@@ -58,8 +58,8 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     """
     if not inventory.names:
         raise RequestError(
-            "Expected a group evnode_members with the groups evnode_sequencer and evnode_joiners below it, found no "
-            "host in it. Write the inventory as in inventory.example/hosts.yml, look for warnings above, and run again."
+            "The inventory has no host in the group evnode_members, which needs the child groups evnode_sequencer and "
+            "evnode_joiners. Check for warnings above, compare with inventory.example/hosts.yml, and run again."
         )
     requested_tags, skipped = inventory.given_tags, inventory.skipped_tags
     # A playbook that imports this one may have put its own tag on all tasks.
@@ -68,7 +68,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     verbs = sorted(VERBS & requested_tags - skipped)
     if len(verbs) > 1:
         named = " and ".join(verbs)
-        raise RequestError(f"Expected one of the tags {named} in a run. Run them one by one; nothing was done.")
+        raise RequestError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")
     given = load_extra_vars(DataLoader())  # as Ansible has read them at the start of this run
     _refuse_unknown_settings(given)
     _refuse_wrong_types(inventory)
@@ -109,8 +109,8 @@ def _refuse_successor(inventory: Inventory) -> None:
         name, successor = "evnode_successor", ""
     if successor not in inventory.names:
         raise RequestError(
-            f"Expected the member that is to lead in {name}, one of {', '.join(inventory.names)}, found {successor!r}. "
-            f"Set it with -e {name}=<member>; nothing was done."
+            f"{name} must name the new leader, one of {', '.join(inventory.names)}, but it is {successor!r}. "
+            f"Set it with -e {name}=<member>. Nothing was changed."
         )
 
 
@@ -121,8 +121,8 @@ def _refuse_unit_names(inventory: Inventory) -> None:
             unit = str(inventory.setting(setting, host) or "")
             if not _UNIT.fullmatch(unit):
                 raise RequestError(
-                    f"Expected the name of a systemd unit in {setting}, made of letters, digits and :-_.@\\, found "
-                    f"{unit!r}. Write it in plain quotes, or without any; nothing was done."
+                    f"{setting} is {unit!r}, which is not a valid systemd unit name (letters, digits and :-_.@\\). "
+                    "Write it with straight quotes or without quotes. Nothing was changed."
                 )
 
 
@@ -132,8 +132,8 @@ def _refuse_strangers(inventory: Inventory) -> None:
         member = str(inventory.setting(name) or "")
         if member and member not in inventory.names:
             raise RequestError(
-                f"Expected a member in {name}, one of {', '.join(inventory.names)}, found {member!r}. Correct it; "
-                "nothing was done."
+                f"{name} is {member!r}, which is not a member. Set it to one of {', '.join(inventory.names)}. "
+                "Nothing was changed."
             )
 
 
@@ -142,9 +142,9 @@ def _refuse_the_wiped_sequencer(inventory: Inventory) -> None:
     wiped = str(inventory.setting("evnode_wiped") or "")
     if wiped and wiped == inventory.sequencer:
         raise RequestError(
-            f"Expected a running member in the group evnode_sequencer, because the new machine gets its keys and "
-            f"settings, found {wiped}, which evnode_wiped says is lost. Move {wiped} to evnode_joiners and another "
-            "member to evnode_sequencer, then run the same command again; nothing was done."
+            f"{wiped} is marked as lost by evnode_wiped, but it is in the group evnode_sequencer. That group needs a "
+            f"running member, from which the new host gets its keys and settings. Move {wiped} to evnode_joiners and "
+            "another member to evnode_sequencer, then run the same command again. Nothing was changed."
         )
 
 
@@ -154,9 +154,9 @@ def _refuse_an_old_ansible() -> None:
     found, least = ([int(number) for number in re.findall(r"\d+", text)[:2]] for text in (ANSIBLE, supported))
     if found < least and C.COLLECTIONS_ON_ANSIBLE_VERSION_MISMATCH != "ignore":
         raise RequestError(
-            f"Expected ansible-core {supported}, found {ANSIBLE}, with which no migration was tried. Install the one "
-            "of requirements.txt in a virtual environment, as the README shows. Nothing was done; --tags status, "
-            "rollback and the other actions work meanwhile."
+            f"Migrations are tested with ansible-core {supported}, but this is {ANSIBLE}. Install the version from "
+            "requirements.txt in a virtual environment, as shown in the README. Nothing was changed. --tags status, "
+            "rollback and the other actions still work with this version."
         )
 
 
@@ -170,8 +170,8 @@ def _refuse_unknown(tags: set[str]) -> None:
         # A playbook of the user may include tasks with further tags at run time, so only likely misspellings are
         # refused.
         if like or only_own_plays:
-            hint = f"Did you mean {like[0]}?" if like else f"There are {', '.join(sorted(_TAGS))}."
-            raise RequestError(f"There is no tag {tag}. {hint} Nothing was done.")
+            hint = f"Did you mean {like[0]}?" if like else f"Valid tags: {', '.join(sorted(_TAGS))}."
+            raise RequestError(f"There is no tag {tag}. {hint} Nothing was changed.")
 
 
 def _playbook_tags() -> tuple[bool, set[str]]:
@@ -202,8 +202,7 @@ def _refuse_unknown_settings(given: Mapping[str, t.Any]) -> None:
     unknown = sorted(filter(None, map(misspelt, map(str, given.keys() - PASSED_ON))))
     if unknown:
         raise RequestError(
-            f"Expected settings of this collection after -e, found {'; '.join(unknown)}. Correct the name; nothing was "
-            "done."
+            f"Unknown setting passed with -e: {'; '.join(unknown)}. Correct the name. Nothing was changed."
         )
 
 
@@ -218,4 +217,4 @@ def _refuse_wrong_types(inventory: Inventory) -> None:
                 problems.setdefault(exc.message, []).append(name)
     if problems:
         named = " ".join(f"{', '.join(hosts)}: {problem}" for problem, hosts in problems.items())
-        raise RequestError(f"{named} Nothing was done.")
+        raise RequestError(f"{named} Nothing was changed.")

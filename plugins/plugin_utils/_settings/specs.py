@@ -32,22 +32,23 @@ MOVED = {
     "evnode_raft_trailing_logs": "raft.trailing_logs",
 }
 """Settings of earlier releases that are keys of ``evnode_config_overrides``. They still work."""
-_BY_ITSELF = "leave it out, the handover sees to it"
+_BY_ITSELF = "remove it, the handover handles this automatically"
 _WITHOUT_EFFECT = {
     "evnode_agree_timeout": _BY_ITSELF,
     "evnode_anchor": _BY_ITSELF,
     "evnode_anchor_port_offset": _BY_ITSELF,
     "evnode_arm_timeout": _BY_ITSELF,
-    "evnode_config_dir": "leave it out, the directory is /etc/evnode-ha; link it to another one that is in use",
-    "evnode_follow_lag": "leave it out, joiners are waited for until they are at the tip",
+    "evnode_config_dir": "remove it, the path is always /etc/evnode-ha; make that a symlink to use another directory",
+    "evnode_follow_lag": "remove it, the run waits until the joiners are in sync",
     "evnode_freeze_timeout": _BY_ITSELF,
-    "evnode_raft_timing_profile": "leave it out, timings follow from the round trips; raft.heartbeat_timeout and the "
-    "other three in evnode_config_overrides replace them",
+    "evnode_raft_timing_profile": "remove it, the Raft timeouts are derived from the measured RTT; to override them, "
+    "set raft.heartbeat_timeout and the other three in evnode_config_overrides",
     "evnode_report_dir": "set EVNODE_REPORT_DIR in the environment",
     "evnode_require_all": _BY_ITSELF,
     "evnode_resume_timeout": _BY_ITSELF,
-    "evnode_soak": "leave it out, verify waits for new blocks by itself",
-    "evnode_state_dir": "leave it out, the directory is /var/lib/evnode-ha; link it to another one that is in use",
+    "evnode_soak": "remove it, verify always waits for new blocks",
+    "evnode_state_dir": "remove it, the path is always /var/lib/evnode-ha; make that a symlink to use another "
+    "directory",
 }
 """Settings of earlier releases whose purpose is gone, with what to do instead."""
 PASSED_ON = frozenset({"evnode_last_block", "evnode_pause_s", "evnode_summary"})
@@ -75,7 +76,7 @@ def outdated(name: str, value: t.Any) -> str:
     if name in _WITHOUT_EFFECT:
         return f"{name}: {_WITHOUT_EFFECT[name]}"
     seed = _SEEDS.get(str(value)) if name == "evnode_seed" else None
-    return f"{name}: {value} is {seed} now" if seed else ""
+    return f"{name}: {value} was renamed to {seed}" if seed else ""
 
 
 def misspelt(name: str) -> str | None:
@@ -85,7 +86,7 @@ def misspelt(name: str) -> str | None:
     names = {_letters(setting): setting for setting in specs()}
     like = difflib.get_close_matches(_letters(name), names, n=1, cutoff=0.85)
     if like:
-        return f"{name}, which may be meant as {names[like[0]]}"
+        return f"{name} (did you mean {names[like[0]]}?)"
     return name if name.startswith("evnode_") else None
 
 
@@ -120,10 +121,10 @@ def typed(name: str, value: t.Any) -> t.Any:
             elif name == "evnode_application_flags":
                 value = shlex.split(value)  # a flag may hold commas
         except (ValueError, YAMLError):
-            raise SettingError(f"Expected a list in {name}, found {value!r}. Correct it and run again.") from None
+            raise SettingError(f"{name} must be a list, but it is {value!r}. Correct it and run again.") from None
     result = ArgumentSpecValidator({name: spec}).validate({name: value})
     if result.error_messages:
         expected = " or ".join(spec["choices"]) if "choices" in spec else f"of type {spec['type']}"
-        raise SettingError(f"Expected {name} to be {expected}, found {value!r}. Correct it and run again.")
+        raise SettingError(f"{name} must be {expected}, but it is {value!r}. Correct it and run again.")
     converted = result.validated_parameters[name]
     return [item for item in converted if item != ""] if spec["type"] == "list" else converted
