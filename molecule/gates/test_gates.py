@@ -150,7 +150,7 @@ def test_members_without_a_quorum_because_two_cannot_start(
         # Other stages, and chosen by what is left out: they are kept away as well.
         second = controller.run("meanwhile", "--skip-tags", f"preflight,plan,{REST}")
         outcome = run.wait()
-    assert second.code != 0 and "Expected no other run on this host, found run" in second.text, second.tail()
+    assert second.code != 0 and "The run lock on this host is held by run" in second.text, second.tail()
     assert outcome.code != 0
     assert "rolled back, and the single sequencer is producing" in outcome.text, outcome.tail()
     for victim in victims:

@@ -153,8 +153,8 @@ def test_node_1_from_before_the_cluster_is_named_and_harms_nobody(cluster: Setti
     }.items():
         outcome = controller.run(f"old-{name}", *arguments)
         assert outcome.code != 0, outcome.tail()
-        assert "node-1 runs an old state" in outcome.text, outcome.tail()
-        assert "Stop its unit at once" in outcome.text or "stop its unit at once" in outcome.text
+        assert "node-1 has outdated state" in outcome.text, outcome.tail()
+        assert "Stop its unit immediately" in outcome.text or "stop its unit immediately" in outcome.text
     for other in cluster.hosts[1:]:
         assert history.mode(cluster, other) == "raft"
     grows(cluster, cluster.hosts[1:])

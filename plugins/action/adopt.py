@@ -51,8 +51,8 @@ class ActionModule(ActionBase):
             ]
             if options["approved_plan"] not in ("", plan.fingerprint):
                 raise AnsibleActionFail(
-                    f"The current plan is {plan.fingerprint}, but the approved plan is {options['approved_plan']}. Review "
-                    "the plan with --check and approve it again. Nothing was changed."
+                    f"The current plan is {plan.fingerprint}, but the approved plan is {options['approved_plan']}. "
+                    "Review the plan with --check and approve it again. Nothing was changed."
                 )
             run = datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ")
             module_args.update(plan={**plan.request, "run": run}, variables=plan.variables)

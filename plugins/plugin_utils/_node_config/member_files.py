@@ -165,7 +165,7 @@ def members_from(items: Sequence[MemberFacts]) -> list[Member]:
     for member in members:
         if not NODE_ID.match(member.node_id):
             raise MemberConfigError(
-                f"{member.name}: node_id {member.node_id!r} may only contain letters, digits, dots, dashes and underscores"
+                f"{member.name}: node_id {member.node_id!r} may only contain letters, digits, '.', '-' and '_'"
             )
     if sum(member.sequencer for member in members) != 1:
         raise MemberConfigError("members: exactly one must be the sequencer; check the group evnode_sequencer")

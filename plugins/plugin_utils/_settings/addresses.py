@@ -60,8 +60,8 @@ def _network(text: str) -> IPNetwork:
         from netaddr import IPNetwork
     except ImportError as exc:
         raise AddressError(
-            "The Python package netaddr is not installed on this controller. It is needed to find the private addresses "
-            "of members with DNS names. Install it with pip install netaddr, or set evnode_address."
+            "The Python package netaddr is not installed on this controller. It is needed to find the private "
+            "addresses of members with DNS names. Install it with pip install netaddr, or set evnode_address."
         ) from exc
     return IPNetwork(text)
 

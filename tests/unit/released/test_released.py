@@ -71,7 +71,7 @@ def test_settings_and_values_that_have_another_name_now_do_what_they_did() -> No
         "raft.snap_count": 4,
     }
     assert members.setting("evnode_seed") == "copy"
-    assert "evnode_seed: copy_then_follow is copy now." in _request.request(members)["warning"]
+    assert "evnode_seed: copy_then_follow was renamed to copy." in _request.request(members)["warning"]
 
 
 @each_release

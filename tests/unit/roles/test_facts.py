@@ -40,4 +40,4 @@ def test_a_template_with_something_undefined_is_named_with_its_setting(tmp_path:
     hosts: dict[str, dict[str, str]] = {name: {} for name in ("node-1", "node-2", "node-3")}
     hosts["node-2"]["evnode_address"] = "{{ private_address }}"
     shown = " ".join(play(tmp_path, [], hosts, code=2, begin=True).split())
-    assert "node-2: Expected every variable in the template of evnode_address to be defined" in shown
+    assert "node-2: The template in evnode_address uses an undefined variable" in shown

@@ -44,5 +44,5 @@ def test_a_setting_that_differs_between_members_is_named_without_its_value(tmp_p
     hosts: dict[str, dict[str, object]] = {f"node-{number}": {"evnode_service": "none"} for number in (1, 2, 3)}
     hosts["node-3"]["evnode_config_overrides"] = {"da.auth_token": "canary-7d1e90"}
     shown = " ".join(play(tmp_path, [], hosts, "-vvv", begin=True, code=2).split())
-    assert "evnode_config_overrides of node-3 is not that of node-1." in shown
+    assert "evnode_config_overrides differs between node-3 and node-1." in shown
     assert "canary" not in shown

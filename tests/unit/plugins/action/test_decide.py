@@ -442,7 +442,7 @@ def test_settings_of_the_chain_are_the_same_on_all_members() -> None:
     hosts["node-3"] |= {"evnode_seed": "copy", "evnode_config_overrides": {"da.auth_token": "canary"}}
     said = decided("chain", hosts)["msg"]
     assert 'evnode_seed is "copy" on node-3 and "follow" on node-1.' in said
-    assert "evnode_config_overrides of node-3 is not that of node-1." in said and "canary" not in said
+    assert "evnode_config_overrides differs between node-3 and node-1." in said and "canary" not in said
 
 
 def test_members_that_cannot_be_read_are_named_together() -> None:
@@ -522,7 +522,7 @@ NOT_SENT = 'Data could not be sent to remote host "10.0.0.2". Make sure this hos
         ({"failed": True, "msg": "can't start new thread"}, "can't start new thread"),
         ({"unreachable": True, "msg": f"Task failed: {NOT_SENT} {REFUSED}"}, f"was unreachable: {REFUSED}"),
         ({"unreachable": True, "msg": "timed out"}, "was unreachable: timed out"),
-        (None, "gave no answer"),
+        (None, "returned no result"),
     ],
 )
 def test_connections_that_were_not_measured_stop_a_run(looked_at: t.Any, result: t.Any, reason: str) -> None:
@@ -546,9 +546,9 @@ def test_preflight_names_settings_that_there_are_not(looked_at: t.Any) -> None:
     found = preflight(looked_at)
     assert {verdict["found"] for verdict in found["verdicts"] if verdict["id"] == "unknown-setting"} == {
         "evnode_colour",
-        "evnode_wipd, which may be meant as evnode_wiped",
-        "EVNODE-RAFT-PORT, which may be meant as evnode_raft_port",
-        "ev_node_service, which may be meant as evnode_service",
+        "evnode_wipd (did you mean evnode_wiped?)",
+        "EVNODE-RAFT-PORT (did you mean evnode_raft_port?)",
+        "ev_node_service (did you mean evnode_service?)",
     }
     assert found["blocked"] and found["table"].startswith("ERROR")
 
@@ -791,7 +791,7 @@ def test_a_member_that_is_away_is_shown_with_the_reason_and_hides_no_other() -> 
         "node-2  leader  22      0       not active",
         "node-3  -       -       -       -",
         "node-1: was unreachable: no route to host",
-        "node-3: gave no answer",
+        "node-3: returned no result",
     ]
 
 

@@ -73,12 +73,12 @@ def test_a_follower_that_stands_still_or_takes_too_long_is_an_error(
     bench = Bench(monkeypatch, [10])
     result = bench.run(timeout=3600)
     assert result["failed"]
-    assert re.match(r"node-3 got no new block for 30\d s: height 10 of 100; look at", result["msg"])
+    assert re.match(r"node-3 has received no new block for 30\d s: height 10 of 100\. Check", result["msg"])
     assert result["height"] == 10
     bench = Bench(monkeypatch, list(range(1, 90)))
     result = bench.run()
     assert result["failed"]
-    assert re.search(r"within 2 blocks of the tip after 60 s, found height \d+ of 100", result["msg"])
+    assert re.search(r"within 2 blocks of the chain tip in 60 s: height \d+ of 100", result["msg"])
     assert bench.clock.now < 62
 
 
@@ -91,7 +91,7 @@ def test_without_a_limit_a_follower_that_gets_closer_is_waited_for(monkeypatch: 
 def test_it_waits_for_the_block_whose_hash_is_known_and_compares_it(monkeypatch: pytest.MonkeyPatch) -> None:
     assert Bench(monkeypatch, [98, 99, 100]).run(target_hash="h100")["height"] == 100
     refused = Bench(monkeypatch, [98, 100]).run(target_hash="x100")
-    assert refused["failed"] and "found h100: it follows another history" in refused["msg"]
+    assert refused["failed"] and "is on a fork: its block 100 has hash h100 instead of" in refused["msg"]
 
 
 def follow(**more: t.Any) -> Follow:
@@ -129,11 +129,11 @@ def test_a_follower_without_a_new_block_is_stuck_in_the_end() -> None:
     seen = follow()
     assert seen.look(Sight(None, None, "connection refused"), 1.0) == "node-3: no answer yet (connection refused)"
     assert seen.stuck(299.0) is None
-    assert seen.stuck(301.0) == "node-3 got no new block for 301 s: it does not answer (connection refused)"
+    assert seen.stuck(301.0) == "node-3 has received no new block for 301 s: it does not respond (connection refused)"
     seen.look(Sight(1, None), 50.0)  # every new block starts the patience again
     assert seen.stuck(349.0) is None
     seen.look(Sight(1, None), 349.0)
-    assert seen.stuck(351.0) == "node-3 got no new block for 301 s: height 1 of 5000"
+    assert seen.stuck(351.0) == "node-3 has received no new block for 301 s: height 1 of 5000"
 
 
 def test_a_follower_is_waited_for_as_long_as_it_gains_on_the_chain() -> None:
@@ -147,7 +147,7 @@ def test_a_follower_is_waited_for_as_long_as_it_gains_on_the_chain() -> None:
     for second in range(200_060, 205_000, 60):  # as slow as the chain
         height += 60
         seen.look(Sight(height, 1_000_000 + second), float(second))
-    assert str(seen.stuck(205_000.0)).startswith("node-3 is no closer to the tip than 1800 s before: height ")
+    assert str(seen.stuck(205_000.0)).startswith("node-3 is no closer to the chain tip than 1800 s ago: height ")
 
 
 @pytest.mark.parametrize(
@@ -158,7 +158,7 @@ def test_a_follower_is_waited_for_as_long_as_it_gains_on_the_chain() -> None:
         ({"status": {"height": None, "reasons": {"height": "refused"}}}, Sight(None, None, "refused")),
         ({"failed": True, "msg": "no python"}, Sight(None, None, "no python")),
         ({"unreachable": True, "msg": "timed out"}, Sight(None, None, "timed out")),
-        ({}, Sight(None, None, "no status came back")),
+        ({}, Sight(None, None, "no status was returned")),
     ],
 )
 def test_what_a_result_says(answer: dict[str, t.Any], sight: Sight) -> None:

@@ -39,13 +39,18 @@ def test_a_machine_that_runs_an_old_state_is_named_and_nothing_is_done(sequencer
     chain = chain_of(sequencer, newer, newer)
     assert (chain["state"], chain["joining"], chain["old"], chain["taken_out"]) == ("unknown", [], None, {})
     message = refusal(about, chain, rollback_status={})
-    for part in ("Nothing was changed", "node-1 runs an old state", "Stop its unit at once", "-e evnode_wiped=node-1"):
+    for part in (
+        "Nothing was changed",
+        "node-1 has outdated state",
+        "Stop its unit immediately",
+        "-e evnode_wiped=node-1",
+    ):
         assert part in message
 
 
 def test_one_newer_member_is_enough_where_the_others_are_off() -> None:
     chain = chain_of({**OLD, "mode": "unmanaged"}, {}, RAFT)
-    assert "node-3 is in cluster 1, and node-1 knows of none" in chain["outdated"]
+    assert "node-3 is in cluster 1, but node-1 knows no cluster" in chain["outdated"]
 
 
 def test_a_member_that_was_away_at_a_rollback_is_no_living_cluster() -> None:
@@ -57,7 +62,7 @@ def test_a_member_that_was_away_at_a_rollback_is_no_living_cluster() -> None:
 def test_a_quorum_that_is_back_after_its_cluster_was_left_is_a_persons_question() -> None:
     chain = chain_of({**PROFILE, "cluster": 1}, RAFT, RAFT)
     assert chain["state"] == "unknown"
-    assert "See with --tags status who makes the chain's blocks" in chain["outdated"]
+    assert "Run --tags status to see which side produces the chain's blocks" in chain["outdated"]
 
 
 @pytest.mark.parametrize("profiles", [(LOST, RAFT, RAFT), (RAFT, LOST, RAFT), (LOST, LOST, LOST)])

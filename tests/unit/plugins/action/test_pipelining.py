@@ -127,5 +127,5 @@ def test_a_run_that_would_write_keys_to_disks_ends_before_it_begins(
     (public_dir / "hosts").write_text(json.dumps({"evnode_members": members}))
     done = playbook.run(public_dir, str(CHECKOUT / "migrate.yml"), "--tags", tag)
     said = done.stdout + done.stderr
-    assert done.returncode != 0 and "Expected pipelining, found it off" in " ".join(said.split()), said
+    assert done.returncode != 0 and "Pipelining is off" in " ".join(said.split()), said
     assert "UNREACHABLE" not in said

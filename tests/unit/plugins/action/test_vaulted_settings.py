@@ -133,7 +133,7 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
     ("setting", "message"),
     [
         ({"evnode_extra_peers": [Vaulted("S3CR3T-other")]}, 'evnode_extra_peers is ["<hidden>"] on node-3 and'),
-        ({"evnode_watch_port": Vaulted("S3CR3T")}, "Expected evnode_watch_port to be of type int, found '<hidden>'"),
+        ({"evnode_watch_port": Vaulted("S3CR3T")}, "evnode_watch_port must be of type int, but it is '<hidden>'"),
     ],
     ids=["different", "of another type"],
 )

@@ -85,9 +85,12 @@ def test_a_member_listens_like_the_sequencer_at_its_own_address(rpc, p2p, expect
 @pytest.mark.parametrize(
     ("changes", "reason"),
     [
-        ({"member": "node-9"}, "expected node-9 and one sequencer among the members, found node-1, node-2"),
-        ({"members": MEMBERS[1:]}, "expected node-2 and one sequencer among the members, found node-2"),
-        ({"key": "x" * 31}, "expected a one-time key of 32 characters or more, found a shorter one"),
+        (
+            {"member": "node-9"},
+            "The members must include node-9 and exactly one sequencer, but they are node-1, node-2",
+        ),
+        ({"members": MEMBERS[1:]}, "The members must include node-2 and exactly one sequencer, but they are node-2"),
+        ({"key": "x" * 31}, "The one-time key is too short: it must have at least 32 characters"),
     ],
 )
 def test_options_that_contradict_each_other_start_nothing(run_module, changes, reason):

@@ -44,7 +44,7 @@ def handover(tmp_path):
 
 
 def test_only_a_member_that_is_as_it_was_read_is_locked(lock):
-    assert "found mode single on this host, which was follower when this run began" in lock("follower")["msg"]
+    assert "mode of this host has changed from follower to single since this run started" in lock("follower")["msg"]
     assert "failed" not in lock("single")
 
 

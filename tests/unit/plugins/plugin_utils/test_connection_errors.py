@@ -27,8 +27,8 @@ Host key verification failed.
     [
         (CHANGED, "remove the old key: ssh-keygen -R [10.0.0.2]:2222"),
         (CHANGED.partition("  remove")[0], "remove the old key: ssh-keygen -R ADDRESS"),
-        ("No ED25519 host key is known for 10.0.0.2.\nHost key verification failed.", "Log in to it once by hand"),
-        ("Task failed: Missing sudo password", "Missing sudo password. Give it with --ask-become-pass"),
+        ("No ED25519 host key is known for 10.0.0.2.\nHost key verification failed.", "Log in once with ssh"),
+        ("Task failed: Missing sudo password", "Missing sudo password. Provide it with --ask-become-pass"),
     ],
 )
 def test_a_known_cause_has_one_sentence_with_its_remedy(message: str, shown: str) -> None:

@@ -69,7 +69,7 @@ def test_the_namespace_is_what_a_real_node_answered() -> None:
     ],
 )  # fmt: skip
 def test_ports(address: str, port: int | None) -> None:
-    with pytest.raises(effective.SettingError, match="names no port") if port is None else contextlib.nullcontext():
+    with pytest.raises(effective.SettingError, match="no valid port") if port is None else contextlib.nullcontext():
         assert effective.port_of(address, "rpc.address") == port
 
 

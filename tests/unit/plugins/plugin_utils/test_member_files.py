@@ -246,7 +246,7 @@ def test_ipv6_members_are_written_with_brackets() -> None:
         (("  namespace: lab\n", ""), r"da\.namespace is not set"),
         (("  address: http://da:7980\n", ""), r"da\.address is not set"),
         (("block_time: 1s", "block_time: 60s\n  lazy_mode: true"), "lazy_block_interval is not above"),
-        (("block_time: 1s", "block_time: 1s\n  block_time: 2s"), "block_time stands twice"),
+        (("block_time: 1s", "block_time: 1s\n  block_time: 2s"), "block_time appears twice"),
         (("/ip4/0.0.0.0/tcp/7676", "/dns4/x/tcp/7676"), "must be an address such as"),
     ],
 )
@@ -299,7 +299,7 @@ def test_a_namespace_that_is_not_the_running_one_is_refused() -> None:
     [
         ("0.0.0.0", "refuses to start"), ("::", "refuses to start"), ("127.0.0.1", "no other member can reach"),
         ("::ffff:127.0.0.1", "no other member can reach"), ("::1", "no other member can reach"),
-        ("node-2.example", "is no IP address"), ("10.0.0", "is no IP address"),
+        ("node-2.example", "is not an IP address"), ("10.0.0", "is not an IP address"),
     ],
 )  # fmt: skip
 def test_an_address_that_raft_cannot_use_is_refused(address: str, match: str) -> None:
@@ -313,7 +313,7 @@ def test_an_address_that_raft_cannot_use_is_refused(address: str, match: str) ->
         ({"peer_id": "P1"}, "m2 and m1 have the same peer_id"),
         ({"address": "10.0.0.1"}, "same address"),
         ({"node_id": "node-1"}, "same node_id"),
-        ({"node_id": "a@b"}, "may hold letters"),
+        ({"node_id": "a@b"}, "may only contain letters"),
         ({"sequencer": True}, "exactly one"),
         ({"peer_id": ""}, "has no peer_id"),
     ],

@@ -71,12 +71,13 @@ def test_where_the_inventory_is_not_the_cluster():
     assert _members.cluster_gaps(profiles, "node-1", members) == (
         ["node-4", "node-5"],
         [
-            "node-2 (node-2) is a member of the cluster, and its host holds nothing of it any more. If its old machine "
-            "is wiped or destroyed for good, -e evnode_wiped=node-2 puts this one into its place without a pause.",
+            "node-2 (node-2) is a member of the cluster, but its host no longer has any cluster state. If the old "
+            "host was wiped or permanently destroyed, run with -e evnode_wiped=node-2 to replace it with this one, "
+            "without downtime.",
             "node-3 (node-3) is at 10.0.0.3:5001 in the cluster and at 10.0.0.33:5001 in the inventory.",
-            "node-6 (node-6) is no member of the cluster.",
-            "node-4 at 10.0.0.4:5001 is a member of the cluster and not in the inventory.",
-            "node-5 at 10.0.0.5:5001 is a member of the cluster and not in the inventory.",
+            "node-6 (node-6) is not a member of the cluster.",
+            "node-4 at 10.0.0.4:5001 is a member of the cluster but is not in the inventory.",
+            "node-5 at 10.0.0.5:5001 is a member of the cluster but is not in the inventory.",
         ],
     )
 
@@ -85,7 +86,7 @@ def test_a_member_of_an_older_cluster_is_none_of_this_one():
     """As after a long downtime, in which the others have made another one."""
     now = {name: Host("raft", 2, cluster_of(*MEMBERS)["node-1"].membership) for name in MEMBERS}
     gaps = _members.cluster_gaps({**now, "node-3": Host("raft", 1)}, "node-1", listed(*MEMBERS))
-    assert gaps == ([], ["node-3 (node-3) is a member of an older cluster, and not of the one that runs."])
+    assert gaps == ([], ["node-3 (node-3) belongs to an older cluster, not to the running one."])
 
 
 def test_who_is_what_to_the_cluster_that_runs():
@@ -97,8 +98,10 @@ def test_who_is_what_to_the_cluster_that_runs():
 def test_a_cluster_of_other_members_is_made_by_one_that_stays_and_a_few_at_a_time():
     profiles = cluster_of(*MEMBERS) | {"node-7": Host("follower")}
     assert _members.regroup_obstacle(profiles, "node-1", ["node-4", "node-5"], 5) == ""
-    assert "Take out 2 at a time" in _members.regroup_obstacle(profiles, "node-1", ["node-3", "node-4", "node-5"], 5)
-    assert "found it in mode follower" in _members.regroup_obstacle(profiles, "node-7", [], 5)
+    assert "Remove at most 2 at a time" in _members.regroup_obstacle(
+        profiles, "node-1", ["node-3", "node-4", "node-5"], 5
+    )
+    assert "is in mode follower" in _members.regroup_obstacle(profiles, "node-7", [], 5)
 
 
 def test_a_profile_that_lacks_a_value_is_an_error_and_a_host_that_was_not_read_is_none() -> None:
@@ -111,5 +114,5 @@ def test_a_profile_that_lacks_a_value_is_an_error_and_a_host_that_was_not_read_i
         "node-2": Host(),
     }
     del profile["cluster"]
-    with pytest.raises(ProfileError, match="Expected cluster in what node-1 returned"):
+    with pytest.raises(ProfileError, match="The result from node-1 has no cluster"):
         hosts_from({"node-1": profile})

@@ -51,9 +51,9 @@ def test_an_empty_file_and_a_second_document_are_fine() -> None:
     ("text", "match"),
     [
         ("a: [", "not valid YAML"),
-        ("- a\n- b\n", "no settings"),
+        ("- a\n- b\n", "instead of a mapping of settings"),
         ("a:\n\tb: 1\n", "line 2"),
-        ("da:\n  namespace: a\n  namespace: b\n", r"key namespace stands twice \(line 3\)"),
+        ("da:\n  namespace: a\n  namespace: b\n", r"key namespace appears twice \(line 3\)"),
     ],
 )
 def test_what_the_node_would_ignore_is_an_error(text: str, match: str) -> None:
@@ -107,7 +107,7 @@ def test_a_file_is_read_in_every_encoding_that_the_node_reads(data: bytes) -> No
 def test_an_encoding_that_the_node_does_not_read_is_named(encoding: str, reason: str) -> None:
     with pytest.raises(node_yaml.NodeYamlError, match=reason) as caught:
         node_yaml.load(SAVED.encode(encoding))
-    assert "the node ignores this file" in caught.value.consequence
+    assert "the node silently ignores this file" in caught.value.consequence
 
 
 def _doubled(first: str, opening: str, closing: str) -> str:
@@ -122,8 +122,8 @@ def _doubled(first: str, opening: str, closing: str) -> str:
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        (_doubled("{x: 1}", "{", "}"), r"repeats a value by an alias \(line 2\)"),
-        (_doubled("[1, 2]", "[", "]"), r"repeats a value by an alias \(line 2\)"),
+        (_doubled("{x: 1}", "{", "}"), r"uses a YAML alias \(line 2\)"),
+        (_doubled("[1, 2]", "[", "]"), r"uses a YAML alias \(line 2\)"),
         ("a: " + "[" * 100_000, r"nested more than 32 levels deep \(line 1\)"),
         ("\n".join(f"{'  ' * level}a:" for level in range(400)), r"nested more than 32 levels deep \(line 32\)"),
         ("\n".join(f"k{number}: v" for number in range(20_000)), "more than 10000 keys and values"),
@@ -135,4 +135,4 @@ def test_a_file_that_would_cost_time_or_memory_is_refused_in_one_sentence(text: 
     with pytest.raises(node_yaml.NodeYamlLimitError, match=reason) as caught:
         node_yaml.load(text.encode())
     assert len(caught.value.message) < 120
-    assert "the node reads this file" in caught.value.consequence
+    assert "the node can read this file" in caught.value.consequence

@@ -38,8 +38,8 @@ def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[
         (["rolback"], [], "There is no tag rolback. Did you mean rollback?"),
         (["all"], ["cutovr", "verify"], "There is no tag cutovr. Did you mean cutover?"),
         (["Status"], [], "Did you mean status?"),
-        (["frobnicate"], [], "There is no tag frobnicate. There are adopt, config, cutover"),
-        (["rollback", "remove"], [], "Expected one of the tags remove and rollback in a run"),
+        (["frobnicate"], [], "There is no tag frobnicate. Valid tags: adopt, config, cutover"),
+        (["rollback", "remove"], [], "The tags remove and rollback cannot be combined"),
     ],
 )
 def test_tags_that_are_not_there_and_two_verbs_are_refused(tags: list[str], skip: list[str], message: str) -> None:
@@ -54,7 +54,7 @@ def test_the_tags_that_molecule_skips_are_accepted() -> None:
 def test_an_untested_ansible_moves_no_chain_and_keeps_nobody_from_looking(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "ANSIBLE", "2.14.18")
     for tags in ([], ["plan"], ["cutover"]):
-        with pytest.raises(_request.RequestError, match=r"Expected ansible-core >=2\.16\.0, found 2\.14\.18"):
+        with pytest.raises(_request.RequestError, match=r"with ansible-core >=2\.16\.0, but this is 2\.14\.18"):
             requested(*tags)
     for tag in ("status", "rollback", "restart"):
         assert requested(tag) == {tag}
@@ -66,7 +66,7 @@ def test_an_untested_ansible_moves_no_chain_and_keeps_nobody_from_looking(monkey
 def test_a_leader_that_is_no_member_is_refused(name: str) -> None:
     assert requested("lead", evnode_leader="node-2") == {"lead"}
     with pytest.raises(
-        _request.RequestError, match=f"one of node-1, node-2, node-3, found {name!r}. .* nothing was done"
+        _request.RequestError, match=f"one of node-1, node-2, node-3, but it is {name!r}. .* Nothing was changed"
     ):
         requested("lead", evnode_leader=name)
     # Other runs take no notice of it: a job of AWX sets it to the member that leads.
@@ -76,7 +76,9 @@ def test_a_leader_that_is_no_member_is_refused(name: str) -> None:
 def test_the_leader_that_an_earlier_job_has_handed_on_is_no_wish() -> None:
     """AWX sets the variables of an earlier job over those of a later one."""
     handed_on = {"evnode_leader": "node-2", "evnode_summary": "node-2 makes the blocks."}
-    with pytest.raises(_request.RequestError, match=r"to lead in evnode_successor, one of .*, found ''"):
+    with pytest.raises(
+        _request.RequestError, match=r"evnode_successor must name the new leader, one of .*, but it is ''"
+    ):
         requested("lead", **handed_on)
     assert requested("lead", **handed_on, evnode_successor="node-3") == {"lead"}
 
@@ -107,7 +109,7 @@ OTHERS = """
     [
         # Nearly a tag of the collection, and one that only the other playbook has.
         (["restarts"], "rebooted\n✓ T  Check the inventory\nDone"),
-        (["rolback"], "There is no tag rolback. Did you mean rollback? Nothing was done.\nFAILED"),
+        (["rolback"], "There is no tag rolback. Did you mean rollback? Nothing was changed.\nFAILED"),
         (["chain", "--skip-tags", "preflight"], "✗ T  Discover the chain's state\nSome members could not be queried"),
     ],
 )
@@ -126,14 +128,16 @@ def test_a_playbook_that_imports_this_one_has_tags_of_its_own(tmp_path: Path, ar
 @pytest.mark.parametrize("setting", ["evnode_seed_from", "evnode_wiped"])
 def test_a_setting_that_names_no_member_ends_the_run_at_once(setting: str) -> None:
     assert requested(**{setting: "node-2"}) == {"all"}
-    with pytest.raises(_request.RequestError, match=f"a member in {setting}, one of node-1, node-2, node-3, found"):
+    with pytest.raises(
+        _request.RequestError, match=f"{setting} is .*, which is not a member. Set it to one of node-1, node-2, node-3"
+    ):
         requested(**{setting: "node2"})
     # Left over in the inventory from a machine that is gone.
     assert requested("status", **{setting: "node-4"}) == {"status"}
 
 
 def test_the_new_machine_needs_another_member_to_copy() -> None:
-    with pytest.raises(_request.RequestError, match="found node-1, which evnode_wiped says is lost"):
+    with pytest.raises(_request.RequestError, match="node-1 is marked as lost by evnode_wiped"):
         requested(evnode_wiped="node-1")
 
 
@@ -147,10 +151,10 @@ def test_a_setting_for_one_run_is_named_where_every_run_has_it() -> None:
 @pytest.mark.parametrize(
     ("given", "found"),
     [
-        ("evnode_progam=/new/evnode", "found evnode_progam, which may be meant as evnode_program."),
+        ("evnode_progam=/new/evnode", "-e: evnode_progam (did you mean evnode_program?)."),
         (
             "evnode_aproved_plan=x evnode_raft_port=5001",
-            "found evnode_aproved_plan, which may be meant as evnode_approved_plan.",
+            "-e: evnode_aproved_plan (did you mean evnode_approved_plan?).",
         ),
         ('{"evnode_raft_port": 5001, "evnode_summary": "of an earlier job", "rollup": "mine"}', ""),
     ],
@@ -159,7 +163,7 @@ def test_no_run_goes_on_without_a_setting_that_was_misspelt(tmp_path: Path, give
     (tmp_path / "hosts").write_text("[evnode_members]\nnode-1 ansible_host=127.0.0.1 ansible_port=1\n")
     done = playbook.run(tmp_path, str(CHECKOUT / "migrate.yml"), "--tags", "restart", "-e", given)
     shown = " ".join(done.stdout.split())
-    refused = f"{found} Correct the name; nothing was done." if found else "Some members could not be queried"
+    refused = f"{found} Correct the name. Nothing was changed." if found else "Some members could not be queried"
     assert refused in shown, done.stdout
 
 
@@ -202,7 +206,7 @@ def test_the_plan_includes_preflight_unless_that_is_skipped() -> None:
 
 @pytest.mark.parametrize("unit", ["“ev-node”", "ev–node", "ev node"])  # noqa: RUF001 - as a word processor writes it
 def test_a_name_that_no_unit_can_have_is_refused(unit: str) -> None:
-    with pytest.raises(_request.RequestError, match="Expected the name of a systemd unit in evnode_service"):
+    with pytest.raises(_request.RequestError, match=r"evnode_service is .* not a valid systemd unit name"):
         requested(evnode_service=unit)
     assert requested("status", evnode_service="ev-node@1.service") == {"status"}
 
@@ -210,16 +214,16 @@ def test_a_name_that_no_unit_can_have_is_refused(unit: str) -> None:
 @pytest.mark.parametrize(
     ("name", "value", "found"),
     [
-        ("evnode_application_flags", "--name='x", "a list in evnode_application_flags"),
-        ("evnode_extra_peers", "[/a, ", "a list in evnode_extra_peers"),
+        ("evnode_application_flags", "--name='x", "evnode_application_flags must be a list"),
+        ("evnode_extra_peers", "[/a, ", "evnode_extra_peers must be a list"),
         ("evnode_intake_ports", "[80, 443]", "of type list"),
-        ("evnode_health_timeout", None, "a value in evnode_health_timeout, found none"),
-        ("evnode_raft_port", "5001/tcp", "of type int, found '5001/tcp'"),
+        ("evnode_health_timeout", None, "evnode_health_timeout is set but has no value"),
+        ("evnode_raft_port", "5001/tcp", "of type int, but it is '5001/tcp'"),
         ("evnode_seed", "Copy", "follow or copy"),
     ],
 )
 def test_a_setting_of_another_type_is_named_once_with_its_members(name: str, value: str | None, found: str) -> None:
     with pytest.raises(_request.RequestError, match=found) as caught:
         requested(**{name: value})
-    assert caught.value.message.startswith("node-1, node-2, node-3: Expected ")
+    assert caught.value.message.startswith("node-1, node-2, node-3: evnode_")
     assert caught.value.message.count(name) == 1

@@ -86,15 +86,17 @@ def test_a_timing_that_was_chosen_for_the_defaults_of_ev_node_goes_with_them(nam
 @pytest.mark.parametrize(
     ("overrides", "reason"),
     [
-        pytest.param({LEASE: "800ms"}, "leader_lease_timeout of at most heartbeat_timeout", id="lease-over-heartbeat"),
         pytest.param(
-            {ELECTION: "300ms"}, "election_timeout of at least heartbeat_timeout", id="election-under-heartbeat"
+            {LEASE: "800ms"}, "leader_lease_timeout must not exceed heartbeat_timeout", id="lease-over-heartbeat"
         ),
-        pytest.param({HEARTBEAT: "2s"}, "election_timeout of at least heartbeat_timeout", id="heartbeat-alone"),
-        pytest.param({LEASE: "4ms"}, "of at least 5 ms", id="too-short"),
-        pytest.param({SEND: "0s"}, "send_timeout above zero", id="no-time-to-send"),
+        pytest.param(
+            {ELECTION: "300ms"}, "election_timeout must be at least heartbeat_timeout", id="election-under-heartbeat"
+        ),
+        pytest.param({HEARTBEAT: "2s"}, "election_timeout must be at least heartbeat_timeout", id="heartbeat-alone"),
+        pytest.param({LEASE: "4ms"}, "must be at least 5 ms", id="too-short"),
+        pytest.param({SEND: "0s"}, "send_timeout must be greater than zero", id="no-time-to-send"),
         pytest.param({SEND: "200"}, "a duration such as 500ms", id="nanoseconds"),
-        pytest.param({SEND: "-200ms"}, "above zero", id="negative"),
+        pytest.param({SEND: "-200ms"}, "greater than zero", id="negative"),
     ],
 )
 def test_timings_that_a_member_would_refuse(overrides, reason):
@@ -104,7 +106,7 @@ def test_timings_that_a_member_would_refuse(overrides, reason):
 
 @pytest.mark.parametrize("rtt", [-1, float("nan"), float("inf"), True])
 def test_round_trips_that_are_none(rtt):
-    with pytest.raises(TimingError, match="round-trip time"):
+    with pytest.raises(TimingError, match="maximum RTT must be"):
         timings(rtt)
 
 
