@@ -29,96 +29,96 @@ plugin_routing:
     chain_verify:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use the playbook evnode.sequencer_ha.verify.
+        warning_text: Use the playbook evnode.sequencer_ha.verify instead.
     cutover_window:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.handover.
+        warning_text: Use evnode.sequencer_ha.handover instead.
     execution_client:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     execution_client_info:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.host_info.
+        warning_text: Use evnode.sequencer_ha.host_info instead.
     kms_access_info:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.host_info.
+        warning_text: Use evnode.sequencer_ha.host_info instead.
     member_directories:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     member_revert:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use the playbook evnode.sequencer_ha.rollback.
+        warning_text: Use the playbook evnode.sequencer_ha.rollback instead.
     member_settle:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use the playbook evnode.sequencer_ha.restart.
+        warning_text: Use the playbook evnode.sequencer_ha.restart instead.
     member_unit:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     mode_switch:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     node_key:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     phase_gate:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.decide.
+        warning_text: Use evnode.sequencer_ha.decide instead.
     port_probe:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.rtt_info.
+        warning_text: Use evnode.sequencer_ha.rtt_info instead.
     preflight_judge:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use the playbook evnode.sequencer_ha.preflight.
+        warning_text: Use the playbook evnode.sequencer_ha.preflight instead.
     raft_seal:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     run_journal:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     secret_read:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.secret_files.
+        warning_text: Use evnode.sequencer_ha.secret_files instead.
     secret_write:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.secret_files.
+        warning_text: Use evnode.sequencer_ha.secret_files instead.
     sequencer_pause:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.store_copy.
+        warning_text: Use evnode.sequencer_ha.store_copy instead.
     signer_proof:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.member.
+        warning_text: Use evnode.sequencer_ha.member instead.
     store_head_info:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.node_status_info.
+        warning_text: Use evnode.sequencer_ha.node_status_info instead.
     store_manifest_info:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.store_copy.
+        warning_text: Use evnode.sequencer_ha.store_copy instead.
     store_pull:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.store_copy.
+        warning_text: Use evnode.sequencer_ha.store_copy instead.
     store_share:
       tombstone:
         removal_version: 1.0.0
-        warning_text: Use evnode.sequencer_ha.store_copy.
+        warning_text: Use evnode.sequencer_ha.store_copy instead.

@@ -15,16 +15,16 @@ class ModuleDocFragment:
 options: {}
 attributes:
   check_mode:
-    description: Reports what it would do, and does nothing, when a task runs in check mode.
+    description: Can run in check mode and report what would change, without modifying the target.
     support: full
   diff_mode:
-    description: Shows what changed, or would change, when diff mode is on. Secrets are left out.
+    description: In diff mode, returns what has changed, or would change in check mode. Secrets are omitted.
     support: none
   idempotent:
-    description: A second run with the same arguments, nothing having changed in between, reports no change.
+    description: A second run with the same arguments reports no change, unless the target was modified in between.
     support: full
   action_group:
-    description: Set common options of all modules of this group once, with C(module_defaults).
+    description: Use C(group/evnode.sequencer_ha.sequencer_ha) in C(module_defaults) to set defaults for this module.
     support: full
     membership:
       - evnode.sequencer_ha.sequencer_ha
@@ -34,22 +34,22 @@ attributes:
 options: {}
 attributes:
   check_mode:
-    description: Reports what it would do, and does nothing, when a task runs in check mode.
+    description: Can run in check mode and report what would change, without modifying the target.
     support: full
     details:
-      - This module only reads, in check mode too.
+      - This module is read-only and also runs in check mode.
   diff_mode:
-    description: Shows what changed, or would change, when diff mode is on. Secrets are left out.
+    description: In diff mode, returns what has changed, or would change in check mode. Secrets are omitted.
     support: N/A
     details:
-      - This module changes nothing.
+      - This module does not modify state.
   idempotent:
-    description: A second run with the same arguments, nothing having changed in between, reports no change.
+    description: A second run with the same arguments reports no change, unless the target was modified in between.
     support: full
     details:
-      - This module never reports a change; what it returns follows the host.
+      - This module never reports a change. Its results reflect the current state of the host.
   action_group:
-    description: Set common options of all modules of this group once, with C(module_defaults).
+    description: Use C(group/evnode.sequencer_ha.sequencer_ha) in C(module_defaults) to set defaults for this module.
     support: full
     membership:
       - evnode.sequencer_ha.sequencer_ha
@@ -58,7 +58,7 @@ attributes:
     PROFILE = r"""
 options:
   profile:
-    description: The sequencer's profile, as RV(evnode.sequencer_ha.sequencer_info#module:sequencer).
+    description: The sequencer's profile, as returned in RV(evnode.sequencer_ha.sequencer_info#module:sequencer).
     type: dict
     required: true
 """
@@ -66,15 +66,15 @@ options:
     CLIENT = r"""
 options:
   client:
-    description: The node's execution client. It is stopped after its node, and answers before its node starts.
+    description: The node's execution client. It is stopped after the node, and must respond before the node starts.
     type: dict
     suboptions:
       unit:
-        description: Name of its unit, without the suffix C(.service).
+        description: Name of the client's systemd unit, without the C(.service) suffix.
         type: str
         required: true
       url:
-        description: Its JSON-RPC, as a URL or C(host:port).
+        description: The client's JSON-RPC endpoint, as a URL or C(host:port).
         type: str
         required: true
 """

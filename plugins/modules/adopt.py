@@ -8,14 +8,15 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: adopt
-short_description: Move a sequencer out of a container or a terminal into a systemd unit, or back
+short_description: Move a sequencer from a container or terminal into a systemd unit, or undo the move
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. Everything is prepared and proven while the chain goes on. A process of the host then
-    stops the node, moves its home by a rename and starts the unit. It needs neither the controller nor the connection,
-    and goes on after a boot.
-  - If the unit makes no block, the old process gets its home back and runs again.
+  - This module is internal to the collection.
+  - The move is prepared and checked while block production continues. A process on the host then stops the node,
+    renames its home directory and starts the unit. That process does not depend on the controller or the connection,
+    and resumes after a reboot.
+  - If the unit produces no block, the home directory is moved back and the original process is restarted.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
@@ -24,38 +25,40 @@ attributes:
 options:
   state:
     description:
-      - With V(adopted) the sequencer runs in the unit, with V(returned) as it ran before that. The second one is
-        refused once the unit belongs to a cluster.
+      - V(adopted) runs the sequencer in the systemd unit.
+      - V(returned) runs the sequencer the way it ran before it was adopted. This fails if the unit belongs to a
+        cluster.
     type: str
     required: true
     choices: [adopted, returned]
   unit:
-    description: Name of the unit, without suffix.
+    description: Name of the systemd unit, without the C(.service) suffix.
     type: str
     required: true
   overrides:
-    description: C(user), the account of the unit, and C(home), the path to which the home is moved.
+    description:
+      - Overrides for C(user), the service account of the unit, and C(home), the new path of the home directory.
     type: dict
     default: {}
   timeout:
-    description: Seconds until the node has to make a block, in addition to the time between two blocks.
+    description: Timeout in seconds for the node to produce a block. The block interval is added to it.
     type: float
     default: 60
   approved_plan:
-    description: RV(fingerprint) of the plan that was approved. Any other plan is refused.
+    description: The RV(fingerprint) of the approved plan. If set, the module fails if the current plan differs.
     type: str
     default: ""
   plan:
-    description: Set by the action plugin, not by hand. In check mode the host only tells whether it can be done.
+    description: Set by the action plugin. Do not set it yourself. In check mode, the host only validates the plan.
     type: dict
   variables:
-    description: Secrets of the node's command line, by the names of their variables. Set by the action plugin.
+    description: Secrets from the node's command line, keyed by environment variable name. Set by the action plugin.
     type: dict
     default: {}
 """
 
 EXAMPLES = r"""
-- name: Move the sequencer into a unit
+- name: Move the sequencer into a systemd unit
   evnode.sequencer_ha.adopt:
     state: adopted
     unit: ev-node
@@ -63,22 +66,22 @@ EXAMPLES = r"""
 
 RETURN = r"""
 steps:
-  description: What is done, or would be, in sentences. Empty if there is nothing to do.
+  description: The steps that were performed, or would be in check mode. Empty if there is nothing to do.
   returned: success
   type: list
   elements: str
 sentence:
-  description: How the sequencer runs now.
+  description: A summary of how the sequencer runs now.
   returned: success
   type: str
 compose:
-  description: What has to be added to a Compose file, with the path, before C(docker compose up) works again.
+  description: The path of the Compose file, and what must be added to it before C(docker compose up) works again.
   returned: success
   type: list
   elements: str
 fingerprint:
-  description: Identifies the plan.
-  returned: with O(state=adopted), if there is something to do
+  description: Fingerprint of the plan, for use in O(approved_plan).
+  returned: if O(state=adopted) and there is something to do
   type: str
 """
 

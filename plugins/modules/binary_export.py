@@ -13,8 +13,9 @@ version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
   - Copies a binary, or archives a directory, to a file in C(/var/tmp) that only root and the SSH user can read.
-    M(ansible.builtin.fetch) can then transfer it without C(become), and so without loading it into memory.
-  - A binary is read with the rights of its service account. A directory is refused unless only root can change it.
+    M(ansible.builtin.fetch) can then transfer the file without C(become), which avoids loading it into memory.
+  - A binary is read with the permissions of its service account. A directory is only accepted if no user other than
+    root can modify it.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
@@ -26,30 +27,30 @@ attributes:
       - The export is temporary and is never reported as a change.
 options:
   state:
-    description: V(present) replaces earlier exports for O(unit) by a new one. V(absent) removes them.
+    description: V(present) creates a new export and removes earlier ones for O(unit). V(absent) removes all of them.
     type: str
     choices: [present, absent]
     default: present
   unit:
-    description: The node's systemd unit, without suffix. It is part of the name of the export.
+    description: Name of the node's systemd unit, without the C(.service) suffix. Used in the file name of the export.
     type: str
     required: true
   path:
-    description: The binary or the directory. Required for O(state=present).
+    description: Path of the binary or directory. Required if O(state=present).
     type: str
   reader_uid:
-    description: User ID of the SSH user, who owns the export. Required for O(state=present).
+    description: User ID of the SSH user, who will own the export. Required if O(state=present).
     type: int
   binary:
-    description: Describes the binary at O(path). Without this option, O(path) is a directory.
+    description: Details of the binary at O(path). If omitted, O(path) must be a directory.
     type: dict
     suboptions:
       sha256:
-        description: Its expected SHA-256.
+        description: Expected SHA-256 checksum of the binary.
         type: str
         required: true
       unit:
-        description: The systemd unit that runs it, without suffix.
+        description: Name of the systemd unit that runs the binary, without the C(.service) suffix.
         type: str
         required: true
       user:

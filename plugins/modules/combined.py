@@ -12,19 +12,20 @@ short_description: Run another module of this collection
 version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection, whose modules run as parts of this one. In every run, Ansible packs each module that it
-    calls, with all that the module imports, and that takes the controller longer than the rest of a call.
-  - All options but O(module) are those of that module.
+  - This module is internal to the collection. Most other modules of the collection are executed through it.
+  - In every run, Ansible packages each module it calls together with all its imports, which takes the controller longer
+    than the rest of the call. With one combined module, this happens only once.
+  - All options except O(module) are passed to the selected module.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
   diff_mode:
     support: partial
     details:
-      - As O(module) does.
+      - Depends on the module selected with O(module).
 options:
   module:
-    description: The module, without the name of the collection.
+    description: Name of the module to run, without the collection prefix.
     type: str
     required: true
     choices:
@@ -43,7 +44,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Derive the peer id
+- name: Derive the peer ID
   evnode.sequencer_ha.combined:
     module: peer_id_info
     node_key: /var/lib/ev-node/config/node_key.json

@@ -8,33 +8,40 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: decide
-short_description: Make a decision about the chain from the results of all members
+short_description: Evaluate the results from all members and make a decision about the chain
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. It compares results that the collection's own roles have registered on all hosts of the
-    group C(evnode_members), and is of no use without them.
-  - Runs on the controller, once for all, and contacts no host.
+  - This module is internal to the collection. It evaluates results that the collection's roles have registered on the
+    hosts in the group C(evnode_members), and cannot be used without them.
+  - It runs on the controller, once for all hosts, and does not connect to any host.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 options:
   about:
     description:
-      - V(request), whether tags and settings are such as there are, and V(chain), what the chain runs as and what there
-        is to do.
-      - V(preflight), whether anything stands in the way of a migration.
-      - V(plan), what a run will do, and V(start), whether it may, because that is what was approved.
-      - V(cutover) and V(back), how the handover to the cluster, or back to the single sequencer, ended.
-      - V(margin), whether the chain goes on with one member less, and V(drill), what a failover has cost.
-      - V(replace), whether a blank member may join, V(others), whether one may restart, and V(lead), whether one
-        may lead.
-      - V(verify), whether the chain went on as one.
-      - V(closing), the leader, the height and the members that respond at the end of a run.
-      - V(producer), who makes blocks after a failure.
-      - V(protections), which protections are not in effect on which member.
-      - V(rollback), whether there is a way back.
-      - V(outage), which stopped members may start while another host is off.
-      - V(status), who does what, a line for each member.
+      - The decision to make.
+      - V(request) validates the tags and settings of the run.
+      - V(chain) determines the current state of the chain and what remains to be done.
+      - V(preflight) checks whether anything prevents a migration.
+      - V(plan) lists what the run will do. V(start) checks that this matches the approved plan.
+      - V(cutover) and V(back) determine the outcome of the handover to the cluster and to the single sequencer,
+        respectively.
+      - V(margin) checks whether the cluster can tolerate the loss of one member.
+      - V(drill) reports the result and the downtime of a failover drill.
+      - V(replace) checks whether a wiped member may rejoin, V(others) whether a member may be restarted, and V(lead)
+        whether leadership may be transferred to a member.
+      - V(restart_steps) and V(rollback_steps) list the steps and the expected downtime of a rolling restart and of a
+        rollback, respectively.
+      - V(restarted) summarizes a rolling restart, including the longest observed gap between blocks.
+      - V(raft_ports) determines the source addresses that the Raft firewall of each member has to accept.
+      - V(verify) checks that all members continue the same chain.
+      - V(closing) reports the leader, the height and the responding members at the end of a run.
+      - V(producer) determines which host produces blocks after a failure.
+      - V(protections) lists the protections that are not in effect on each member.
+      - V(rollback) checks whether a rollback is possible.
+      - V(outage) determines which stopped members may start while another host is down.
+      - V(status) builds the status table, with one row per member.
     type: str
     required: true
     choices:
@@ -51,31 +58,35 @@ options:
       - preflight
       - producer
       - protections
+      - raft_ports
       - replace
       - request
+      - restart_steps
+      - restarted
       - rollback
+      - rollback_steps
       - start
       - status
       - verify
   needs:
     description:
-      - Results of earlier tasks, by the name under which the decision uses them, with the variable that each of these
-        tasks has registered on every member.
-      - The decision is refused if one of them is missing on all members.
+      - Required results of earlier tasks. Each key is the name that the decision uses for a result, and each value is
+        the variable in which that result was registered on every member.
+      - The module fails if one of these variables is missing on all members.
     type: dict
     default: {}
   uses:
-    description: The same for results that may be missing, because their tasks run in some cases only.
+    description: Optional results, in the same format as O(needs). Use this for tasks that do not always run.
     type: dict
     default: {}
   values:
-    description: Values that are the same for all members.
+    description: Additional values that apply to all members.
     type: dict
     default: {}
 """
 
 EXAMPLES = r"""
-- name: Compare the members, and tell what the chain runs as
+- name: Determine the state of the chain
   evnode.sequencer_ha.decide:
     about: chain
     needs: {host: discovery_self}
@@ -86,8 +97,9 @@ EXAMPLES = r"""
 RETURN = r"""
 state:
   description:
-    - With O(about=chain), V(single), V(committed), V(cluster), V(regroup) where the inventory names other members than
-      the cluster has, or V(unknown). The other values are described where they are made.
+    - The state of the chain, one of V(single), V(committed), V(cluster), V(regroup) or V(unknown). V(regroup) means
+      that the members in the inventory differ from those of the cluster.
+    - This applies to O(about=chain). All other return values are internal and depend on O(about).
   returned: success
   type: str
 """

@@ -8,47 +8,47 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: follow_progress
-short_description: Wait until a follower has reached the tip of the chain, and print its progress
+short_description: Wait for a follower to sync to the chain tip, and print its progress
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Asks the follower for its height with M(evnode.sequencer_ha.node_status_info) again and again, and prints height,
-    target, blocks per second and the time left.
-  - The target moves with the newest header that the follower knows of, because the chain goes on meanwhile. Two blocks
-    behind it count as being there.
-  - Gives up after five minutes without a new block, and on a follower that is no closer to the tip after half an hour.
+  - Polls the follower's height with M(evnode.sequencer_ha.node_status_info), and prints the height, the target, the
+    sync rate in blocks per second and the estimated time remaining.
+  - Because the chain keeps growing, the target advances to the latest header that the follower knows. The follower is
+    considered in sync when it is within two blocks of the target.
+  - Fails if the follower receives no new block for five minutes, or is no closer to the tip after 30 minutes.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
   check_mode:
     support: full
     details:
-      - In check mode it asks once and does not wait.
+      - In check mode, the module polls once and does not wait.
   diff_mode:
     support: N/A
     details:
-      - Changes nothing.
+      - This action does not modify state.
 options:
   unit:
-    description: Name of the follower's unit, without the suffix C(.service).
+    description: Name of the follower's systemd unit, without the C(.service) suffix.
     type: str
     required: true
   target_height:
-    description: Height to reach at least.
+    description: Minimum height that the follower must reach.
     type: int
     required: true
   target_hash:
-    description: Hash of the block at O(target_height). A follower that holds another one there is an error.
+    description: Expected hash of the block at O(target_height). The module fails if the follower has a different block.
     type: str
     default: ''
   timeout:
-    description: Seconds to wait at most. V(0) waits as long as the follower gets closer to the tip.
+    description: Timeout in seconds. With V(0), the module waits as long as the follower keeps catching up.
     type: int
     required: true
 """
 
 EXAMPLES = r"""
-- name: Wait until the follower is at the tip
+- name: Wait for the follower to sync
   evnode.sequencer_ha.follow_progress:
     unit: ev-node
     target_height: "{{ hostvars['node-1'].chain.status.height }}"
@@ -57,15 +57,15 @@ EXAMPLES = r"""
 
 RETURN = r"""
 height:
-  description: The follower's height at the end; V(null) in check mode where it does not answer.
+  description: The follower's final height. V(null) in check mode if the follower does not respond.
   returned: success
   type: int
 target:
-  description: The target at the end.
+  description: The final target height.
   returned: success
   type: int
 seconds:
-  description: How long it took.
+  description: Elapsed time in seconds.
   returned: success
   type: float
 """

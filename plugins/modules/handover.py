@@ -8,19 +8,21 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: handover
-short_description: Hand block production over, from a single sequencer to a cluster or back
+short_description: Hand over block production from a single sequencer to a cluster, or back
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Runs on all members at once, in one task. On each host it starts a unit of systemd that carries the handover through
-    without the controller, and goes on with it after a reboot. The task follows that unit and returns its receipt.
-  - The coordinator is the member that produces blocks alone, before or after. Everybody reaches the same last block,
-    then the coordinator decides by one atomic rename. Until that rename the chain goes on as before, whatever happens;
-    after it only in the new way.
-  - C(docs/design/handover.md) of the collection describes states and messages.
+  - Must run on all members at the same time, in one task. On each host, it starts a systemd unit that performs the
+    handover independently of the controller and resumes it after a reboot. The task waits for that unit and returns its
+    receipt.
+  - The coordinator is the member that is the single sequencer before or after the handover. Once all members have the
+    same last block, the coordinator commits with one atomic rename. After any failure before the commit, the chain
+    continues in its previous mode. After the commit, it only continues in the new mode.
+  - See C(docs/design/handover.md) in the collection for the states and messages of the protocol.
 notes:
-  - The receipt says how it ended; the task fails only where the handover could not be started.
-  - Called again with the same O(run) it finds the handover, or its receipt, and starts nothing.
+  - The task only fails if the handover could not be started. Check RV(receipt) for the outcome.
+  - If called again with the same O(run), the module finds the existing handover or its receipt, and does not start a
+    new one.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.profile
@@ -29,46 +31,45 @@ attributes:
     support: none
 options:
   to:
-    description: What produces blocks afterwards.
+    description: Whether the cluster or the single sequencer produces blocks after the handover.
     type: str
     choices: [cluster, single]
     required: true
   run:
-    description: Name of this run, new for each attempt.
+    description: ID of this run. Must be unique for each attempt.
     type: str
     required: true
   key:
-    description: One-time key of this run, the same on all members, 32 random characters or more.
+    description: One-time key for this run. Must be the same on all members and have at least 32 random characters.
     type: str
     required: true
   member:
-    description: Name of this host, one of O(members).
+    description: Name of this host. Must be one of O(members).
     type: str
     required: true
   members:
     description:
-      - Those that take part, each with C(name), C(node_id) in Raft, C(address), C(raft_address) and C(sequencer),
-        whether it is the one that produces alone before or afterwards.
+      - The participating members. Each has C(name), C(node_id) (its Raft ID), C(address), C(raft_address) and
+        C(sequencer) (whether it is the single sequencer before or after the handover).
     type: list
     elements: dict
     required: true
   port:
-    description: TCP port on which the coordinator listens, and which no cluster of this chain uses now.
+    description: TCP port on which the coordinator listens. Must not be in use by a cluster of this chain.
     type: int
     required: true
   away:
-    description:
-      - For O(to=single), how many members of the cluster take no part. They have to be fewer than a quorum.
+    description: If O(to=single), the number of cluster members that do not participate. Must be less than a quorum.
     type: int
     default: 0
   trust:
     description:
-      - For O(to=single), whether the coordinator's store counts whatever the others hold. What they hold beyond it is
-        lost.
+      - If O(to=single), whether to treat the coordinator's block store as authoritative. Any later blocks that only
+        other members have are lost.
     type: bool
     default: false
   floor:
-    description: The highest block that is known to exist. Nobody goes on below it.
+    description: Height of the highest block known to exist. No member resumes block production below it.
     type: int
     default: 0
   raft_dir:
@@ -76,22 +77,24 @@ options:
     type: path
     required: true
   cluster:
-    description: Number of the cluster. It goes up with each one that this chain has had.
+    description: Number of the cluster. It is incremented for each new cluster of this chain.
     type: int
     required: true
   intake_ports:
-    description: TCP ports of clients, closed before a producer is stopped, opened when blocks are made again.
+    description:
+      - TCP ports for client traffic. They are closed before the block producer is stopped, and reopened when block
+        production resumes.
     type: list
     elements: int
     default: []
   health:
-    description: Seconds until the first block afterwards is in this member's store.
+    description: Timeout in seconds for the first block after the handover to reach this member's block store.
     type: float
     required: true
 """
 
 EXAMPLES = r"""
-- name: Hand block production over to the cluster
+- name: Cut over to the cluster
   evnode.sequencer_ha.handover:
     to: cluster
     run: 20260101T120000Z
@@ -110,15 +113,16 @@ EXAMPLES = r"""
 RETURN = r"""
 receipt:
   description:
-    - How the handover ended on this host. C(outcome) is V(committed), V(aborted), or V(waiting) where it has not heard
-      that. C(reason) says why, in words, and is empty where all went well.
-    - C(n) and C(hash) are those of the last block before the handover, C(hash_next) is that of the next one, and
-      C(height) the one at which this host was first seen beyond C(n). C(block_time_ns) has the times of the blocks
-      around it.
-    - C(healthy) tells whether this host holds the next block on top of that one, and C(problem) what was seen instead.
-      C(leader) tells whether it led then.
-    - C(parts) are the seconds that each part took, and C(started_at) is when the node's process was started, in seconds
-      since 1970.
+    - The result of the handover on this host.
+    - C(outcome) is V(committed), V(aborted), or V(waiting) if this host has not learned the outcome yet. C(reason)
+      explains the outcome, and is empty on success.
+    - C(n) and C(hash) are the height and hash of the last block before the handover, and C(hash_next) is the hash of
+      the next block. C(height) is the first height above C(n) that was observed on this host. C(block_time_ns) contains
+      the timestamps of the blocks around the handover.
+    - C(healthy) is whether this host has the next block and that block builds on block C(n). If not, C(problem)
+      describes what was found. C(leader) is whether this host was the leader at that time.
+    - C(parts) contains the duration of each phase in seconds. C(started_at) is the start time of the node's process, as
+      a Unix timestamp.
   returned: success
   type: dict
 """

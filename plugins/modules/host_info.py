@@ -8,80 +8,83 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: host_info
-short_description: Return the facts of a host that a migration depends on
+short_description: Gather the host facts that a migration depends on
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. It returns the addresses of a member or future member, its systemd, the chain in the
-    node's home, the contents of the Raft directory, ports, free space, and the clock.
-  - The controller adds the time before and after, so that V(host.clock) bounds the difference to the controller's
-    clock.
+  - This module is internal to the collection.
+  - Returns facts about a current or future member, including its addresses, systemd, the chain in the node's home
+    directory, the contents of the Raft directory, ports, free disk space and the clock.
+  - The controller records its own time before and after the call, so C(clock) in RV(host) gives bounds for the clock
+    offset between the host and the controller.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 options:
   address:
-    description: The address that this member is to use, to tell whether it is on this host.
+    description: The address that this member will use. The module checks whether it is assigned to this host.
     type: str
   unit:
-    description: Name of the node's systemd unit without C(.service).
+    description: Name of the node's systemd unit, without the C(.service) suffix.
     type: str
   profile:
     description:
-      - The sequencer's profile, as RV(evnode.sequencer_ha.sequencer_info#module:sequencer), which tells where to look.
-        Its user need not exist yet. Empty where the sequencer could not be read.
+      - The sequencer's profile, as returned in RV(evnode.sequencer_ha.sequencer_info#module:sequencer). It determines
+        which paths are inspected. Its user does not have to exist yet. Empty if the sequencer could not be read.
     type: dict
     default: {}
   raft_dir:
     description: The member's Raft directory.
     type: path
   role:
-    description: As what the host is to become a member. Then the facts say which places the node cannot have there.
+    description:
+      - The role that the host will have in the cluster. If set, the facts include the paths that the node cannot use on
+        this host.
     type: str
     choices: [sequencer, joiner]
   ports:
-    description: TCP ports to look at.
+    description: TCP ports to inspect.
     type: list
     elements: int
     default: []
   copy_ports:
     description:
-      - TCP ports from which new members will copy the block store of this host. They are opened like O(open_ports).
-        V(0) stands for an unused port, and C(copy_ports) in RV(host) lists the actual ones.
+      - TCP ports from which new members will copy this host's block store. They are opened like O(open_ports). V(0)
+        selects an unused port, and C(copy_ports) in RV(host) lists the ports that were used.
     type: list
     elements: int
     default: []
     version_added: 1.1.0
   open_ports:
     description:
-      - TCP ports to open at O(address), for half a minute or until C(evnode-probe.service) is stopped. So
-        M(evnode.sequencer_ha.rtt_info) on the other members can tell a firewall from a port without a program. One that
-        something listens on already is left alone. Not done in check mode.
+      - TCP ports to listen on at O(address), for 30 seconds or until C(evnode-probe.service) is stopped. This lets
+        M(evnode.sequencer_ha.rtt_info) on the other members distinguish a firewall from a port without a listener.
+      - Ports that are already in use are skipped. No ports are opened in check mode.
     type: list
     elements: int
     default: []
   client_unit:
-    description: Unit of the execution client, where its data are to be copied; empty otherwise.
+    description: The systemd unit of the execution client if its data will be copied, otherwise empty.
     type: str
   signer:
     description:
-      - Whether to prove that the passphrase opens the key that signs blocks, and that the key is the proposer's. A node
-        compares that only when it becomes the leader. Nothing is signed.
+      - Whether to verify that the passphrase decrypts the signing key, and that this is the proposer's key. The node
+        itself only compares the key when it becomes the leader. Nothing is signed.
     type: bool
     default: false
   arguments:
     description:
-      - The sequencer's command line, as C(material.arguments) of M(evnode.sequencer_ha.sequencer_info). Needed where
-        the URL of its execution client holds a password, which O(profile) hides.
+      - The sequencer's command line, as returned in C(material.arguments) by M(evnode.sequencer_ha.sequencer_info).
+        Required if the URL of the execution client contains a password, because that is masked in O(profile).
     type: str
   run_key:
     description:
-      - Random text, the same for all hosts that are compared. Marks of equal secrets are equal only with the same one,
-        and without it no secret can be guessed back from its mark.
+      - Random key for the fingerprints by which secrets are compared between hosts. Must be the same for all hosts that
+        are compared. Without the key, a secret cannot be guessed from its fingerprint.
     type: str
 """
 
 EXAMPLES = r"""
-- name: Look at the host
+- name: Gather host facts
   evnode.sequencer_ha.host_info:
     address: 10.0.0.2
     unit: ev-node
@@ -93,9 +96,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 host:
-  description:
-    - The facts, by the names that the verdicts of preflight go by. One that was not asked for or cannot be read is
-      V(null).
+  description: The facts used by the preflight checks. A fact that was not requested or could not be read is V(null).
   returned: success
   type: dict
 """

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: member
-short_description: Set up, start or remove a member of the cluster, step by step
+short_description: Set up, start or remove a cluster member
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. A step that was done before changes nothing.
-  - In directories that the service account can write to, the module works with the rights of that account.
+  - This module is internal to the collection. Each O(state) is one step, and repeating a completed step changes
+    nothing.
+  - In directories that are writable by the service account, the module operates with the permissions of that account.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.profile
@@ -24,37 +25,38 @@ attributes:
 options:
   state:
     description:
-      - V(prepared), there are the node's account, which cannot log in, and its directories. An account that exists is
-        never changed, nor is a directory, except that an empty one of root is given to the account. One of somebody
-        else is an error.
-      - V(installed), there are a unit made from the sequencer's, which cannot start before a mode is chosen, and a node
-        key. On the sequencer it is one drop-in, with which a link tells how the node starts. The unit itself is left
-        alone, and a restart starts exactly what runs today.
-      - V(following), the node runs as a plain full node.
-      - V(sealed), the cluster's membership is in the Raft log, written by the node in a network without any link while
-        the one that runs goes on.
-      - V(restored), a member whose mode link is gone has it again, and its node is not started.
-      - V(inspected) changes nothing. It warns if O(program) has an ev-node version outside the tested range.
-      - V(joined), the node is a member that has caught up and grows with the chain. It is restarted where it is down or
-        runs with something else than is configured, but not while another member is down or behind.
-      - V(watched), a service of the host hands the leadership on where the member leads and makes no block.
-      - V(failing), for ten seconds, where this member leads. The host itself ends that, also when the controller is
-        gone.
-      - V(relieved), where this member led, O(successor) leads. The chain pauses for two block times.
-      - V(reached) changes nothing. It returns from which addresses this member connects to the others, and from which
-        its own Raft port can be reached.
-      - V(calling), this member connects to the Raft ports of the others again and again, for ten minutes at most, so
-        that they see where it comes from.
-      - V(closed), only members reach the Raft port, which has no authentication, also after a boot, and after somebody
-        has replaced the rules of the host. The other members have to be V(calling). The port stays open, with a
-        warning, where that could keep a member away.
-      - V(admitting), the hosts of O(addresses) reach the port too, where it is closed, because they are about to become
-        members.
-      - V(opened), every host reaches the port, and nothing is left that would close it.
-      - V(left), nothing is left that would act, or look, as if a former cluster went on. On the sequencer V(unmanaged)
-        comes with it. For hosts beside a single sequencer only, and for that one itself.
-      - V(unmanaged), the sequencer's unit is as it was before V(installed).
-      - V(absent), neither unit, nor configuration, nor what V(watched) has installed is there.
+      - V(prepared) creates the node's service account, without login, and its directories. Existing accounts and
+        directories are not modified, except that an empty directory owned by root is given to the service account. A
+        directory owned by another user is an error.
+      - V(installed) creates a node key and a systemd unit derived from the sequencer's. The unit cannot start until a
+        mode is selected. On the sequencer, it only adds a drop-in through which a symlink selects the node's mode. The
+        original unit is not modified, and a restart runs exactly the same command as before.
+      - V(following) runs the node as a full node.
+      - V(sealed) writes the cluster membership to the Raft log. For this, a second node process runs in an isolated
+        network namespace, without affecting the running node.
+      - V(restored) recreates a missing mode symlink. It does not start the node.
+      - V(inspected) changes nothing. It warns if the ev-node version of O(program) is outside the tested range.
+      - V(joined) ensures that the node is a cluster member, is in sync and receives new blocks. The node is restarted
+        if it is down or its running configuration is outdated, but not while another member is down or lagging.
+      - V(watched) installs the watch service, which transfers leadership if this member is the leader but produces no
+        blocks.
+      - V(failing) injects O(fault) for ten seconds if this member is the leader. The host ends the fault by itself,
+        even if the controller is lost.
+      - V(relieved) transfers leadership to O(successor) if this member is the leader. This causes a downtime of two
+        block times.
+      - V(reached) changes nothing. It returns the source addresses that this member uses to connect to the others, and
+        the addresses that may connect to its Raft port.
+      - V(calling) makes this member connect repeatedly to the Raft ports of the other members, for up to ten minutes,
+        so that they can observe its source address.
+      - V(closed) restricts the Raft port, which has no authentication, to the members. The restriction persists after a
+        reboot and after the host's firewall rules are replaced. The other members must be in state V(calling). If the
+        restriction could lock out a member, the port stays open and the module warns.
+      - V(admitting) also allows the future members in O(addresses) to connect to the Raft port, if it is restricted.
+      - V(opened) removes the restriction of the Raft port, and everything that would reapply it.
+      - V(left) removes everything that would act as, or appear to be, part of a former cluster. On the sequencer, it
+        implies V(unmanaged). Use it only while the chain runs with a single sequencer.
+      - V(unmanaged) restores the sequencer's unit to its state before V(installed).
+      - V(absent) removes the unit, the configuration and everything that V(watched) installed.
     type: str
     required: true
     choices:
@@ -77,12 +79,12 @@ options:
       - unmanaged
       - absent
   role:
-    description: Whether the host has the unit of the sequencer or one of the collection.
+    description: V(sequencer) if the host has the original sequencer unit, V(joiner) if the collection creates the unit.
     type: str
     choices: [sequencer, joiner]
     default: joiner
   cluster:
-    description: The cluster to join, or to leave, as M(evnode.sequencer_ha.decide) tells.
+    description: The cluster to join or leave, as returned by M(evnode.sequencer_ha.decide).
     type: dict
     required: true
   name:
@@ -90,62 +92,66 @@ options:
     type: str
     required: true
   run:
-    description: Name of this run, for the journal.
+    description: ID of this run, which is recorded in the journal.
     type: str
     required: true
   environment:
-    description: C(NAME=value) of all variables that the sequencer's unit sets. Only root can read where they are kept.
+    description:
+      - All environment variables that the sequencer's unit sets, as C(NAME=value). They are stored in a file that only
+        root can read.
     type: list
     elements: str
     default: []
   leader_too:
-    description: Restart the member also where it leads. The chain pauses for two block times.
+    description: Whether to restart the member even if it is the leader. This causes a downtime of two block times.
     type: bool
     default: false
   program:
     description:
-      - A new program of the node, in a directory that only root can change. Where the member has another one, it is
-        restarted with this one, and the file is removed. If it does not follow again, it gets its old program back, and
-        the task fails.
+      - Path of a new node binary, in a directory that only root can modify. If the member runs a different binary, it
+        is restarted with the new one, and this file is removed.
+      - If the member does not get back in sync, the previous binary is restored and the task fails.
     type: path
   program_sha256:
-    description: SHA-256 of O(program). Without it the member keeps its program.
+    description: SHA-256 checksum of O(program). If empty, the member keeps its current binary.
     type: str
     default: ""
   intake_ports:
     description:
-      - TCP ports of clients, closed before a leader is restarted or relieved, until what it has accepted is in a block.
-        V(relieved) closes those of the node's own process where none are given.
+      - TCP ports for client traffic. Before a leader is restarted or transfers leadership, they are closed until the
+        transactions it has accepted are included in a block.
+      - If the list is empty and O(state=relieved), the ports of the node's own process are used.
     type: list
     elements: int
     default: []
   timeout:
-    description: Seconds until the member has to follow again.
+    description: Timeout in seconds for the member to get back in sync.
     type: float
     default: 60
   watch_port:
     description:
-      - TCP port on which the service of V(watched) answers C(/leader), with 200 where the member leads, and C(/metrics)
-        for Prometheus. With V(0) the service has no port, and V(left) removes it.
-      - V(installed) does what V(watched) does if this is set.
+      - TCP port on which the watch service serves C(/leader), which returns HTTP 200 on the leader, and C(/metrics) for
+        Prometheus. With V(0), the service does not listen on a port, and O(state=left) removes it.
+      - If this option is set, O(state=installed) also installs the watch service.
     type: int
   fault:
-    description: What happens to the leader in V(failing).
+    description: The fault to inject into the leader if O(state=failing).
     type: str
     choices: [stopped, killed, frozen, cut off]
   successor:
-    description: The member that leads after V(relieved), by its name in O(cluster).
+    description: Name of the member in O(cluster) to transfer leadership to if O(state=relieved).
     type: str
   addresses:
     description:
-      - For V(closed) and V(admitting), the addresses from which each other member may connect to this one, by its name,
-        the present one first; none where they are unknown.
+      - The source addresses from which each other member may connect to this one, keyed by member name. The current
+        address comes first. A list is empty if the addresses are unknown. Used if O(state=closed) or
+        O(state=admitting).
     type: dict
     default: {}
 """
 
 EXAMPLES = r"""
-- name: Write the cluster's membership into the Raft log of this member
+- name: Write the cluster membership to this member's Raft log
   evnode.sequencer_ha.member:
     state: sealed
     profile: "{{ discovery_chain.sequencer }}"
@@ -156,31 +162,33 @@ EXAMPLES = r"""
 
 RETURN = r"""
 changes:
-  description: What was done, or would be, in words.
+  description: The changes that were made, or would be made in check mode.
   returned: success
   type: list
   elements: str
 has_program:
-  description: Whether the sequencer's program is there already.
-  returned: with O(state=prepared)
+  description: Whether the sequencer's binary is already installed on this host.
+  returned: if O(state=prepared)
   type: bool
 addresses:
   description:
-    - The addresses from which this host may connect to each other member, by its name. The first is the one that the
-      kernel chooses now, the others are those of the same interface.
-  returned: with O(state=reached)
+    - The source addresses that this host may use to connect to each other member, keyed by member name. The first is
+      the one that the kernel currently selects. The others belong to the same interface.
+  returned: if O(state=reached)
   type: dict
 accepted:
-  description: As O(addresses), those that the rules of this host accept; empty where every host reaches the port.
-  returned: with O(state=reached)
+  description:
+    - The addresses that this host's Raft firewall accepts, in the format of O(addresses). Empty if the port is not
+      restricted.
+  returned: if O(state=reached)
   type: dict
 acts:
   description: Whether this host is a member of a cluster.
-  returned: with O(state=reached)
+  returned: if O(state=reached)
   type: bool
 peer_id:
-  description: Peer ID of the node key; V(null) in check mode where it is still to be made.
-  returned: with O(state=installed)
+  description: Peer ID of the node key. V(null) in check mode if the key does not exist yet.
+  returned: if O(state=installed)
   type: str
 """
 

@@ -8,46 +8,51 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: member_client
-short_description: Give a new member the execution client of the sequencer
+short_description: Install the sequencer's execution client on a new member
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. A client that was not installed by this module is never changed.
-  - The client's program is copied between O(state=prepared) and O(state=installed), as the node's is.
+  - This module is internal to the collection. It never modifies an execution client that it did not install.
+  - Like the node's binary, the client's binary must be copied to the host between O(state=prepared) and
+    O(state=installed).
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
   diff_mode:
     support: none
-    details: The client's command line may hold secrets.
+    details:
+      - The client's command line may contain secrets.
 options:
   state:
     description:
-      - V(read) changes nothing. On the sequencer it returns RV(source), on other hosts whether they need a client. One
-        that answers there already has to accept the sequencer's JWT secret.
-      - V(prepared), there are the client's account and its directories, and a record of what did not exist before.
-      - V(installed), the client runs in a unit of its own. It has the sequencer's genesis and chain id, and accepts the
-        node's JWT secret.
-      - V(absent), all that the record lists has been removed, the client's data included.
+      - V(read) changes nothing. On the sequencer, it returns RV(source). On other hosts, it returns whether they need a
+        client. A client that is already running there must accept the sequencer's JWT secret.
+      - V(prepared) creates the client's service account and directories, and records which of them did not exist
+        before.
+      - V(installed) runs the client in its own systemd unit, and ensures that it has the sequencer's genesis and chain
+        ID and accepts the node's JWT secret.
+      - V(absent) removes everything that was recorded as created by this module, including the client's data.
     type: str
     required: true
     choices: [read, prepared, installed, absent]
   client_unit:
     description:
-      - Unit of the sequencer's client, without the suffix C(.service). Empty for the one that listens at the URL in the
-        node's flags.
+      - Name of the systemd unit of the sequencer's execution client, without the C(.service) suffix. If empty, the
+        module uses the unit that listens at the URL in the node's flags.
     type: str
     default: ""
   contents:
-    description: Whether RV(source) has the contents of the client's files, the JWT secret among them.
+    description: Whether to include the contents of the client's files, including the JWT secret, in RV(source).
     type: bool
     default: false
   node:
-    description: Facts of this host's node, and the URLs of its client.
+    description: Facts about this host's node, and the URLs of its execution client.
     type: dict
     required: true
   source:
-    description: RV(source) as JSON in Base64, since its command line and its variables may hold secrets.
+    description:
+      - RV(source) as Base64-encoded JSON. It is encoded because its command line and environment variables may contain
+        secrets.
     type: str
 """
 
@@ -59,41 +64,41 @@ EXAMPLES = r"""
 
 RETURN = r"""
 source:
-  description: The sequencer's client, secrets included. Register it with C(no_log) only.
-  returned: with O(state=read) on the sequencer
+  description: Details of the sequencer's execution client, including secrets. Only register it with C(no_log).
+  returned: if O(state=read) on the sequencer
   type: dict
 reason:
-  description: Why the sequencer's client cannot be installed elsewhere; empty if it can.
-  returned: with O(state=read) on the sequencer
+  description: The reason why the sequencer's client cannot be installed on other hosts. Empty if it can.
+  returned: if O(state=read) on the sequencer
   type: str
 needed:
-  description: Whether the collection provides the client of this host.
-  returned: with O(state=read) on other hosts
+  description: Whether the collection provides the execution client on this host.
+  returned: if O(state=read) on other hosts
   type: bool
 copied:
   description:
-    - Programs of the sequencer, and directories that are copied as an archive, by the path of the copy.
-  returned: with O(state=read) on the sequencer
+    - The binaries to copy from the sequencer, and the directories to copy as archives, keyed by the path of the copy.
+  returned: if O(state=read) on the sequencer
   type: dict
 lacking:
-  description: Keys of RV(copied) that are not there yet.
-  returned: with O(state=read) on other hosts
+  description: The keys of RV(copied) that do not exist on this host yet.
+  returned: if O(state=read) on other hosts
   type: list
   elements: str
 refused:
   description:
-    - Why the client cannot be installed on this host, or the one that is there cannot be used, with C(expected),
-      C(found) and C(remedy) each.
-  returned: with O(state=read) on other hosts
+    - The reasons why the client cannot be installed on this host, or why the existing client cannot be used. Each has
+      C(expected), C(found) and C(remedy).
+  returned: if O(state=read) on other hosts
   type: list
   elements: dict
 free_bytes:
-  description: Free space where the client's data will be.
-  returned: with O(state=read) on other hosts
+  description: Free disk space for the client's data, in bytes.
+  returned: if O(state=read) on other hosts
   type: int
 changes:
-  description: What was done, or would be.
-  returned: with any other O(state)
+  description: The changes that were made, or would be made in check mode.
+  returned: unless O(state=read)
   type: list
   elements: str
 """

@@ -12,31 +12,33 @@ short_description: Write a member's command line and evnode.yaml for each mode
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. It uses the results that the collection's roles have registered, and the inventory.
-  - Writes a command line (C(args.env)) and an C(evnode.yaml) for each mode below C(/etc/evnode-ha). Nothing that runs
-    uses them before the mode is switched.
-  - Mode V(single) is what the sequencer runs today, byte for byte. Mode V(follower) makes a plain full node of it, mode
-    V(raft) a member.
-  - Every key that the operator had stays, unknown ones too. The node's own flags move from the command line into the
-    file, since a flag left behind would silently win over it. Flags of the application stay as they are.
-  - The files are made on the controller and written on the member. Diffs leave secrets out.
+  - This module is internal to the collection. It uses the inventory and the results registered by the collection's
+    roles.
+  - Writes a command line (C(args.env)) and an C(evnode.yaml) for each mode under C(/etc/evnode-ha). The files of a mode
+    are not used until the node is switched to that mode.
+  - Mode V(single) is the sequencer's original configuration, byte for byte. Mode V(follower) runs the node as a full
+    node, and mode V(raft) as a cluster member.
+  - All existing configuration keys are preserved, including unknown ones. The node's own flags are moved from the
+    command line to the file, because a flag would silently override the file. Application flags are not changed.
+  - The files are generated on the controller and written on the member. Secrets are omitted from diffs.
 options:
   cluster:
-    description: The cluster that the member belongs to, as M(evnode.sequencer_ha.decide) tells.
+    description: The cluster that the member belongs to, as returned by M(evnode.sequencer_ha.decide).
     type: dict
     required: true
   peer_ids:
-    description: Peer ID of every member by the name of its host. In check mode one may be missing.
+    description: The peer ID of each member, keyed by host name. In check mode, a peer ID may be missing.
     type: dict
     required: true
   round_trip_ms:
-    description: The longest round trip between two members, in milliseconds. The Raft timings are made from it.
+    description: Maximum RTT between two members, in milliseconds. The Raft timeouts are derived from it.
     type: float
     required: true
   stage:
     description:
-      - Whether the files are for the first start of the cluster or for all later ones. At the first one the sequencer
-        is to lead, so its only peer is the last joiner, and the others get long timeouts.
+      - V(first) writes the files for the first start of the cluster. The sequencer must win the first election, so its
+        only peer is the last joiner, and the other members get long timeouts.
+      - V(final) writes the files for all later starts.
     type: str
     required: true
     choices: [first, final]
@@ -48,12 +50,14 @@ options:
     choices: [single, follower, raft]
   after_restart:
     description:
-      - Whether every node has started since this run read the members. Before that, no member gets a heartbeat timeout
-        that is shorter than the leader lease with which a node may still run.
+      - Whether every node has been restarted since this run read the state of the members. Until then, no member gets a
+        heartbeat timeout shorter than a leader lease that a running node may still use.
     type: bool
     default: false
   keep_time:
-    description: Whether the files keep their modification time, because the running node needs no restart for them.
+    description:
+      - Whether to preserve the modification time of the files. Use this if the change does not require a restart of the
+        node.
     type: bool
     default: false
 extends_documentation_fragment:
@@ -64,7 +68,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Write what the member starts with
+- name: Write the member's configuration
   evnode.sequencer_ha.member_config:
     cluster: "{{ discovery_chain.cluster }}"
     peer_ids: {node-1: 12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB}
@@ -75,24 +79,25 @@ EXAMPLES = r"""
 
 RETURN = r"""
 files:
-  description: Every file that belongs to the modes asked for.
+  description: All files of the requested modes.
   returned: success
   type: list
   elements: dict
   contains:
     path:
-      description: The file.
+      description: Path of the file.
       type: str
     changed:
-      description: Whether it was written, or would be.
+      description: Whether the file was written, or would be in check mode.
       type: bool
 modes:
-  description: The modes asked for.
+  description: The requested modes.
   returned: success
   type: list
   elements: str
 long_timeouts:
-  description: Whether followers wait longer for a leader than round trips need, because of the lease of a running node.
+  description:
+    - Whether the followers' timeouts are longer than the RTT requires, because of the leader lease of a running node.
   returned: success
   type: bool
 """

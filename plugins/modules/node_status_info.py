@@ -8,84 +8,88 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_status_info
-short_description: Ask a node for its height, hash, role and peers
+short_description: Query a node for its height, block hash, role and peers
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Asks the node of a unit of this host, and the execution client that it drives. Where they answer is found by
-    itself.
-  - Never fails because of the node. What it did not answer is V(null), and C(reasons) in RV(status) says why. A member
-    of a cluster answers nothing at all before a leader is known.
+  - Queries the node that runs in a systemd unit on this host, and its execution client. Their addresses are detected
+    automatically.
+  - The module does not fail if the node does not respond. Values that could not be read are V(null), and C(reasons) in
+    RV(status) explains why. A cluster member does not respond at all until it knows a leader.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 options:
   unit:
-    description: Name of the node's unit, without the suffix C(.service). Required without O(rpc_address).
+    description: Name of the node's systemd unit, without the C(.service) suffix. Required unless O(rpc_address) is set.
     type: str
   rpc_address:
-    description: Where the node answers, as C(host:port), for a node that is in no unit of this host.
+    description: RPC address of the node, as C(host:port). Use this for a node that does not run in a unit on this host.
     type: str
   raft_address:
-    description: With O(rpc_address), where its Raft transport answers, as C(host:port).
+    description: Raft address of the node, as C(host:port). Used with O(rpc_address).
     type: str
   execution_rpc:
-    description: With O(rpc_address), the URL of its execution client.
+    description: URL of the node's execution client. Used with O(rpc_address).
     type: str
   timeout:
-    description: Seconds to wait for an answer of the node.
+    description: Timeout in seconds for a response from the node.
     type: float
     default: 2.0
   heights:
-    description: Heights whose headers and hashes to return.
+    description: Heights of the blocks whose headers and hashes are returned.
     type: list
     elements: int
     default: []
   newest:
-    description: Return headers and hashes of so many of the newest blocks, too, and of those around the last handover.
+    description:
+      - Number of latest blocks whose headers and hashes are also returned, along with those of the blocks around the
+        last handover.
     type: int
     default: 0
   compare:
     description:
-      - Compare so many of the newest blocks at most with the parent hash in the next one, for five seconds at most.
-        Blocks that the member's watch service has compared before are not read again.
+      - Maximum number of latest blocks whose hash is compared with the parent hash in the next block. The comparison
+        stops after five seconds. Blocks that the member's watch service has already compared are skipped.
     type: int
     default: 0
   ask_raft:
-    description: Ask the node for its part in a cluster. A node without Raft writes a stack trace into its log for that.
+    description: Whether to query the node's Raft role. This query makes a node without Raft log a stack trace.
     type: bool
     default: true
     version_added: 1.1.0
   protections:
-    description: On a cluster member, check the Raft firewall, the store link and the closing of dead connections.
+    description:
+      - Whether to check the Raft firewall, the block store symlink and the cleanup of dead connections on a cluster
+        member.
     type: bool
     default: false
     version_added: 1.1.0
   grow_by:
     description:
-      - Blocks by which the chain has to grow before RV(status) is taken, from the height at the first look. A node that
-        does not answer is taken to be at height 0.
+      - Number of new blocks to wait for before RV(status) is read, counted from the height at the first poll. A node
+        that does not respond is treated as being at height 0.
     type: int
     default: 0
   endpoints:
-    description: Services that the node needs at its start, each with C(name), C(address) and C(port).
+    description: Services that the node needs at startup. Each has C(name), C(address) and C(port).
     type: list
     elements: dict
     default: []
     version_added: 1.1.0
   grow_timeout:
-    description: Seconds to wait for O(grow_by). After that RV(status) is what was seen last.
+    description: Timeout in seconds for O(grow_by). When it expires, RV(status) contains the last status that was read.
     type: float
     default: 60.0
 """
 
 EXAMPLES = r"""
-- name: Ask the node
+- name: Query the node
   evnode.sequencer_ha.node_status_info:
     unit: ev-node
     newest: 5
   register: member_status
 
-- name: See whether the chain goes on
+- name: Wait for two new blocks
   evnode.sequencer_ha.node_status_info:
     unit: ev-node
     grow_by: 2
@@ -95,40 +99,44 @@ EXAMPLES = r"""
 
 RETURN = r"""
 hanging:
-  description: Which of O(endpoints) accepts connections and answers no request, in a sentence; empty where none does.
+  description:
+    - A message that names the O(endpoints) that accept connections but do not respond to requests. Empty if there are
+      none.
   returned: always
   type: str
 earlier:
-  description: What the node said at the first look, as RV(status).
+  description: The status at the first poll, in the format of RV(status).
   returned: always
   type: dict
 receipt:
-  description: How the last handover of block production ended on this host, as M(evnode.sequencer_ha.handover) tells.
+  description: The result of the last handover on this host, as returned by M(evnode.sequencer_ha.handover).
   returned: always
   type: dict
 status:
   description:
-    - What the node said. What it did not answer is V(null), and C(reasons) says why, by the name of the value.
-    - Of the chain, C(chain_id), C(height) of the last block in the node's own store with its C(head_hash), C(headers)
-      with C(hash), C(parent), C(time_ns) and C(header_digest) of each block that was asked for, C(next_proposer), the
-      address of the key that may sign the next one, and the data availability C(namespaces).
-    - With O(compare), C(history) with C(lowest) and C(highest) of the blocks that were compared, and C(forks), the
-      blocks on which the next one does not stand. Each has C(height), C(block_hash), and C(parent_hash), the block that
-      the next one names instead.
-    - Of the node, C(peer_id), C(p2p_address), an address on which it listens for peers, C(p2p_head) with C(height) and
-      C(hash) of the newest header that it serves to them, C(raft), whether it runs in Raft mode, C(leader), C(node_id),
-      and C(raft_index), the last index in its Raft log. A member can have all blocks and still lack entries of the log.
-    - Of the host, C(mode) as RV(evnode.sequencer_ha.sequencer_info#module:sequencer.mode), C(unit_active), for how long
-      in C(unit_since_s), and C(read_at), when the node was asked, in seconds since 1970.
-    - C(strays) are processes that run a node and do not belong to O(unit), each with C(pid), C(program), C(started_by),
-      C(home), C(chain_id), C(aggregator), whether it makes blocks, C(runs_as), which is V(unit), V(container) or
-      V(process), C(user), and C(may_sign), whether that account can reach the signer. The first three that may make
-      blocks have C(origin), how they were started, with C(kind), C(process), C(ancestors), C(unit), C(container), and
-      others.
-    - With O(protections), C(missing_protections) lists those that are not in effect, each with C(protection), which is
-      V(raft-firewall), V(store-link) or V(dead-connections), C(reason) and C(remedy).
-    - C(execution) has C(height) and C(hash) of the execution client's newest block, C(hashes) of the heights asked for,
-      and C(syncing), whether it fetches blocks from peers instead of being driven by its node.
+    - The status of the node. Values that could not be read are V(null), and C(reasons) has the reason for each, keyed
+      by the name of the value.
+    - The chain is described by C(chain_id), C(height) and C(head_hash) of the last block in the node's block store,
+      C(next_proposer) (the address of the key that may sign the next block) and the data availability C(namespaces).
+      C(headers) has C(hash), C(parent), C(time_ns) and C(header_digest) for each requested block.
+    - If O(compare) is set, C(history) has the C(lowest) and C(highest) height that was compared, and C(forks) lists the
+      blocks that the next block does not build on. Each has C(height), C(block_hash) and C(parent_hash) (the hash that
+      the next block refers to instead).
+    - The node is described by C(peer_id), C(p2p_address) (a P2P listen address), C(p2p_head) (C(height) and C(hash) of
+      the latest header that it serves to peers), C(raft) (whether it runs in Raft mode), C(leader), C(node_id) and
+      C(raft_index) (the last index in its Raft log). A member can have all blocks and still be missing log entries.
+    - The host is described by C(mode) (see RV(evnode.sequencer_ha.sequencer_info#module:sequencer.mode)),
+      C(unit_active), C(unit_since_s) (seconds in that state) and C(read_at) (the time of the query, as a Unix
+      timestamp).
+    - C(strays) lists node processes that do not belong to O(unit). Each has C(pid), C(program), C(started_by), C(home),
+      C(chain_id), C(aggregator) (whether it produces blocks), C(runs_as) (V(unit), V(container) or V(process)), C(user)
+      and C(may_sign) (whether that user can access the signer). The first three that may produce blocks also have
+      C(origin), which describes how they were started with C(kind), C(process), C(ancestors), C(unit), C(container) and
+      other keys.
+    - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
+      C(protection) (V(raft-firewall), V(store-link) or V(dead-connections)), C(reason) and C(remedy).
+    - C(execution) has C(height) and C(hash) of the execution client's latest block, C(hashes) for the requested
+      heights, and C(syncing) (whether the client is syncing from its peers instead of being driven by the node).
   returned: always
   type: dict
 """

@@ -8,17 +8,16 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 ---
 module: outage_info
-short_description: Return what decides whether a stopped member may start while another host is off
+short_description: Gather the facts that determine whether a stopped member may start while another host is down
 version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
-description:
-  - Internal to this collection. Changes nothing.
+description: This module is internal to the collection. It reads the state of a member and changes nothing.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.info
 options:
   unit:
-    description: The node's systemd unit, without suffix.
+    description: Name of the node's systemd unit, without the C(.service) suffix.
     type: str
     required: true
 """
@@ -32,7 +31,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 report:
-  description: Mode, whether the node runs, number of the cluster, length of the Raft log, and what keeps it stopped.
+  description: The state of the member.
   returned: success
   type: dict
   contains:
@@ -43,16 +42,16 @@ report:
       description: Whether the node's unit is active.
       type: bool
     cluster:
-      description: The number of the newest cluster that this host has been a member of.
+      description: The number of the latest cluster that this host has been a member of.
       type: int
     log:
-      description: The last index of its Raft log, V(0) where there is none but the membership.
+      description: The last index in the member's Raft log. V(0) if the log contains nothing but the membership.
       type: int
     recorded:
-      description: The highest index of each member's Raft log that this host has seen, by node id.
+      description: The highest Raft log index that this host has seen for each member, keyed by node ID.
       type: dict
     obstacles:
-      description: What has to end before the node may start.
+      description: The conditions that prevent the node from starting.
       type: list
       elements: str
 """

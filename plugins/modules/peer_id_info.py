@@ -8,12 +8,12 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: peer_id_info
-short_description: Derive a node's peer id from its key file
+short_description: Derive a node's peer ID from its key file
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Computes the libp2p peer id from C(node_key.json), so the node need not run.
-  - Where the node runs, its own answer is compared, and a difference is an error.
+  - Computes the libp2p peer ID from C(node_key.json). The node does not have to be running.
+  - If the node responds at O(rpc_address) with a different peer ID, the module fails.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 options:
@@ -22,19 +22,19 @@ options:
     type: path
     required: true
   user:
-    description: The service user, who reads the file.
+    description: The service account with whose permissions the file is read.
     type: str
   rpc_address:
-    description: Where the node answers, as C(host:port); without it only the file is read.
+    description: RPC address of the node, as C(host:port). If omitted, only the file is read.
     type: str
   timeout:
-    description: Seconds to wait for that answer.
+    description: Timeout in seconds for a response from the node.
     type: float
     default: 2.0
 """
 
 EXAMPLES = r"""
-- name: Derive the peer id
+- name: Derive the peer ID
   evnode.sequencer_ha.peer_id_info:
     node_key: /var/lib/ev-node/config/node_key.json
     user: evnode
@@ -44,7 +44,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 peer_id:
-  description: The peer id. V(null) only in check mode, where an earlier task would have created the key.
+  description: The peer ID. V(null) only in check mode, if the key does not exist yet.
   returned: success
   type: str
   sample: 12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB

@@ -8,74 +8,74 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: rtt_info
-short_description: Measure the round-trip times from a host to its peers, and check their ports
+short_description: Measure the round-trip time (RTT) from a host to its peers, and check their ports
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Connects to a TCP port of all peers in parallel, again and again. A refused connection counts as an answer.
-  - Run on all members it gives the full mesh in the time of one measurement. The largest value
-    decides over the Raft timings.
-  - Tries with C(ping) whether packets of the route's full size arrive, too.
-  - A peer that does not answer is a result and not a failure.
+  - Measures the RTT with repeated TCP connection attempts to all peers in parallel. A refused connection counts as a
+    response.
+  - Run it on all members to measure the full mesh at once. The Raft timeouts are derived from the highest RTT.
+  - Also uses C(ping) to check whether packets of the route's full MTU get through.
+  - The module does not fail if a peer does not respond. This is reported in the result.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 options:
   peers:
     description:
-      - The peers, each with C(name), to be found again in the result, and C(address). Other keys are ignored, so that
-        a list of members can be given as it is.
+      - The peers to measure. Each has C(name), which identifies it in the result, and C(address). Other keys are
+        ignored, so a list of members can be passed unchanged.
     type: list
     elements: dict
     required: true
   count:
-    description: How many connects each peer gets.
+    description: Number of connection attempts per peer.
     type: int
     default: 20
   interval:
-    description: Seconds from one to the next.
+    description: Interval between connection attempts, in seconds.
     type: float
     default: 0.05
   timeout:
-    description: Seconds to wait for the answer to a connect. The kernel repeats a lost one after a second.
+    description: Timeout in seconds for each connection attempt. The kernel retransmits a lost SYN after one second.
     type: float
     default: 0.9
   port:
-    description: The TCP port. Nothing has to listen there.
+    description: TCP port used for the measurement. It does not need a listener.
     type: int
     default: 5001
   ports:
-    description: TCP ports to try on every peer, once each and all at the same time.
+    description: TCP ports to check on every peer. Each is tried once, all in parallel.
     type: list
     elements: int
     default: []
   endpoints:
-    description: Further ports to try.
+    description: Additional endpoints to check.
     type: list
     elements: dict
     default: []
     suboptions:
       name:
-        description: Whose it is.
+        description: Name of the endpoint.
         type: str
         required: true
       address:
-        description: Where it is.
+        description: Address of the endpoint.
         type: str
         required: true
       port:
-        description: The port.
+        description: TCP port of the endpoint.
         type: int
         required: true
   from_controller:
     description:
-      - Ports of this host that are tried from the controller meanwhile, for a second at most, as C(name), C(address)
-        and C(ports).
+      - Ports of this host to check from the controller during the measurement, with a timeout of one second. Has the
+        keys C(name), C(address) and C(ports).
     type: dict
     default: {}
 """
 
 EXAMPLES = r"""
-- name: Measure the mesh
+- name: Measure the RTT to the other members
   evnode.sequencer_ha.rtt_info:
     peers:
       - name: node-2
@@ -90,30 +90,31 @@ EXAMPLES = r"""
 RETURN = r"""
 rtt:
   description:
-    - One entry for each peer, in the order given, with C(peer), C(address), how many connects were C(sent) and
-      C(received) an answer, and C(loss), the part that did not, 0 to 1.
-    - C(min_ms), C(avg_ms) and C(max_ms) are times in milliseconds, C(jitter_ms) is the mean difference from one answer
-      to the next. They are V(null) without any answer, and C(reason) says why.
-    - C(mtu) is the largest packet of the route in bytes, and C(full_size) whether packets of that size are answered;
-      V(null) where C(ping) gets no answer.
+    - One entry per peer, in the order of O(peers), with C(peer), C(address), C(sent) (the number of attempts),
+      C(received) (the number of responses) and C(loss) (the fraction of attempts without a response, from 0 to 1).
+    - C(min_ms), C(avg_ms) and C(max_ms) are RTTs in milliseconds, and C(jitter_ms) is the mean difference between
+      consecutive RTTs. If there was no response, they are V(null) and C(reason) explains why.
+    - C(mtu) is the MTU of the route in bytes. C(full_size) is whether packets of that size get a reply, or V(null) if
+      the peer does not reply to C(ping).
   returned: success
   type: list
   elements: dict
 ports:
   description:
-    - One entry for each port that was tried, with C(peer), C(address), C(port), C(ms), milliseconds to the answer, and
-      C(source), the address that the connection came from.
-    - C(state) is V(open), V(refused) where the host answers and nothing listens, V(filtered), V(unreachable), or
-      V(silent) for one of O(endpoints) that accepts a connection and answers no request. C(reason) says why it is not
-      open, and C(rehearsal) whether the task ran in check mode.
-    - With O(ports) also the ports near O(port) that a new cluster cannot use on this host. They have the state
-      V(taken), no C(peer), and in C(unit) the unit of the chain whose clusters use the port.
+    - One entry per checked port, with C(peer), C(address), C(port), C(ms) (the response time in milliseconds) and
+      C(source) (the source address of the connection).
+    - C(state) is V(open), V(refused) (the host responds but nothing listens), V(filtered), V(unreachable) or V(silent)
+      (one of O(endpoints) accepts connections but does not respond to requests). C(reason) explains why a port is not
+      open. C(rehearsal) is whether the task ran in check mode.
+    - If O(ports) is set, the list also contains the ports near O(port) that a new cluster cannot use on this host.
+      These entries have the state V(taken) and no C(peer). Their C(unit) is the unit of the chain whose clusters use
+      the port.
   returned: success
   type: list
   elements: dict
 outside:
-  description: As RV(ports), for O(from_controller).
-  returned: with O(from_controller)
+  description: The results for O(from_controller), in the format of RV(ports).
+  returned: if O(from_controller) is set
   type: list
   elements: dict
 """

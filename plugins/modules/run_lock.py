@@ -8,29 +8,29 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: run_lock
-short_description: Lock a member against concurrent runs
+short_description: Acquire or release the run lock of a member
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Takes the member's lock for a run, or fails and tells who holds it and since when.
-  - A run is gone, and its lock is taken over, when the process of its controller has ended (where it ran on this very
-    controller), or when the ssh connection over which it took the lock is not there any more. A member that was
-    rebooted has no lock.
+  - The run lock prevents concurrent runs on a member. If another run holds it, the module fails and reports who holds
+    it and since when.
+  - A stale lock is taken over automatically. A lock is stale if its run was started on this controller and that process
+    has exited, or if the SSH connection that acquired it no longer exists. A reboot of the member clears the lock.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
   check_mode:
     support: full
     details:
-      - Check mode takes no lock, and does not fail if another run holds it.
+      - In check mode, the module does not acquire the lock, and does not fail if another run holds it.
   diff_mode:
     support: N/A
     details:
-      - A lock is no state of the host that a diff could show.
+      - The lock is temporary and is not shown in diffs.
   idempotent:
     support: N/A
     details:
-      - It is never reported as a change, since it is gone when the run has ended.
+      - The lock only lasts for one run and is never reported as a change.
 options:
   state:
     description: V(present) acquires the lock. V(absent) releases it if this run holds it, and does nothing otherwise.
@@ -39,24 +39,27 @@ options:
     default: present
     version_added: 1.1.0
   unit:
-    description: The node's systemd unit, without suffix.
+    description: Name of the node's systemd unit, without the C(.service) suffix.
     type: str
     required: true
   run:
-    description: Name of the run, the same on all members.
+    description: ID of the run. Must be the same on all members.
     type: str
     required: true
   mode:
     description:
-      - The member's mode as this run has read it, C(mode) of M(evnode.sequencer_ha.sequencer_info). Where it is another
-        one by now, or a handover is under way, the run has decided by what is no longer so, and does not get the lock.
+      - The member's mode as read earlier in this run, from
+        RV(evnode.sequencer_ha.sequencer_info#module:sequencer.mode). If the mode has changed since then, or a handover
+        is in progress, the run's information is outdated and the module fails without keeping the lock.
     type: str
   take_over:
-    description: Takes the lock from another run. Use it if that controller is dead but its SSH connection looks open.
+    description:
+      - Whether to take the lock even if another run holds it. Use this if that run's controller is dead but its SSH
+        connection still appears to be open.
     type: bool
     default: false
   controller:
-    description: Set by the action plugin, not by hand.
+    description: Set by the action plugin. Do not set it yourself.
     type: dict
     default: {}
 """
@@ -70,7 +73,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 runs_controller:
-  description: Whether this run's controller is a process of this host, so that a boot would end the run.
+  description: Whether this run's controller runs on this host, in which case a reboot would kill the run.
   returned: success
   type: bool
 """

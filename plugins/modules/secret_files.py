@@ -12,14 +12,15 @@ short_description: Read, write or remove small secret files
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Contents are in memory only on their way from one host to another. A file above 4 MiB is refused, as it is not the
-    one that was meant. Reading is refused in a task without C(no_log=true), since the result is the secret.
-  - Writes each content to its file by one atomic rename. The temporary file is created with mode C(0600), and gets its
-    owner and mode before it gets its name, so the content is never readable by anybody else.
-  - Takes a file away only where it holds exactly this content, so never another key.
-  - The diff shows modes and owners, never a content.
-  - A file of somebody else than its owner-to-be is never written over.
-  - Nothing is written before all of O(files) was understood. Where one cannot be written, those before it are.
+  - Transfers secrets between hosts in memory only. Files larger than 4 MiB are rejected, because they cannot be the
+    intended file. Reading requires C(no_log=true) on the task, because the result contains the secret.
+  - Each file is written with an atomic rename. The temporary file is created with mode C(0600) and gets its final owner
+    and mode before the rename, so other users can never read it.
+  - A file is only removed if it has exactly the given content, so a different key is never deleted.
+  - Diffs show modes and owners, but never content.
+  - An existing file that belongs to a user other than the requested owner is never overwritten.
+  - All of O(files) is validated before anything is written. If writing a file fails, the files before it remain
+    written.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
@@ -27,104 +28,108 @@ attributes:
     support: full
 options:
   paths:
-    description: Absolute paths of the files to read. A symbolic link is followed.
+    description: Absolute paths of the files to read. Symbolic links are followed.
     type: list
     elements: path
     default: []
   files:
-    description: The files, in the order in which they are written.
+    description: The files to write or remove, in order.
     type: list
     elements: dict
     default: []
     suboptions:
       path:
-        description: Absolute path of the file. A symbolic link of the owner at this place is replaced, not followed.
+        description:
+          - Absolute path of the file. If it is a symbolic link that belongs to the owner, the link is replaced and not
+            followed.
         type: path
         required: true
       content:
-        description: The content in Base64, as RV(files) has it.
+        description: The Base64-encoded content, as returned in RV(files).
         type: str
         required: true
       present:
-        description:
-          - Whether there is such a file, as RV(files) has it. With V(false) it is skipped.
+        description: Whether the source file exists, as returned in RV(files). If V(false), the entry is skipped.
         type: bool
         default: true
       signs:
         description:
-          - Whether the file is there to sign blocks and for nothing else. O(state=absent) removes no other, but removes
-            what writes that were killed have left beside it.
+          - Whether the file is used only for signing blocks. O(state=absent) only removes such files. For other files,
+            it only removes temporary files left by interrupted writes.
         type: bool
         default: true
       if_held:
         description:
-          - What becomes of a file that holds the content already and that O(files[].owner) can read, such as one that
-            another service of the host uses too.
-          - V(replace) gives it the mode and owner of this task, in the place of a link too. V(keep) leaves it as it is,
-            a link included. V(keep_closed) does so only where it is closed to everybody else but a group.
+          - What to do if the file already has the content and is readable by O(files[].owner), for example because it
+            is shared with another service on the host.
+          - V(replace) applies the requested mode and owner, and replaces a symbolic link with a file.
+          - V(keep) leaves the file or link unchanged.
+          - V(keep_closed) leaves it unchanged only if no one but its owner and group can access it.
         type: str
         choices: [replace, keep_closed, keep]
         default: replace
       mode:
-        description: Mode as an octal string.
+        description: Permissions of the file, as an octal string.
         type: str
         default: '0600'
       owner:
-        description: Name of the user that owns the file; by default the user that the task runs as.
+        description: Name of the user that owns the file. Defaults to the user that the task runs as.
         type: str
       group:
-        description: Name of the group; by default the owner's.
+        description: Name of the group that owns the file. Defaults to the owner's group.
         type: str
       parents_mode:
         description:
-          - Mode, as an octal string, of the directory of the file where it has to be created; it gets the owner and
-            group of the file. Directories above it are created as C(root) with C(0755).
-          - Without it a missing directory is an error.
+          - Permissions of the file's directory if it has to be created, as an octal string. The directory gets the
+            owner and group of the file. Missing directories above it are created with owner C(root) and mode C(0755).
+          - If omitted, a missing directory is an error.
         type: str
       environment_file:
-        description: Whether systemd reads the file. With SELinux, it then gets a label that systemd may read.
+        description:
+          - Whether systemd reads the file. If so, and SELinux is enabled, the file gets a label that systemd may read.
         type: bool
         default: false
         version_added: 1.1.0
       keep_time:
-        description: Whether the modification time of an existing file stays as it is.
+        description: Whether to preserve the modification time of an existing file.
         type: bool
         default: false
   store:
     description:
-      - The directory of the node's store. Where the path that a member's configuration has for it does not exist yet,
-        it is made first, as a link to this directory.
+      - The node's data directory. If the path that a member's configuration uses for it does not exist yet, that path
+        is first created as a symbolic link to this directory.
     type: path
   user:
     description:
-      - The service account. In a directory that it can change, files are read and written with its rights, and belong
-        to it.
+      - The service account. In directories that it can modify, files are read and written with its permissions, and are
+        owned by it.
     type: str
   group:
-    description: Its group.
+    description: The group of the service account.
     type: str
   unit:
-    description: The unit that it runs, which may give it more groups; by default that of the chain.
+    description: The systemd unit that runs as O(user), which may add supplementary groups. Defaults to the node's unit.
     type: str
     default: ""
   state:
     description:
-      - V(read) returns the content of O(paths), V(present) writes O(files), V(absent) removes each that holds the
-        content and fails at one that holds another.
+      - V(read) returns the contents of O(paths).
+      - V(present) writes O(files).
+      - V(absent) removes each of O(files) that has the given content, and fails if one has different content.
     type: str
     choices: [read, present, absent]
     default: present
 """
 
 EXAMPLES = r"""
-- name: Read signer and passphrase of the sequencer
+- name: Read the sequencer's signing key and passphrase
   evnode.sequencer_ha.secret_files:
     state: read
     paths: [/var/lib/ev-node/config/signer.json, /var/lib/ev-node/passphrase]
   register: keys
   no_log: true
 
-- name: Place signer and passphrase on the joiner
+- name: Write the signing key and passphrase to the joiner
   evnode.sequencer_ha.secret_files:
     files:
       - path: /var/lib/ev-node/config/signer.json
@@ -138,7 +143,7 @@ EXAMPLES = r"""
         group: evnode
   no_log: true
 
-- name: Take the signer away from the joiner
+- name: Remove the signing key from the joiner
   evnode.sequencer_ha.secret_files:
     files:
       - path: /var/lib/ev-node/config/signer.json
@@ -149,22 +154,22 @@ EXAMPLES = r"""
 
 RETURN = r"""
 files:
-  description: What became of each file, in the order of O(files).
+  description: The result for each file, in the order of O(files) or O(paths).
   returned: success
   type: list
   elements: dict
   contains:
     path:
-      description: The path.
+      description: Path of the file.
       type: str
     changed:
-      description: Whether it was written or removed, or would be in check mode.
+      description: Whether the file was written or removed, or would be in check mode.
       type: bool
     present:
-      description: With O(state=read), whether there is such a file.
+      description: Whether the file exists. Returned if O(state=read).
       type: bool
     content:
-      description: With O(state=read), the content in Base64; empty where the file is absent.
+      description: The Base64-encoded content, or empty if the file does not exist. Returned if O(state=read).
       type: str
 """
 

@@ -12,29 +12,29 @@ short_description: Return the configuration and state of an ev-node sequencer
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Reads the systemd unit with its drop-ins, the command line of the running process, C(evnode.yaml), genesis, the
-    signer's public key and what the node answers over RPC, and returns one profile of all that.
-  - The unit counts. Where the running process was given something else, that is reported.
-  - Paths outside the node's home count only where root alone can have named them, in the unit, a file that no other
-    account can write, or O(overrides).
-  - Once the collection manages the unit, the profile describes the original single sequencer, as it was saved, so it is
-    the same before and after a migration. RV(sequencer.mode) tells what the unit runs now.
-  - A setting that a migration cannot live with does not make the module fail; it is listed in RV(sequencer.problems).
-  - YAML is parsed on the controller, so the host needs nothing beyond the Python standard library.
-  - Needs root on the host, and pipelining, since without it Ansible writes what it is given and what it answers to
-    disks.
+  - Builds a profile of the sequencer from its systemd unit and drop-ins, the command line of the running process,
+    C(evnode.yaml), the genesis file, the signer's public key and the node's RPC responses.
+  - The unit is authoritative. If the running process was started with different settings, the difference is reported.
+  - A path outside the node's home directory is only accepted from a source that only root controls, which is the unit,
+    a file that no other account can write, or O(overrides).
+  - Once the collection manages the unit, the profile describes the saved configuration of the original single
+    sequencer, so it is the same before and after a migration. RV(sequencer.mode) is the unit's current mode.
+  - The module does not fail on a setting that prevents a migration. Such settings are listed in RV(sequencer.problems).
+  - YAML is parsed on the controller, so the host only needs the Python standard library.
+  - Requires root on the host. Also requires pipelining, because Ansible otherwise writes module arguments and results
+    to disk.
 options:
   unit:
-    description: Name of the systemd unit, without C(.service).
+    description: Name of the systemd unit, without the C(.service) suffix.
     type: str
     required: true
   overrides:
-    description: What to believe instead of what is found.
+    description: Values to use instead of the detected ones.
     type: dict
     default: {}
     suboptions:
       binary:
-        description: The node's program.
+        description: Path of the node's binary.
         type: path
       home:
         description: The node's home directory.
@@ -46,51 +46,50 @@ options:
         description: The group that the node runs as.
         type: str
       passphrase_file:
-        description: The file that holds the signer's passphrase.
+        description: Path of the file that contains the signer's passphrase.
         type: path
       jwt_file:
-        description: The file that holds the execution client's JWT secret.
+        description: Path of the file that contains the execution client's JWT secret.
         type: path
       signer_path:
-        description: The directory that holds C(signer.json), or that file.
+        description: Path of C(signer.json), or of the directory that contains it.
         type: path
       db_path:
         description:
-          - The directory of the node's store. It is where the node has it, so this only confirms a path outside the
-            home that a file of the service account names.
+          - The node's data directory. This does not move the data. It only confirms a path outside the home directory
+            that is set in a file that the service account can write.
         type: path
       rpc_address:
-        description: Where the node answers on this host, as C(host:port).
+        description: RPC address of the node on this host, as C(host:port).
         type: str
   config_dir:
-    description: Where the collection keeps what members start with.
+    description: Directory in which the collection stores the members' configuration.
     type: path
     default: /etc/evnode-ha
   judge:
     description:
-      - Whether to look for what stands in the way of a migration, too. Without it, values that only the running node,
-        or a file that its settings name, can tell are V(null).
+      - Whether to also check for problems that prevent a migration. If V(false), values that can only be read from the
+        running node, or from a file that its settings refer to, are V(null).
     type: bool
     default: true
   material:
-    description:
-      - Return RV(material), which holds secrets, and nothing else. Only for tasks with C(no_log).
+    description: Whether to return only RV(material), which contains secrets. Only use this in tasks with C(no_log).
     type: bool
     default: false
   probe:
-    description: Used by the module's controller half for its second question. Leave it out.
+    description: Set by the action plugin for its second call to the host. Do not set it yourself.
     type: dict
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 """
 
 EXAMPLES = r"""
-- name: Read the sequencer's setup
+- name: Read the sequencer's configuration
   evnode.sequencer_ha.sequencer_info:
     unit: ev-node
   register: found
 
-- name: Read it again, with what the members' files are made from
+- name: Read the source data for the members' configuration files
   evnode.sequencer_ha.sequencer_info:
     unit: ev-node
     material: true
@@ -100,77 +99,82 @@ EXAMPLES = r"""
 
 RETURN = r"""
 addresses:
-  description: The addresses of the host's interfaces, each with the length of its network.
-  returned: without O(material)
+  description: The addresses of the host's interfaces, with their prefix lengths.
+  returned: if O(material=false)
   type: list
   elements: str
 settings:
-  description: The type of each setting of the node by its dotted key, as the help of its program lists them.
+  description: The type of each node setting, keyed by its dotted name, as listed in the help output of the binary.
   returned: for a single sequencer
   type: dict
 sequencer:
   description:
-    - The profile, by names that say what they are. Secret values are hidden, and so is what stands before the C(@) of a
-      URL.
-    - From the unit come C(unit), C(active_state), C(enabled), C(user), C(group), C(working_directory), C(environment),
-      C(environment_files), C(limit_nofile), C(timeout_stop_s), C(after), C(binary) with C(binary_sha256),
-      C(application_flags) and C(home).
-    - From the node's files come C(yaml_path), C(genesis_path), C(genesis_sha256), C(chain_id), C(db_path),
-      C(passphrase_file), C(jwt_file), C(peer_id), C(ports), C(rpc_address), the times C(block_time_s),
-      C(da_block_time_s), C(scrape_interval_s) and C(longest_interval_s), which is between two blocks, and C(effective),
-      every setting with its C(value) and C(origin).
-    - The last start tells C(start_s), how long the commands before the node took, and its process C(client_ports), at
-      which the application takes transactions.
-    - C(wrapper) is the script or supervisor that the unit starts instead of the node, and C(wrapper_variables) are the
-      names of the variables that only the node has. The node's own program and arguments count then.
-    - The running node tells C(namespaces), C(proposer_address) and C(node) with C(height), C(age_s) and C(interval_s).
+    - The sequencer's profile. Secret values and the credentials in URLs are masked.
+    - C(unit), C(active_state), C(enabled), C(user), C(group), C(working_directory), C(environment),
+      C(environment_files), C(limit_nofile), C(timeout_stop_s), C(after), C(binary), C(binary_sha256),
+      C(application_flags) and C(home) are read from the unit.
+    - C(yaml_path), C(genesis_path), C(genesis_sha256), C(chain_id), C(db_path), C(passphrase_file), C(jwt_file),
+      C(peer_id), C(ports), C(rpc_address), C(block_time_s), C(da_block_time_s), C(scrape_interval_s),
+      C(longest_interval_s) (the longest interval between two blocks) and C(effective) (every setting with its C(value)
+      and C(origin)) are read from the node's files.
+    - C(start_s) is how long the commands that precede the node took at the last start. C(client_ports) lists the ports
+      on which the application accepts transactions.
+    - C(wrapper) is the script or supervisor that the unit starts instead of the node, if any. In that case, the profile
+      uses the binary and arguments of the node itself, and C(wrapper_variables) lists the environment variables that
+      are only set for the node.
+    - C(namespaces), C(proposer_address) and C(node) (with C(height), C(age_s) and C(interval_s)) are read from the
+      running node.
   returned: success
   type: dict
   contains:
     signer:
-      description: C(type), C(path) of the key file, C(address) of its key, and C(kms), how the node names one in a KMS.
+      description:
+        - The signer, with C(type), C(path) (the key file), C(address) (of the key) and C(kms) (the node's reference to
+          a key in a KMS).
       type: dict
     execution:
-      description: The execution client that the node drives, by its flags; V(null) for a chain without one.
+      description: The node's execution client, according to the node's flags. V(null) if the chain has none.
       type: dict
     mode:
-      description: One of V(single), V(follower), V(raft), V(unmanaged) (not ours yet), V(absent) (no unit).
+      description:
+        - One of V(single), V(follower), V(raft), V(unmanaged) (not yet managed by the collection) or V(absent) (no
+          unit).
       type: str
     provisioned:
-      description: Whether this collection wrote the whole unit, as it does on a joiner.
+      description: Whether the collection created the whole unit, as it does on a joiner.
       type: bool
     membership:
-      description: Raft address of every member of this host's cluster by node id; empty outside a cluster.
+      description: The Raft address of each member of this host's cluster, keyed by node ID. Empty outside a cluster.
       type: dict
     final:
-      description: Whether this host is a member of a cluster and has the settings that stay.
+      description: Whether this host is a cluster member and has the final configuration.
       type: bool
     round_trip_ms:
-      description: The round trip for which the timings of that cluster were made; 0 outside one.
+      description: The RTT from which the cluster's Raft timeouts were derived, in milliseconds. V(0) outside a cluster.
       type: float
     cluster:
-      description: Number of the newest cluster that this host has been a member of; 0 for none.
+      description: Number of the latest cluster that this host has been a member of. V(0) if there is none.
       type: int
     restart:
-      description: Why this member of a cluster does not run with what is configured for it; empty where it does.
+      description: The reason why this member needs a restart to apply its configuration. Empty if it does not.
       type: str
     problems:
-      description: What stands in the way of a migration, each with C(id), C(found) and C(remedy).
+      description: The problems that prevent a migration. Each has C(id), C(found) and C(remedy).
       type: list
       elements: dict
 material:
-  description: What the members' files are made from. Holds secrets.
-  returned: O(material=true)
+  description: The source data for the members' configuration files. Contains secrets.
+  returned: if O(material=true)
   type: dict
   contains:
     base:
-      description: The live C(evnode.yaml), in base64.
+      description: The current C(evnode.yaml), Base64-encoded.
       type: str
     arguments:
-      description: JSON list of every argument after the program, in base64.
+      description: The node's command-line arguments without the binary, as a Base64-encoded JSON list.
       type: str
     environment:
-      description: C(NAME=value) of the unit's secret variables.
+      description: The unit's secret environment variables, as C(NAME=value).
       type: list
       elements: str
 """

@@ -8,15 +8,16 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: store_copy
-short_description: Copy the sequencer's store to new members, step by step
+short_description: Copy the sequencer's block store to new members
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
-  - Internal to this collection. Everything is copied while the chain goes on. Then the sequencer stops for a moment,
-    in which its own host makes a checkpoint of what has changed since. That is copied while the chain goes on again.
-  - Files go through an SSH server that is there for the copy alone. It runs as the account that they belong to, and
-    accepts one-time keys from the addresses of their hosts only. All that these can do is to read the files.
-  - Locks, keys, secrets and what else makes a host itself stay as they are on each host. Holes stay holes.
+  - This module is internal to the collection.
+  - The block store is first copied while block production continues. The sequencer is then stopped briefly to create a
+    local checkpoint of the changes since that copy. The checkpoint is copied after block production has resumed.
+  - Files are transferred through a temporary SSH server that runs as the account that owns them. It only accepts
+    one-time keys, each from the address of its host, and only allows reading the files.
+  - Lock files, keys, secrets and other host-specific files are not copied or overwritten. Sparse files stay sparse.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.profile
@@ -29,44 +30,47 @@ attributes:
 options:
   state:
     description:
-      - On a new member, V(key) makes its one-time key. V(copied) writes everything into the same directories as on the
-        sequencer, and V(completed) then the checkpoint. No node starts on them before that.
-      - On the sequencer, V(served) begins to serve, V(checkpoint) makes the checkpoint, and V(closed) ends the servers
-        and removes it. The host starts the node again, whatever becomes of controller and connection.
-      - An execution client whose data are copied is stopped and started with its node.
+      - On a new member, V(key) generates the one-time key, V(copied) copies the data to the same directories as on the
+        sequencer, and V(completed) applies the checkpoint. No node can start on the data before that.
+      - On the sequencer, V(served) starts the SSH servers, V(checkpoint) creates the checkpoint, and V(closed) stops
+        the servers and removes the checkpoint. The host restarts the node by itself, even if the controller or the
+        connection is lost.
+      - If the data of an execution client is copied too, the client is stopped and started together with its node.
     type: str
     required: true
     choices: [key, served, copied, checkpoint, completed, closed]
   readers:
-    description: Who may read, as the public one-time key by the IP address that it has to come from.
+    description: The public one-time keys that may read the data, keyed by the IP address from which each may connect.
     type: dict
     default: {}
   address:
-    description: IP address of this host, to serve at or to connect from.
+    description: IP address of this host, used as the listen address or the source address.
     type: str
   port:
-    description: TCP port for the node's store, and the next one for the client's data. V(0) takes free ones.
+    description:
+      - TCP port for the node's block store. The next port is used for the execution client's data. V(0) selects unused
+        ports.
     type: int
     default: 0
   sources:
-    description: RV(sources) of the sequencer.
+    description: The value of RV(sources) that was returned on the sequencer.
     type: dict
     default: {}
   limit:
     description:
-      - Seconds after which each copy of a store ends by itself, or for which the node stands still at most. V(0) takes
-        the longest time, eleven days.
-      - The servers end by themselves when all copies should have ended.
+      - Timeout in seconds for each copy or, if O(state=checkpoint), the maximum time that the node stays stopped. V(0)
+        selects the maximum of eleven days.
+      - The servers stop automatically once all copies should have finished.
     type: int
     default: 0
   bandwidth:
-    description: Bytes per second, V(0) for no limit.
+    description: Bandwidth limit in bytes per second. V(0) means no limit.
     type: int
     default: 0
 """
 
 EXAMPLES = r"""
-- name: Copy what has changed
+- name: Copy the checkpoint
   evnode.sequencer_ha.store_copy:
     state: completed
     profile: "{{ discovery_chain.sequencer }}"
@@ -76,16 +80,16 @@ EXAMPLES = r"""
 
 RETURN = r"""
 public_key:
-  description: The public half of the one-time key.
-  returned: with O(state=key)
+  description: The public one-time key.
+  returned: if O(state=key)
   type: str
 sources:
-  description: For each unit C(address), C(port), C(user) and C(host_key).
-  returned: with O(state=served)
+  description: The C(address), C(port), C(user) and C(host_key) of the SSH server for each unit.
+  returned: if O(state=served)
   type: dict
 seconds:
-  description: For how long the sequencer stood still.
-  returned: with O(state=checkpoint)
+  description: How long the sequencer was stopped, in seconds.
+  returned: if O(state=checkpoint)
   type: float
 """
 
