@@ -158,7 +158,7 @@ class Sequencer:
         assert all(self.client(host)[0] for host in self.lab.hosts)
         self.try_old_ways(1)
         refused = self.controller.run("undo-in-a-cluster", *UNDO)
-        assert "is a cluster member" in refused.text, refused.tail()
+        assert "found a member of a cluster" in refused.text, refused.tail()
         self.run("rollback", "--tags", "rollback")
         self.try_old_ways(1)
         self.has_moved()

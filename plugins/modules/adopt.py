@@ -138,7 +138,8 @@ def _reversed(unit: str, adoption: adopt_record.Adoption | None, run: str) -> ad
         raise adopt_record.AdoptError(f"There is no record that --tags adopt created {unit}.service: nothing to undo.")
     if current(CONFIG_DIR, unit) not in (ABSENT, "single"):
         raise adopt_record.AdoptError(
-            f"{unit}.service is a cluster member. Return to a single sequencer with --tags rollback first."
+            f"Cannot undo the adoption: found a member of a cluster in {unit}.service. Return to a single sequencer "
+            "with --tags rollback first."
         )
     return dataclasses.replace(adoption, phase=adopt_record.RETURNING, run=run, block=None, reason="", pause_s=None)
 

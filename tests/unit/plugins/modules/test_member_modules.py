@@ -109,7 +109,7 @@ def test_a_step_that_cannot_be_done_fails_in_one_sentence(tools: Path, profile: 
     replaced = step("installed", {**profile, "binary_sha256": "other"}, tools)["msg"]
     assert "it was replaced during this run. Run again" in replaced, "no node key is made with another program"
     del profile["yaml_path"]
-    assert "the profile has no yaml_path" in step("installed", profile, tools)["msg"]
+    assert "The profile has no yaml_path" in step("installed", profile, tools)["msg"]
 
 
 def test_a_unit_is_installed_once_and_disabled_before_it_is_gone(

@@ -40,7 +40,7 @@ def test_peer_id_without_a_node(run_module, key_path, tmp_path):
         result = run_module(peer_id_info, {"node_key": key_path, **where})
         assert (result["peer_id"], result["changed"]) == (peer_id(PUBLIC), False)
     missing = {"node_key": str(tmp_path / "none")}
-    assert "run the stage provision" in run_module(peer_id_info, missing)["msg"]
+    assert "Run the provision stage" in run_module(peer_id_info, missing)["msg"]
     assert run_module(peer_id_info, missing, check=True)["peer_id"] is None
 
 
@@ -48,7 +48,7 @@ def test_peer_id_of_a_node_with_this_key_and_with_another(run_module, key_path, 
     node = recorded_node("single")
     asked = {"node_key": key_path, "rpc_address": node.address}
     refused = run_module(peer_id_info, asked)["msg"]
-    assert f"belongs to {peer_id(PUBLIC)}, the node that answers at {node.address} is " in refused
+    assert f"has peer ID {peer_id(PUBLIC)}, but the node at {node.address} reports " in refused
     answer = {"status": 200, "body": json.dumps({"netInfo": {"id": peer_id(PUBLIC)}})}
     node.put("POST", "/evnode.v1.P2PService/GetNetInfo", {}, answer)
     assert run_module(peer_id_info, asked)["peer_id"] == peer_id(PUBLIC)
@@ -82,7 +82,7 @@ def test_rtt_module_takes_a_list_of_members_as_it_is(run_module):
     result = run_module(rtt_info, {"peers": members, "count": 2, "interval": 0.001, "port": 1})
     assert [(entry["peer"], entry["sent"], entry["received"]) for entry in result["rtt"]] == [("a", 2, 2)]
     assert "one has no 'address'" in run_module(rtt_info, {"peers": [{"name": "a"}], "port": 1})["msg"]
-    assert "above zero" in run_module(rtt_info, {"peers": members, "count": 0, "port": 1})["msg"]
+    assert "greater than zero" in run_module(rtt_info, {"peers": members, "count": 0, "port": 1})["msg"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can use the source ports of members")
