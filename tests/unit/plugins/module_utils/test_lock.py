@@ -95,6 +95,6 @@ def test_a_process_that_keeps_the_lock_file_delays_a_run_for_a_limited_time(path
     lock.take(path, OURS, proc=str(proc))
     with open(f"{path}.guard", "wb") as guard:
         fcntl.flock(guard, fcntl.LOCK_EX)
-        with pytest.raises(lock.LockError, match=r"Expected .*lock.json.guard to be free within 30 s"):
+        with pytest.raises(lock.LockError, match=r"still holds .*lock.json.guard after 30 s"):
             lock.take(path, THEIRS, proc=str(proc), clock=fake_clock)
     assert lock.read(path)["run"] == OURS["run"]
