@@ -61,7 +61,7 @@ def test_ssh_and_sudo_pipeline(become: str | None) -> None:
 def test_what_would_write_keys_to_disks_is_refused(variables: dict[str, t.Any], become: str) -> None:
     found = read(variables, become)
     assert (found["failed"], found["unsafe"]) == (True, True)
-    assert f"found it off for connection ssh and become method {become}" in found["msg"]
+    assert f"Pipelining is off for connection ssh and become method {become}" in found["msg"]
 
 
 def test_kept_files_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
