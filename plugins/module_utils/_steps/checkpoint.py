@@ -56,7 +56,9 @@ def take(
     try:
         since = os.stat(os.path.join(folder, "send")).st_mtime_ns
     except FileNotFoundError:
-        raise StoreError(f"Expected the server of {unit}'s store to run, found that it ended; run again") from None
+        raise StoreError(
+            f"The temporary SSH server that serves the block store of {unit} has exited. Run the playbook again."
+        ) from None
     program = os.path.join(folder, "checkpoint")
     write_atomic(program, pack("_steps.checkpoint"), mode=0o600)
     # "-": if the process has ended the pause itself, this unit does not exist any more.
@@ -115,9 +117,9 @@ def make(
         since = max(stamp, since)
     if seconds > limit / 2:
         raise StoreError(
-            f"Expected to copy what the node changes all the time within {limit / 2:g} s, found that it took "
-            f"{seconds:.0f} s, so the node was not stopped; use a file system that shares blocks (XFS, Btrfs), or copy "
-            "from a member that follows (evnode_seed_from)"
+            f"Copying the files that the node keeps changing took {seconds:.0f} s, more than the limit of "
+            f"{limit / 2:g} s, so the node was not stopped. Use a file system with reflinks (XFS, Btrfs), or set "
+            "evnode_seed_from to a follower."
         )
     begin = time.monotonic()
     pause.pause(unit, limit, client=client, run=run)
@@ -127,7 +129,8 @@ def make(
         each(_copy_changed, limit - (time.monotonic() - begin))
         if stopped["ActiveState"] not in _STOPPED or systemd.show(f"{unit}.service", properties, run=run) != stopped:
             raise StoreError(
-                f"Expected {unit}.service to stand still while it was copied, found that it ran; run again"
+                f"{unit}.service was running during the checkpoint, so the copy may be inconsistent. Run the playbook "
+                "again."
             )
     finally:
         pause.resume(unit, client=client, run=run)
@@ -143,8 +146,8 @@ def _copy_while_running(store: Directory, since: int) -> float:
     free = disk.free_bytes(store.path) or 0
     if size + _RESERVE > free and not disk.shares_blocks(store.path):
         raise StoreError(
-            f"Expected {size + _RESERVE} bytes free at {store.path} for a checkpoint, found {free}, so the node was "
-            "not stopped; free some space"
+            f"A checkpoint needs {size + _RESERVE} bytes free at {store.path}, but only {free} are free. The node was "
+            "not stopped. Free some disk space."
         )
     _run(["sync", "--file-system", store.path], timeout=_COPY_S)
     begin = time.monotonic()
@@ -156,7 +159,7 @@ def _copy_changed(store: Directory, since: int) -> None:
     """Copy the changed files, and list sizes and names of all files."""
     failure = _copy(store, since)
     if failure:
-        raise StoreError(f"{store.path} could not be copied on its own disk: {failure}")
+        raise StoreError(f"Cannot create a local checkpoint of {store.path}: {failure}")
     with open(os.path.join(FOLDER, "new"), "wb") as names:
         names.writelines(b"%d %s\0" % (status.st_size, os.fsencode(name)) for name, status in _files(store))
 

@@ -166,7 +166,7 @@ def refusals(source: Source, target: Target, *, run: Runner = _run) -> list[Refu
         names = _entries(source.directories[0], owner)
         refused += [_taken(source.directories[0], ", ".join(names[:4]))] if names else []
         refused += [
-            _taken(file.path, "another content")
+            _taken(file.path, "a file with different content")
             for file in source.files
             if not names and _checksum(file.path, owner) not in (None, file.sha256)
         ]
@@ -179,14 +179,14 @@ def _program_refusal(source: Source, record: Record | None) -> Refusal | None:
     folder = next((path for path in source.directories if _is_below(source.program, path)), None)
     if folder and source.user != "root":
         return Refusal(
-            f"the client's program where {source.user} cannot replace it",
+            f"the client's binary where {source.user} cannot replace it",
             f"{source.program}, in {folder}",
-            "move it to /usr/local/bin on the sequencer, or copy it to the new machine yourself",
+            "move it to /usr/local/bin on the sequencer, or copy it to the new host yourself",
         )
     if record and source.program in record.paths:
         return None
     if os.path.lexists(source.program):
-        return _taken(source.program, "another program")
+        return _taken(source.program, "a different binary")
     return program_refusal(source.program)
 
 
@@ -202,8 +202,8 @@ def _taken_ports(source: Source, run: Runner) -> Iterator[Refusal]:
     for port in sorted(sockets.keys() - own_ports):
         yield Refusal(
             f"port {port} free, at which the sequencer's execution client listens",
-            listeners.get(str(port), "another program"),
-            "have that program use another port, or end it",
+            listeners.get(str(port), "another process"),
+            "stop that process, or configure it to use another port",
         )
 
 
@@ -417,7 +417,7 @@ def _unpack(root: str, tree: str, gid: int) -> None:
         program_root.unpack(content.fileno(), root, gid)
     remove_files([archive])
     if program_root.identity(root) != tree:
-        raise ClientError(f"Expected in {root} the files of the sequencer, found others; run again")
+        raise ClientError(f"The files unpacked in {root} differ from those on the sequencer. Run the playbook again.")
 
 
 def _call(source: Source, arguments: Sequence[str], run_as: UserRunner, timeout: float) -> Outcome:
@@ -440,8 +440,8 @@ def _require_program(source: Source, run_as: UserRunner) -> None:
     done = _call(source, ["--version"], run_as, 60)
     if done.rc != 0:
         raise ClientError(
-            f"Expected {source.program} of the sequencer to run on this host, found: {printable(done.stderr)}; install "
-            "what it needs, or use the sequencer's release of the operating system"
+            f"{source.program}, copied from the sequencer, does not run on this host: {printable(done.stderr)}. "
+            "Install its dependencies, or use the same operating system release as the sequencer."
         )
 
 
@@ -458,8 +458,8 @@ def _initialize(source: Source, run_as: UserRunner) -> list[str]:
     if done.rc != 0:
         reason = printable(done.stderr.strip().rpartition("\n")[2])
         raise ClientError(
-            f"Expected {source.genesis_file} to be the genesis of the execution client, found: {reason}; put the file "
-            "there that the sequencer's client was initialized with"
+            f"Cannot initialize the execution client with {source.genesis_file}: {reason}. Replace that file with the "
+            "genesis file that the sequencer's client was initialized with."
         )
 
     def move() -> None:
@@ -479,8 +479,9 @@ def prove(source: Source, target: Target) -> None:
     for name, value in expected.items():
         if identity[name] != value:
             raise ClientError(
-                f"Expected the {name} {value} of the sequencer from {source.unit}.service, found {identity[name]}; put "
-                "the genesis file there that the sequencer's client was set up with, run --tags remove, and run again"
+                f"{source.unit}.service reports the {name} {identity[name]}, but the sequencer's execution client has "
+                f"{value}. Provide the genesis file that the sequencer's client was initialized with, run --tags "
+                "remove, then run the playbook again."
             )
     refusal = jwt_refusal(source, target)
     if refusal:
@@ -497,7 +498,7 @@ def jwt_refusal(source: Source, target: Target) -> Refusal | None:
         return Refusal(
             "the execution client of this host to accept the sequencer's JWT secret",
             exc.message,
-            "give it that secret, and restart it",
+            "configure the client with that secret, and restart it",
         )
     return None
 
@@ -534,7 +535,10 @@ def remove(target: Target, *, check: bool = False, run: Runner = _run) -> list[s
         kind, name = item.split(" ", 1)
         done = run([f"{kind}del", "--", name])
         if done.rc not in (0, _NO_SUCH_ACCOUNT):
-            raise ClientError(f"{kind}del {name} failed: {done.stderr.strip()}; end what uses it, and run again")
+            raise ClientError(
+                f"{kind}del {name} failed: {done.stderr.strip()}. Stop the processes that use it, and run the "
+                "playbook again."
+            )
     remove_files([target.environment_path, target.record_path])
     return changes
 

@@ -45,7 +45,7 @@ _NETWORK_FLAGS = ("dev", "holesky", "hoodi", "mainnet", "sepolia")
 SETTINGS = "reth.toml"
 """The settings that reth reads and writes in its data directory, what it prunes among them."""
 _TABLE = re.compile(rb"\s*\[+\s*([\w-]+)")
-_BY_HAND = "or install a client on every new machine by hand"
+_BY_HAND = "or install an execution client on every new host manually."
 
 
 class SourceError(HaError):
@@ -145,8 +145,8 @@ def read(
         if is_named:
             raise
         raise SourceError(
-            f"Expected geth or reth at {engine_url}, found {os.path.basename(raw['binary'])} of {unit}.service; if "
-            f"it is a proxy, name the client's unit in evnode_execution_service, {_BY_HAND}"
+            f"{engine_url} is served by {os.path.basename(raw['binary'])} of {unit}.service, which is neither geth "
+            f"nor reth. If it is a proxy, set evnode_execution_service to the client's unit, {_BY_HAND}"
         ) from exc
     account = discovery.rights_of(raw["account"])
     _require_root_configured(unit, raw, account)
@@ -166,8 +166,8 @@ def read(
     weakness = exposed_to_root([raw["binary"], client.data_dir, *paths, *settings], account)
     if weakness:
         raise SourceError(
-            f"Expected that only root controls the files of {unit}.service, which runs as root, found that {weakness}; "
-            f"give the client an account of its own, {_BY_HAND}"
+            f"{unit}.service runs as root, but another account controls its files: {weakness}. Run the client under a "
+            f"dedicated account, {_BY_HAND}"
         )
     home = str(raw["account"]["home"] or "/")
     if _is_owned_directory(home, account) and home not in directories:
@@ -209,7 +209,9 @@ def _identity(root: str) -> str:
     """Return the identity of a root directory, which has to belong to root."""
     weakness = exposure(root, None)
     if weakness:
-        raise SourceError(f"Expected that only root can change {root}, found that {weakness.reason}; {weakness.remedy}")
+        raise SourceError(
+            f"An account other than root can change {root}: {weakness.reason}. To fix it: {weakness.remedy}"
+        )
     return program_root.identity(root)
 
 
@@ -234,7 +236,7 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
         weakness = exposure(path, None)
         if weakness:
             raise SourceError(
-                f"Expected that only root can change {path}, found that {weakness.reason}; {weakness.remedy}"
+                f"An account other than root can change {path}: {weakness.reason}. To fix it: {weakness.remedy}"
             )
         # "/etc/NAME.env (ignore_errors=no)"
         environment_file = str(properties.get("EnvironmentFiles") or "").partition(" (")[0]
@@ -270,8 +272,8 @@ def _unit_behind(engine_url: str, host: discovery.Host) -> str:
     process = origin.read(int(pid.rstrip("]")), run=host.run, proc=host.proc) if pid else None
     if process is None:
         raise SourceError(
-            f"Expected a process of this host to listen at {engine_url}, found none; name the client's unit in "
-            f"evnode_execution_service, {_BY_HAND}"
+            f"No process on this host listens at {engine_url}. Set evnode_execution_service to the execution client's "
+            f"unit, {_BY_HAND}"
         )
     if process.kind == origin.UNIT and name != "docker-proxy":
         return str(process.unit).removesuffix(".service")
@@ -282,8 +284,8 @@ def _unit_behind(engine_url: str, host: discovery.Host) -> str:
         )
         started = f"in the docker container {printable(names) or 'behind docker-proxy'}"
     raise SourceError(
-        f"Expected the client at {engine_url} in a systemd unit, found it {started}; start the same program, or image, "
-        "on every new machine, with the same genesis file, JWT secret and ports, and an empty data directory"
+        f"The execution client at {engine_url} runs {started} instead of a systemd unit. Start the same binary or "
+        "image on every new host, with the same genesis file, JWT secret and ports, and an empty data directory."
     )
 
 
@@ -291,20 +293,20 @@ def _require_root_configured(unit: str, raw: t.Mapping[str, t.Any], account: Acc
     if raw["arguments"] != raw["arguments_by_root"]:
         files = ", ".join(file["path"] for file in raw["unit_settings"]["exposed_files"])
         raise SourceError(
-            f"Expected the command line of {unit}.service from files that only root can write, found a part of it in "
-            f"{files}; write it into ExecStart= of the unit, {_BY_HAND}"
+            f"Part of the command line of {unit}.service comes from {files}, which an account other than root can "
+            f"write. Move it into ExecStart= of the unit, {_BY_HAND}"
         )
     program, wrapper = raw["binary"], raw["wrapper"]
     if wrapper and not wrapper["program_by_root"]:
         raise SourceError(
-            f"Expected {unit}.service to name the client's program, found that it starts the client by "
-            f"{wrapper['command']}, which starts {printable(program)}, which {raw['account']['user']} may have chosen; "
-            f"write the client's command line into ExecStart=, {_BY_HAND}"
+            f"{unit}.service starts the client through {wrapper['command']}, so {raw['account']['user']} may have "
+            f"chosen the binary that runs, {printable(program)}. Put the client's command line into ExecStart=, "
+            f"{_BY_HAND}"
         )
     if not at(program, account, lambda: _is_elf(program)):
         raise SourceError(
-            f"Expected ExecStart= of {unit}.service to run the client itself, found the script {program}; write the "
-            f"client's command line into the unit, {_BY_HAND}"
+            f"ExecStart= of {unit}.service runs the script {program} instead of the client binary. Put the client's "
+            f"command line into the unit, {_BY_HAND}"
         )
 
 
@@ -328,8 +330,8 @@ def _environment(unit: str, raw: t.Mapping[str, t.Any], account: Account) -> lis
     flags = sorted(name for name in variables if name.startswith("GETH_"))
     if flags:
         raise SourceError(
-            f"Expected all flags of {unit}.service in its command line, found {', '.join(flags)} in its environment; "
-            f"write them into ExecStart=, {_BY_HAND}"
+            f"{unit}.service sets client flags through its environment: {', '.join(flags)}. Move them into "
+            f"ExecStart=, {_BY_HAND}"
         )
     return [f"{name}={value}" for name, value in variables.items() if name not in CODE_LOADING]
 
@@ -344,8 +346,8 @@ def _refuse_own_addresses(unit: str, texts: Sequence[str], addresses: Sequence[s
                 continue
             if address != member_address or f"@{address}" in text or f"@[{address}]" in text:
                 raise SourceError(
-                    f"Expected no address in {unit}.service that only this host has, found {address}; write "
-                    f"127.0.0.1 or 0.0.0.0 there, or remove the flag, {_BY_HAND}"
+                    f"{unit}.service uses the address {address}, which only this host has. Replace it with 127.0.0.1 "
+                    f"or 0.0.0.0, remove the flag, {_BY_HAND}"
                 )
 
 
@@ -369,8 +371,8 @@ def _paths(
         elif os.path.isabs(path) and not f"{os.path.normpath(path)}/".startswith(f"{data_dir}/"):
             if is_file:
                 raise SourceError(
-                    f"Expected no file in the command line of {unit}.service but genesis and JWT secret, found "
-                    f"--{flag.name} {path}, which may belong to this host only; remove the flag, {_BY_HAND}"
+                    f"{unit}.service uses --{flag.name} {path}, which may be specific to this host. Only the genesis "
+                    f"file and the JWT secret are copied. Remove the flag, {_BY_HAND}"
                 )
             if _is_owned_directory(path, account):
                 directories.append(os.path.normpath(path))
@@ -423,8 +425,7 @@ def _file(unit: str, path: str, account: Account, *, contents: bool) -> File:
     content = _content(path, account)
     if content is None:
         raise SourceError(
-            f"Expected the file {path}, with which the client of {unit}.service was set up, found none; copy it there, "
-            f"{_BY_HAND}"
+            f"Cannot find {path}, which the client of {unit}.service was set up with. Restore that file, {_BY_HAND}"
         )
     return _described(path, content, contents=contents)
 

@@ -41,7 +41,7 @@ def answer(question: str, raft_log: str, others: Sequence[str]) -> str:
         leader = next((address for address in others if _leads(address, term)), "")
         if leader:
             write_atomic(question, f"{ANSWERED}\n".encode(), mode=0o644)
-            return f"{leader} leads, so this member's node starts without a further delay."
+            return f"{leader} is the leader, so the local node starts without further delay."
     return ""
 
 

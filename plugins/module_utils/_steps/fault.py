@@ -44,7 +44,7 @@ def begin(member: Member, kind: str, *, run: Runner = _run) -> None:
     elif kind == "cut off":
         done = run(["nft", "-f", "-"], stdin=_rules(member))
         if done.rc != 0:
-            raise UnitError(f"nft could not cut the member off: {done.stderr.strip()}")
+            raise UnitError(f"nft could not isolate the member from its peers: {done.stderr.strip()}")
     else:
         signal = {"killed": "KILL", "frozen": "STOP"}[kind]
         done = run(["systemctl", "kill", f"--signal={signal}", "--", service])

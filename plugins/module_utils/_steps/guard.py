@@ -168,14 +168,20 @@ class Guard:
                 answer = ask(self._member.raft_address, timeout=_PATIENCE_S)
                 if answer.term > self._newest.term:
                     self._newest = Newest(answer.term, answer.last_index, answer.last_index)
-            return f"ALERT: The Raft log cannot be read, so no leadership is judged: {exc.message}" * was_readable
+            return (
+                "ALERT: Cannot read the Raft log, so the guard cannot check whether a new leader has all blocks: "
+                f"{exc.message}"
+            ) * was_readable
         return ""
 
     def _miss(self) -> str:
         """Return a sentence if this member has made the first block of a term before it was judged."""
         with contextlib.suppress(HaError):
             if (self._node.raft_node() or {}).get("is_leader"):
-                return f"ALERT: This member has made its first block before it was judged. {self._trouble}"
+                return (
+                    "ALERT: This member produced its first block as leader before the guard finished checking it. "
+                    f"{self._trouble}"
+                )
         return ""
 
     def _judge(self) -> str:
@@ -186,7 +192,7 @@ class Guard:
         try:
             answer = self._node.raft_node()
             if not answer:
-                raise RpcError("empty", "The node closed a connection without an answer")
+                raise RpcError("empty", "The node closed the connection without a response")
             if not answer["is_leader"] or answer["node_id"] != self._member.node_id:
                 return self._judged()
             height = int(self._node.state()["height"])
@@ -217,9 +223,9 @@ class Guard:
             )
         )
         reason = (
-            f"This member leads at {height}, and its Raft log has block {self._newest.height}."
+            f"This member is the leader at height {height}, but its Raft log already has block {self._newest.height}."
             if lacks_block
-            else "This member leads, and its Raft log cannot be read."
+            else "This member is the leader, but its Raft log cannot be read."
         )
         if step is Step.WAIT:
             self._trouble = f"{reason} {len(holders)} other members have the first entry of its term."
@@ -235,7 +241,7 @@ class Guard:
     def _let_lead(self, reason: str, height: int) -> str:
         """Leave a leader alone that may make the block at ``height`` again, and record that for an alert."""
         self._publish(UNGUARDED, height)
-        return self._judged(f"ALERT: {reason} It goes on leading, and may make block {height} again.")
+        return self._judged(f"ALERT: {reason} This member remains the leader and may double-sign block {height}.")
 
     def _publish(self, name: str, height: int) -> None:
         """Tell the other services of this member a height."""
@@ -248,14 +254,14 @@ class Guard:
             record = {"height": height, "terms": sorted(self._ended(height) | {self._term})}
             write_atomic(self._record, json.dumps(record).encode(), mode=0o644)
         except HaError as exc:
-            return self._let_lead(f"Nothing can be remembered: {exc.message}.", height)
+            return self._let_lead(f"The guard cannot save its state: {exc.message}.", height)
         if step is Step.END:
             if not self._process.end():
-                return self._let_lead("Its process was not found or could not be killed.", height)
+                return self._let_lead("The node's process was not found or could not be killed.", height)
             self._is_judged = True
         self._is_handed_on = True
         self._others.have_stand(successor)
-        return f"{'Its process was ended, and ' * (step is Step.END)}{successor} was asked to lead."
+        return f"{'The node was killed, and ' * (step is Step.END)}{successor} was asked to take over leadership."
 
     @property
     def _record(self) -> str:

@@ -53,4 +53,4 @@ class Halting:
         self._served_by = 0
         if not self._process.end():
             return f"ALERT: The node closed its RPC port {HANGING_S:.0f} s ago and hangs, but could not be killed."
-        return f"The node had closed its RPC for {HANGING_S:.0f} s and did not end: its process was ended."
+        return f"Killed the node: it closed its RPC port {HANGING_S:.0f} s ago and hung during shutdown."

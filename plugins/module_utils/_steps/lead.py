@@ -93,12 +93,13 @@ def _call_election(member: Member, address: str, node: NodeClient, clock: Clock)
         wait_until(is_time, bool, timeout=2 * _IDLE_BLOCK_TIMES * block_time_s + 2, interval=_POLL_S, clock=clock)
         if lag > 0:
             raise LeadError(
-                f"Expected the whole Raft log on {member.successor}, found that it lacks {lag} entries. {member.name} "
-                "still leads. Wait until it has caught up, and run again"
+                f"Cannot transfer leadership to {member.successor}: its Raft log is {lag} entries behind. "
+                f"{member.name} is still the leader. Wait until {member.successor} has caught up, and run the "
+                "playbook again."
             )
         stand_for_election(address)
     except (RpcError, RaftProbeError) as exc:
-        raise LeadError(f"{member.name} was not relieved by {member.successor}: {exc.message}") from exc
+        raise LeadError(f"Cannot transfer leadership from {member.name} to {member.successor}: {exc.message}") from exc
 
     def is_replaced() -> bool:
         """Tell whether a member has added an entry as the next leader, which this one must not precede."""
@@ -108,8 +109,8 @@ def _call_election(member: Member, address: str, node: NodeClient, clock: Clock)
 
     if not wait_until(is_replaced, bool, timeout=_ELECTION_S, interval=0.1, clock=clock).ok:
         raise LeadError(
-            f"Expected {member.successor} to be elected instead of {member.name} within {_ELECTION_S} s, found no new "
-            "leader. See --tags status, and run again"
+            f"Leadership transfer from {member.name} to {member.successor} timed out: no new leader was found within "
+            f"{_ELECTION_S} s. Check the cluster with --tags status, and run the playbook again."
         )
     return index
 

@@ -29,9 +29,9 @@ def leave(member: Member, *, check: bool = False, run: Runner = _run) -> list[st
     """
     service, done = member.service, []
     if launch.end(member.state, check=check, run=run):
-        done.append("end a handover that was left")
+        done.append("clean up a leftover handover")
     if mode.current(member.config_dir, member.unit) == "raft":
-        done.append(f"have {service} follow the chain instead of its old cluster")
+        done.append(f"detach {service} from its old cluster and run it as a full node")
         if not check:
             systemd.stop(service, run=run)
             mode.switch(member.config_dir, member.unit, "follower")

@@ -59,7 +59,7 @@ def prepared(member: Member, check: bool) -> Done:
     lines = [f"{item}: {state}" for item, state in sorted(states.items())]
     diff = {
         "before": "\n".join([*lines, ""]),
-        "after": "".join(f"{item}: there\n" for item in sorted(states)),
+        "after": "".join(f"{item}: present\n" for item in sorted(states)),
     }
     return Done(lines, [diff] if lines else (), {"has_program": has_program})
 
@@ -100,7 +100,9 @@ def unmanaged(member: Member, check: bool) -> Done:
     # The mode link leads to the store until then.
     store = unlink_store(member, check=check)
     mode_change = _mode.switch(member.config_dir, member.unit, _mode.ABSENT, check=check)
-    return removed._replace(changes=[*removed.changes, *store, *(["remove the mode"] if mode_change.changed else [])])
+    return removed._replace(
+        changes=[*removed.changes, *store, *(["remove the mode link"] if mode_change.changed else [])]
+    )
 
 
 def following(member: Member, check: bool) -> Done:
@@ -118,7 +120,7 @@ def sealed(member: Member, check: bool) -> Done:
     from .store_link import Linked, link_store
 
     changed, _state = seal(member, check=check)
-    changes = [f"write the membership into {member.raft_dir}"] if changed else []
+    changes = [f"write the Raft membership to {member.raft_dir}"] if changed else []
     changes += opened(member, check).changes
     # On the sequencer this has to wait for its drop-in, which ``installed`` writes.
     linked = link_store(member, check=check) if member.role == "joiner" else Linked([], [])
@@ -212,7 +214,9 @@ def relieved(member: Member, check: bool) -> Done:
     """Have another member lead instead of this one. On members that do not lead nothing happens."""
     from .lead import relieve
 
-    return Done([f"have {member.successor} lead instead of {member.name}"] if relieve(member, check=check) else [])
+    return Done(
+        [f"transfer leadership from {member.name} to {member.successor}"] if relieve(member, check=check) else []
+    )
 
 
 def reached(member: Member, check: bool) -> Done:
@@ -315,7 +319,7 @@ STATES: dict[str, t.Callable[[Member, bool], Done]] = {
 
 
 def _turned(change: _mode.Change) -> list[str]:
-    return [f"turn the mode from {change.before} to {change.after}"] if change.changed else []
+    return [f"switch the mode from {change.before} to {change.after}"] if change.changed else []
 
 
 def _remove_unit(member: Member, check: bool) -> Done:
@@ -330,7 +334,7 @@ def _remove_unit(member: Member, check: bool) -> Done:
     outcome = remove(member, active=active, check=check)
     changes = [f"restore {diff['after_header']}" for diff in outcome.diffs]
     if outcome.changed and not changes:
-        changes.append("remove what was saved")
+        changes.append("remove the saved original files")
     return Done([*changes, *_reload(member, check, outcome.reload)], outcome.diffs, {}, outcome.warnings)
 
 
@@ -340,7 +344,7 @@ def _reload(member: Member, check: bool, changed: bool) -> list[str]:
         return []
     if not check:
         systemd.daemon_reload()
-    return ["have systemd read its files again"]
+    return ["reload systemd"]
 
 
 def _node_key(member: Member, check: bool) -> tuple[list[str], str | None]:
@@ -354,15 +358,15 @@ def _node_key(member: Member, check: bool) -> tuple[list[str], str | None]:
         own_libraries.receive(str(node["binary"]), service_account(node).gid)
     peer_id = existing(node)
     if peer_id or check:
-        return ([] if peer_id else ["make a node key"]), peer_id
+        return ([] if peer_id else ["generate a node key"]), peer_id
     installed_sha256 = _checksum(node["binary"], service_account(node))
     expected_sha256 = node.get("binary_sha256")
     if installed_sha256 != expected_sha256:
         raise HaError(
-            f"Expected the sequencer's program ({expected_sha256}) at {node['binary']}, found another one "
-            f"({installed_sha256}): it was replaced during this run. Run again"
+            f"{node['binary']} was replaced during this run: its SHA-256 is {installed_sha256}, but the sequencer's "
+            f"binary has {expected_sha256}. Run the playbook again."
         )
-    return ["make a node key"], create(node)
+    return ["generate a node key"], create(node)
 
 
 def _label_binary(member: Member, check: bool) -> list[str]:

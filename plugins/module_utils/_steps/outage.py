@@ -67,10 +67,10 @@ def _raft_log(unit: str, state_dir: str) -> int:
 
 def _obstacles(unit: str, state: str, run_dir: str, run: Runner) -> Iterator[str]:
     if os.path.exists(fence_path(unit, run_dir)):
-        yield "the fence of a handover"
+        yield "a handover fence"
     if under_way(state):
-        yield "a handover that has not ended"
+        yield "an unfinished handover"
     if os.path.exists(marker_path(state)):
-        yield "a copy of its store that is not complete"
+        yield "an incomplete copy of its block store"
     if systemd.active_state(checkpoint_service(unit), run=run) not in _STOPPED:
-        yield "a checkpoint of its store under way"
+        yield "a block store checkpoint in progress"

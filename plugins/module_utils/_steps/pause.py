@@ -47,7 +47,7 @@ def pause(unit: str, limit: int, *, client: Client | None = None, run: Runner = 
     The timer is armed before the stop, so the stop is limited from its first moment.
     """
     if systemd.active_state(f"{unit}.service", run=run) != "active":
-        raise UnitError(f"Expected {unit}.service to run, found it stopped; start the chain first")
+        raise UnitError(f"{unit}.service is not running. Start it first.")
     later(timer_unit(unit), limit, _way_back(unit, client), run=run)
     systemd.stop(f"{unit}.service", run=run)
     if client:
@@ -102,7 +102,7 @@ def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CL
     answer = wait_until(silence, lambda reason: not reason, timeout=_ANSWER_S, interval=0.1, clock=clock)
     if not answer.ok:
         raise UnitError(
-            f"{client.service} runs and does not answer within {_ANSWER_S:g} s: {answer.last}; its log ends: "
+            f"{client.service} is running but did not respond within {_ANSWER_S:g} s: {answer.last}. Last log lines: "
             f"{systemd.last_words(client.service, run=run)}"
         )
 
@@ -115,4 +115,4 @@ def _refuse_ended(client: Client, restarts_before: int, run: Runner) -> None:
     state = systemd.active_state(client.service, run=run)
     restarts = _restarts(client, run) - restarts_before
     if state in ("inactive", "failed") or restarts >= _MOST_RESTARTS:
-        raise UnitError(f"{client.service} ends after each start: {systemd.words_at_end(client.service, run=run)}")
+        raise UnitError(f"{client.service} exits after each start: {systemd.words_at_end(client.service, run=run)}")

@@ -236,7 +236,7 @@ def close(
             open_port(port, check=check, run=run),
             _still_open(me, f"the source address of {unknown} is unknown"),
         )
-    changes = [f"let only {', '.join(peer.name for peer in peers)} reach port {number}"]
+    changes = [f"restrict port {number} to {', '.join(peer.name for peer in peers)}"]
     if check:
         return Closed(changes)
     try:
@@ -263,7 +263,7 @@ def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc
     load_rules(_script(port, rules), run=run)
     missing = _missing(rules.port, rules.members, earlier, clock, proc)
     if missing:
-        return f"with the rules no connection arrived from {missing}"
+        return f"no connection arrived from {missing} with the firewall rules in place"
 
     def behind() -> str:
         try:
@@ -271,7 +271,7 @@ def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc
             index = ask(me.raft_address).last_index
         except RaftProbeError as exc:
             return exc.message
-        return "" if index >= newest else f"its Raft log ends at {index}, that of another member at {newest}"
+        return "" if index >= newest else f"its Raft log ends at index {index}, while another member is at {newest}"
 
     waited = wait_until(behind, lambda trouble: not trouble, timeout=ARRIVAL_S, interval=0.1, clock=clock)
     return str(waited.last)
@@ -312,7 +312,7 @@ def admit(port: RaftPort, peers: Iterable[Peer], *, check: bool = False, run: Ru
         script = _texts(port, before._replace(joining=(*before.joining, *new)))[port.rules_path]
         _files.write_atomic(port.rules_path, script.encode(), mode=0o644)
         load_rules(script, run=run)
-    return [f"let {', '.join(new)} reach port {before.port}"] if new else []
+    return [f"allow {', '.join(new)} to connect to port {before.port}"] if new else []
 
 
 def is_member(port: RaftPort) -> bool:

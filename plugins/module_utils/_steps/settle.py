@@ -74,8 +74,8 @@ def guard(member: Member, clock: Clock) -> list[int]:
 
     waited = wait_until(level, lambda reached: len(reached) == peer_count, timeout=10, interval=0.5, clock=clock)
     if not waited.ok:
-        up = f"{len(waited.last)} of the {peer_count} other members are up and level"
-        raise SettleError(f"{member.name} is not restarted: {up}; repair the others first")
+        up = f"only {len(waited.last)} of the {peer_count} other members are up and in sync"
+        raise SettleError(f"{member.name} was not restarted: {up}. Repair the other members first.")
     return t.cast("list[int]", waited.last)
 
 
@@ -90,14 +90,16 @@ def settle(
     """Restart the member if needed, and wait until it is level with the others and grows with the chain."""
     mode = current(member.config_dir, member.unit)
     if mode != "raft":
-        raise SettleError(f"{member.name} is in mode {mode}, expected raft: a member joins by the cutover")
+        raise SettleError(
+            f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
+        )
     node = client or NodeClient(member.profile["rpc_address"])
     reason = restart_reason(member.config_dir, member.unit, mode, run=run)
     upgrade = program.upgrade(member) if member.program_sha256 else None
     if upgrade and upgrade.is_due:
-        reason = "a new program is there"
+        reason = "a new binary is staged"
     if not reason and member.client and pause.is_outdated(member.client, run=run):
-        reason = "the program of its execution client was replaced since the start"
+        reason = "its execution client's binary was replaced while it was running"
     role = _role(node)
     level: list[int] = []
     active = False
@@ -169,7 +171,7 @@ def _with_new_program(upgrade: program.Upgrade, restart: Callable[[], object]) -
         return
     upgrade.undo()
     restart()
-    raise SettleError(f"{trouble}. It runs with its old program again")
+    raise SettleError(f"{trouble}. It was rolled back to its previous binary.")
 
 
 @contextlib.contextmanager
@@ -230,7 +232,7 @@ def await_growth(member: Member, target_index: int, node: NodeClient, run: Runne
         except (RpcError, RaftProbeError) as exc:
             return 0, 0, f"unit {systemd.active_state(member.service, run=run)}, {exc.message}"
         if raft is None:
-            return height, 0, f"height {height}, and Raft is off"
+            return height, 0, f"height {height}, Raft disabled"
         first.append(height)
         return height, raft_index, f"height {height}, Raft index {raft_index} of {target_index}"
 
@@ -240,7 +242,7 @@ def await_growth(member: Member, target_index: int, node: NodeClient, run: Runne
     result = wait_until(probe, is_done, timeout=member.timeout, interval=0.1, clock=clock)
     if not result.ok:
         raise SettleError(
-            f"{member.name} was not level with the others within {member.timeout:g} s: {result.last[2]}; "
+            f"{member.name} did not catch up with the other members within {member.timeout:g} s: {result.last[2]}; "
             f"{_obstacle(member, run)}"
         )
     return result.last[0], result.elapsed
@@ -250,5 +252,5 @@ def _obstacle(member: Member, run: Runner) -> str:
     """Return what the node's log says of a member that does not come back, with the remedy where it is known."""
     lines = systemd.unit_log(member.service, lines=100, run=run)
     if reason := dead_end.of_log(lines):
-        return f"{reason}. Replace its machine, and run again with -e evnode_wiped={member.name}"
-    return f"its log: {systemd.essence(lines)}"
+        return f"{reason}. Replace the host, and run the playbook again with -e evnode_wiped={member.name}"
+    return f"last log lines: {systemd.essence(lines)}"

@@ -116,12 +116,12 @@ class Standstill:
             return ""
         self._pause_s = min(max(2 * self._pause_s, _FIRST_PAUSE_S), _LONGEST_PAUSE_S)
         self._called_at, self._called_heights = now, self._heights
-        reason = f"This member has led for {stood_s:.0f} s without a new block{obstacle and f': {obstacle}'}."
+        reason = f"This member has led for {stood_s:.0f} s without producing a block{obstacle and f': {obstacle}'}."
         try:
             stand_for_election(successor)
         except HaError as exc:
-            return f"{reason} {successor} could not be asked to lead: {exc.message}"
-        return f"{reason} {successor} was asked to lead."
+            return f"{reason} Leadership transfer to {successor} failed: {exc.message}"
+        return f"{reason} {successor} was asked to take over leadership."
 
     def _is_on_time(self) -> bool:
         """Tell whether the node takes its newest block for recent enough; a lazy chain makes one only now and then."""
@@ -134,14 +134,14 @@ class Standstill:
         """Return why this member cannot make the next block, empty if nothing is known."""
         height, chain_height = self._heights
         if chain_height > height + MAX_LAG:
-            return f"its node is at {height} of {chain_height}"
+            return f"its node is at height {height} of {chain_height}"
         if self._execution:
             try:
                 client_height = int(self._execution.block(None)["height"])
             except HaError:
-                return "its execution client does not answer"
+                return "its execution client does not respond"
             if client_height < chain_height - MAX_LAG:
-                return f"its execution client is at {client_height} of {chain_height}"
+                return f"its execution client is at height {client_height} of {chain_height}"
         return ""
 
     def _successor(self) -> str:

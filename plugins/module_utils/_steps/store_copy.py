@@ -76,7 +76,7 @@ def make_key(path: str, *, run: Runner = _run) -> str:
     remove_key(path)
     done = run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "evnode-copy", "-f", path])
     if done.rc != 0:
-        raise StoreError(f"ssh-keygen could not make {path}: {done.stderr.strip() or done.stdout.strip()}")
+        raise StoreError(f"ssh-keygen could not create {path}: {done.stderr.strip() or done.stdout.strip()}")
     return " ".join((read_bytes(f"{path}.pub") or b"").decode().split()[:2])
 
 
@@ -104,7 +104,7 @@ def serve(
     """
     sshd = shutil.which("sshd", path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin:/usr/local/sbin")
     if not sshd:
-        raise StoreError("Expected sshd on the host that is copied from, found none; install the OpenSSH server")
+        raise StoreError("sshd is not installed on the source host of the copy. Install the OpenSSH server.")
     if not port:
         with copy_port.server(address, 0) as free:
             port = free.getsockname()[1]
@@ -142,7 +142,7 @@ def serve(
     if not answers():
         log = systemd.last_words(service, run=run)
         systemd.end(service, run=run)
-        raise StoreError(f"Expected sshd to answer on {address} port {port}, found nothing there; its log ends: {log}")
+        raise StoreError(f"The temporary sshd does not respond on {address} port {port}. Last log lines: {log}")
     return Source(address, port, directory.user, host_key)
 
 
@@ -288,7 +288,7 @@ def copy(
 def _check_stopped(directory: Directory, run: Runner) -> None:
     service = f"{directory.unit}.service"
     if systemd.active_state(service, run=run) not in _STOPPED:
-        raise StoreError(f"Expected {service} to be stopped while its files are written, found it running; run again")
+        raise StoreError(f"Cannot write the chain data while {service} is running. Run the playbook again.")
 
 
 def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:

@@ -85,8 +85,9 @@ class Stream:
         seconds = min(self._limit - self._elapsed(), _SILENCE_S)
         if seconds <= 0 or not select.select([self._descriptor], [], [], seconds)[0]:
             raise StoreError(
-                f"Expected all data within {self._limit:g} s and no pause of {_SILENCE_S} s, found {self.bytes} bytes "
-                f"after {self._elapsed():.0f} s; look at the disk of the source, or raise evnode_copy_timeout"
+                f"The copy timed out after {self._elapsed():.0f} s and {self.bytes} bytes (limits: {self._limit:g} s "
+                f"in total, {_SILENCE_S} s without data). Check the disk of the source host, or raise "
+                "evnode_copy_timeout."
             )
         data = os.read(self._descriptor, size)
         self.bytes += len(data)
@@ -117,7 +118,9 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
             files.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             name = os.path.normpath(f"/{member.name}").lstrip("/")
             if not (member.isreg() or member.isdir()) or is_kept(name, kept):
-                raise StoreError(f"Expected files and directories of the chain from the source, found {name!r}")
+                raise StoreError(
+                    f"The source host sent {name!r}, which is not a regular file or directory of the chain data."
+                )
             if member.isdir():
                 os.makedirs(name or ".", exist_ok=True)
                 continue
@@ -132,7 +135,9 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
     for name, size in sizes.items():
         received = os.path.getsize(name) if os.path.exists(name) else "no such file"
         if received != size and not is_kept(name, kept):
-            raise StoreError(f"Expected {size} bytes in {name} after the copy, found {received}; run again")
+            raise StoreError(
+                f"The copy of {name} should have {size} bytes (found: {received}). Run the playbook again."
+            )
     return stream.bytes
 
 
@@ -140,9 +145,11 @@ def _read_sizes(files: tarfile.TarFile) -> dict[str, int]:
     """Return the size of each file that the store has, from the first file of an archive of what has changed."""
     member = files.next()
     if member is None or member.name != NAMES:
-        raise tarfile.ReadError("no names")
+        raise tarfile.ReadError("the file list is missing")
     if member.size > _MOST_NAMES:
-        raise StoreError(f"Expected at most {_MOST_NAMES} bytes of file names from the source, found {member.size}")
+        raise StoreError(
+            f"The file list from the source host has {member.size} bytes, more than the limit of {_MOST_NAMES}."
+        )
     content = t.cast("t.IO[bytes]", files.extractfile(member)).read()
     entries = (entry.split(" ", 1) for entry in os.fsdecode(content).split("\0") if entry)
     return {name: int(size) for size, name in entries}

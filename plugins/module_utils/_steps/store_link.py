@@ -66,7 +66,7 @@ def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem 
         has_to_close = [name for name in store.open_modes() if name not in expected]
         if (has_to_close or problem) and not check:
             store.close(open_in)
-        return [f"close {path} to old configurations"] if has_to_close else [], problem
+        return [f"block old configurations from opening {path}"] if has_to_close else [], problem
     if not problem and store.obstacle():
         problem = Problem(store.obstacle(), f"mount the volume at {os.path.dirname(path)} instead, then {RERUN}")
     problem = problem or (None if check else _application_problem(member))
@@ -78,7 +78,7 @@ def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem 
             store.link(open_in)
         except StoreError as exc:
             return [], Problem(exc.reason, f"{exc.remedy}, then {RERUN}")
-    return [f"let only the configuration of the cluster find {path}"], None
+    return [f"restrict {path} to the cluster configuration"], None
 
 
 def _record(member: Member, problem: Problem | None) -> None:
@@ -136,7 +136,7 @@ def unlink_store(member: Member, *, check: bool = False) -> list[str]:
         return []
     if not check:
         store.unlink()
-    return [f"put the store back to {member.profile['db_path']}"]
+    return [f"move the block store back to {member.profile['db_path']}"]
 
 
 def _store(member: Member) -> Store:

@@ -139,7 +139,10 @@ class Succession:
         # A leader that is asked to stand steps down, and its process ends. With another term Raft was quicker.
         if ask(self._own_address).term == self._term:
             stand_for_election(self._own_address, has_log=True)
-            event = f"The leader {self._gone} does not answer, and no block was made: this member stood for election."
+            event = (
+                f"The leader {self._gone} does not respond and no block was produced, so this member started an "
+                "election."
+            )
         self._await_leader()
         return event
 

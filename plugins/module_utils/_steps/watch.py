@@ -46,19 +46,19 @@ _CHECKPOINT = 100
 """Interval of the blocks whose hash is a metric: if it differs between members, so do their chains."""
 
 HELP = {
-    "up": "1 where the node answers.",
-    "leader": "1 where this member leads, and so makes the blocks.",
-    "height": "Height of the newest block in the member's store.",
-    "last_block_seconds": "Time of that block, seconds since 1970.",
-    "da_included_height": "Newest height that is in the data availability layer.",
-    "raft_term": "Raft term; it goes up with each election.",
+    "up": "1 if the node responds.",
+    "leader": "1 if this member is the leader, which produces the blocks.",
+    "height": "Height of the latest block in the member's block store.",
+    "last_block_seconds": "Unix time of the latest block, in seconds.",
+    "da_included_height": "Latest height included in the data availability layer.",
+    "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
-    "client_up": "1 where the execution client answers.",
-    "client_height": "Height of the execution client's newest block.",
-    "fork_height": "Newest height at which the next block stands on another block than this member has, 0 if none.",
-    "guard_seconds": "When the guard of this member has last looked at its Raft log, seconds since 1970.",
-    "unguarded_height": "Newest height at which this member led and may have lacked a block, 0 if none.",
-    "checkpoint": f"The first 48 bits of the hash of the last block whose height can be divided by {_CHECKPOINT}.",
+    "client_up": "1 if the execution client responds.",
+    "client_height": "Height of the execution client's latest block.",
+    "fork_height": "Latest height at which this member's block is not the parent of the next block, 0 if none.",
+    "guard_seconds": "Unix time at which this member's guard last read the Raft log.",
+    "unguarded_height": "Latest height at which this member was the leader and may have been missing a block, 0 if none.",
+    "checkpoint": f"First 48 bits of the hash of the latest block whose height is a multiple of {_CHECKPOINT}.",
 }
 
 
@@ -161,7 +161,7 @@ def published_height(settings: Watched, name: str) -> int:
     try:
         return int(read_bytes(path) or 0)
     except ValueError:
-        raise HaError(f"Expected a height in {path}, found something else") from None
+        raise HaError(f"{path} does not contain a valid block height") from None
 
 
 def _guard_directory(settings: Watched) -> str:

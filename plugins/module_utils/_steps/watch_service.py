@@ -119,15 +119,15 @@ def _await_answer(member: Member, service: str, run: Runner, clock: Clock) -> No
             reply = request(url, timeout=2, most=1 << 16).body
         except HttpError as exc:
             return exc.reason
-        return "" if reply in (b"leader\n", b"not the leader\n") else "another program answers"
+        return "" if reply in (b"leader\n", b"not the leader\n") else "another process responds on that port"
 
     answer = wait_until(ask, lambda trouble: not trouble, timeout=_START_S, interval=0.1, clock=clock)
     if answer.ok:
         return
     reason = answer.last
     if systemd.active_state(service, run=run) != "active" and port in listening_sockets():
-        reason = f"another program of this host has port {port}; end it, or set another evnode_watch_port"
-    raise HaError(f"Expected {service} to answer at {url} within {_START_S} s: {reason}")
+        reason = f"port {port} is in use by another process. Stop it, or set evnode_watch_port to a free port."
+    raise HaError(f"{service} did not respond at {url} within {_START_S} s: {reason}")
 
 
 def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
