@@ -50,13 +50,15 @@ def check(plan: ClientPlan, folder: str, *, run: Runner) -> tuple[Origin, OldPro
     weakness = trust.exposure(data, None, content=False) if data == plan.home else None
     if weakness:
         raise AdoptError(
-            f"Expected that only root can put another directory in the place of {data}, which stays there, found that "
-            f"{weakness.reason}; {weakness.remedy}"
+            f"{data} stays in place, but an account other than root could replace it: {weakness.reason}. To fix it: "
+            f"{weakness.remedy}"
         )
     # In a container of root, the client writes what it likes beside the files of another account.
     trouble = tree.unsuitable_entry(data, [os.lstat(data).st_uid, old.uid])
     if trouble:
-        raise AdoptError(f"Expected files and directories of an execution client in {data}, found {trouble}")
+        raise AdoptError(
+            f"The execution client's data directory {data} cannot be adopted, because it contains {trouble}"
+        )
     adopt_install.assignments(origin, plan, (), run=run)
     for helper, (helper_origin, _old) in zip(plan.helpers, helpers):
         adopt_install.assignments(helper_origin, helper, (), run=run)

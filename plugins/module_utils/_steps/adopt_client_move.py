@@ -77,7 +77,7 @@ def into_container(client: OldClient, movement: str, *, run: Runner, clock: Cloc
 
         answer = wait_until(silence, lambda reason: not reason, timeout=_ANSWER_S, interval=0.1, clock=clock)
     if not answer.ok:
-        raise AdoptError(f"Expected an answer of {client.old.name} within {_ANSWER_S:g} s, found: {answer.last}")
+        raise AdoptError(f"{client.old.name} did not respond within {_ANSWER_S:g} s: {answer.last}")
 
 
 def _give_back(client: OldClient, movement: str, run: Runner) -> None:

@@ -31,8 +31,8 @@ def refuse_existing(folder: str, paths: Sequence[str]) -> None:
     for path in paths:
         if os.path.lexists(path) and path not in _left_behind(folder):
             raise AdoptError(
-                f"Expected nothing at {path}, which the unit needs, found a file or directory; move it away, or set "
-                "evnode_service to another name for the new unit"
+                f"{path} already exists, and the new unit needs that path. Move it away, or set evnode_service to "
+                "another name for the new unit"
             )
 
 

@@ -30,7 +30,7 @@ _PROXIES = ("/usr/lib/systemd/systemd-socket-proxyd", "/lib/systemd/systemd-sock
 def refuse_missing(forwards: Mapping[str, str]) -> None:
     """Raise HaError if connections have to be passed on and this host has no program for it."""
     if forwards and _proxy() is None:
-        raise HaError(f"Expected {_PROXIES[0]}, with which containers reach the new units, found none; install it")
+        raise HaError(f"{_PROXIES[0]} is missing. Containers need it to reach the new units. Install it")
 
 
 def _proxy() -> str | None:

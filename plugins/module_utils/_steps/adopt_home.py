@@ -35,8 +35,8 @@ def place(home: Home) -> str:
             if _is_home(os.lstat(path), home):
                 return name
     raise AdoptError(
-        f"Expected the node's home at {home.before} or {home.after}, found it in neither place. Find the directory "
-        f"with 'find / -xdev -inum {home.inode}', move it to {home.before}, and run again"
+        f"The node's home is neither at {home.before} nor at {home.after}. Find the directory with 'find / -xdev "
+        f"-inum {home.inode}', move it to {home.before}, and run the playbook again"
     )
 
 
@@ -84,17 +84,18 @@ def obstacle(before: str, after: str) -> str:
         first_new = os.path.dirname(first_new)
     with parent(before) as (source, name), parent(first_new) as (target, new_name):
         if not _is_free(target, new_name):
-            return f"there is something at {after}; name a new path in evnode_overrides (home), or move it away"
+            return f"{after} already exists. Move it away, or set another home in evnode_overrides"
         home = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=source)
         try:
             if _place_of(home) != _place_of(source):
-                return f"{before} is a mount point or a subvolume; write the unit by hand"
+                return f"{before} is a mount point or a subvolume. Write the unit manually"
         finally:
             os.close(home)
         if _place_of(source) == _place_of(target):
             return ""
         return (
-            f"{before} and {after} are on different file systems; put home: PATH into evnode_overrides, a new one there"
+            f"{before} and {after} are on different file systems. Set home in evnode_overrides to a new path on the "
+            f"file system of {before}"
         )
 
 
@@ -135,4 +136,6 @@ def _rename(source: int, name: str, target: int, new_name: str, home: Home) -> N
     os.rename(name, new_name, src_dir_fd=source, dst_dir_fd=target)
     if not _is_home(os.stat(new_name, dir_fd=target, follow_symlinks=False), home):
         os.rename(new_name, name, src_dir_fd=target, dst_dir_fd=source)
-        raise AdoptError(f"Expected the running node's home at {name}, found another directory; run again")
+        raise AdoptError(
+            f"{name} is no longer the running node's home: the directory was replaced. Run the playbook again"
+        )

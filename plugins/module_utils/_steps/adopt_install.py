@@ -93,13 +93,11 @@ def check(moving: Moving, folder: str, *, run: Runner) -> tuple[Origin, OldProce
     """
     origin = read_origin(moving.pid, run=run)
     if origin is None or origin.process.started != moving.started:
-        raise AdoptError("Expected the process that was read before, found that it has ended; run again")
+        raise AdoptError("The process that the plan was made for has exited. Run the playbook again")
     for path in filter(None, (moving.home, moving.root or moving.program)):
         weakness = trust.exposure(os.path.dirname(path), None)
         if weakness:
-            raise AdoptError(
-                f"Expected that only root can change {os.path.dirname(path)}, found that {weakness.reason}"
-            )
+            raise AdoptError(f"An account other than root can change {os.path.dirname(path)}: {weakness.reason}")
     try:
         owner = account(moving.user, moving.user)
     except HaError:
@@ -108,7 +106,7 @@ def check(moving: Moving, folder: str, *, run: Runner) -> tuple[Origin, OldProce
         _refuse_owner(moving, owner, origin)
     obstacle = adopt_home.obstacle(moving.home_before, moving.home) if moving.home != moving.home_before else ""
     if obstacle:
-        raise AdoptError(f"Expected that {moving.home_before} can be renamed to {moving.home}, found that {obstacle}")
+        raise AdoptError(f"Cannot rename {moving.home_before} to {moving.home}: {obstacle}")
     adopt_files.refuse_existing(folder, written_paths(moving))
     refuse_program(moving, folder)
     old = _old_process(origin, moving)
@@ -127,12 +125,12 @@ def prove_user(pid: int, folder: str, subject: str) -> None:
     """Prove that a process has files in a directory open, and no other one but those that it has started."""
     processes = open_files.holders([folder]) if os.path.realpath(folder) == folder else []
     if pid not in processes:
-        raise AdoptError(f"Expected the open databases of {subject} in {folder}, found none there")
+        raise AdoptError(f"Cannot confirm that {subject} keeps its data in {folder}: it has no database open there")
     others = sorted({*processes} - {*below(pid, children_of())})
     if others:
         raise AdoptError(
-            f"Expected that only {subject} uses {folder}, found process {', '.join(map(str, others))}, which may be in "
-            "a container; end it, or wait for its end"
+            f"{folder} is used not only by {subject} but also by process {', '.join(map(str, others))}, possibly in a "
+            "container. Stop that process, or wait until it exits"
         )
 
 
@@ -172,8 +170,8 @@ def _refuse_owner(moving: Moving, owner: Account, origin: Origin) -> None:
     """Raise AdoptError for an account that is not the unit's alone."""
     if owner.uid in (0, origin.process.uid):
         raise AdoptError(
-            f"Expected an account of its own for {moving.unit}.service, found that {moving.user} is root or runs the "
-            "process now; put user: NAME with another name into evnode_overrides"
+            f"{moving.unit}.service needs a dedicated account, but {moving.user} is root or already runs the process. "
+            "Set user in evnode_overrides to another account name"
         )
 
 
@@ -221,7 +219,8 @@ def refuse_program(moving: Moving, folder: str) -> None:
         return
     if os.path.islink(moving.program) or not _is_copy(moving.program, moving.pid):
         raise AdoptError(
-            f"Expected nothing at {moving.program}, where the unit's program shall be, found another one; move it away"
+            f"A different file already exists at {moving.program}, where the unit's binary is to be installed. Move "
+            "it away"
         )
 
 
@@ -247,8 +246,8 @@ def refuse_size(running: str, program: str) -> None:
     size, free = os.stat(running).st_size, disk.free_bytes(program) or 0
     if size > min(files.LARGEST_PROGRAM, free):
         raise AdoptError(
-            f"Expected a program of at most {min(files.LARGEST_PROGRAM, free) >> 20} MiB, which fits into "
-            f"{os.path.dirname(program)}, found that the running one has {size >> 20} MiB"
+            f"The running binary has {size >> 20} MiB, but at most {min(files.LARGEST_PROGRAM, free) >> 20} MiB can "
+            f"be installed in {os.path.dirname(program)}"
         )
 
 
@@ -277,7 +276,7 @@ def _copy_image(moving: Moving) -> None:
     program_root.copy(moving.pid, rights, _left_out(moving), moving.root, owner.gid, host_names=moving.host_names)
     # The image may have a link on the way to where its program lies in a volume.
     if os.path.realpath(moving.program) != moving.program:
-        raise AdoptError(f"Expected {moving.program} without a link on the way, found one; use another image")
+        raise AdoptError(f"The path {moving.program} contains a symbolic link. Use another image")
 
 
 def _fit_to_host(moving: Moving, content: mmap.mmap, question: str) -> None:
@@ -289,8 +288,8 @@ def _fit_to_host(moving: Moving, content: mmap.mmap, question: str) -> None:
             trouble = _trouble(moving, question)
     if trouble:
         raise AdoptError(
-            f"Expected {moving.program} to run on this host, found: {trouble}. It needs files of its container; use a "
-            "statically linked program"
+            f"{moving.program} does not run on this host: {trouble}. It depends on files in its container. Use a "
+            "statically linked binary"
         )
 
 
@@ -318,7 +317,7 @@ def _copy_files(origin: Origin, moving: Moving, run: Runner) -> Iterator[str]:
 def _needed_file(origin: Origin, path: str, run: Runner) -> bytes:
     content = old_file(origin, path, run=run)
     if content is None:
-        raise AdoptError(f"Expected a file at {path}, which the command line names, found none")
+        raise AdoptError(f"The command line refers to {path}, but there is no such file")
     return content
 
 
@@ -343,8 +342,8 @@ def assignments(origin: Origin, moving: Moving, secrets: Sequence[str], *, run: 
     unreadable = [name for name, value in kept.items() if not _is_utf8(value)]
     if unreadable:
         raise AdoptError(
-            f"Expected UTF-8 in the variable {unreadable[0]} of {moving.unit}, as systemd does, found other bytes; "
-            "start it without that variable"
+            f"The environment variable {unreadable[0]} of {moving.unit} is not valid UTF-8, which systemd requires. "
+            "Start the process without that variable"
         )
     return dict(sorted({**kept, **moving.variables}.items()))
 

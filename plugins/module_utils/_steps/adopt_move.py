@@ -96,8 +96,8 @@ def follow(folder: str, limit: float, *, clock: Clock = SYSTEM_CLOCK) -> Adoptio
     if not result.ok or result.last is None:
         unit = mover_unit(result.last.unit) if result.last else "the unit"
         raise AdoptError(
-            f"Expected the move to end within {limit:.0f} s, found that {unit} is still at work; read its log with "
-            f"'journalctl -u {unit}', and run again"
+            f"The move did not finish within {limit:.0f} s: {unit} is still running. Check 'journalctl -u {unit}', "
+            "and run the playbook again"
         )
     return t.cast(Adoption, result.last)
 
@@ -327,12 +327,12 @@ class Move:
         for path in self._trees():
             trouble = tree.unsuitable_entry(path)
             if trouble:
-                raise AdoptError(f"Expected files and directories of the node in {path}, found {trouble}")
+                raise AdoptError(f"{path} cannot be adopted, because it contains {trouble}")
 
     def _refuse_holders(self, home: str) -> None:
         processes = holders([os.path.join(home, self.adoption.store)])
         if processes:
-            raise AdoptError(f"Expected nobody to use the store in {home}, found {', '.join(processes)}; end it")
+            raise AdoptError(f"The block store in {home} is still in use by {', '.join(processes)}. Stop what uses it")
 
     def _next_block(self, node: NodeClient) -> Block | None:
         """Return the next block that a running node makes, or its newest one where none comes soon."""
@@ -357,7 +357,7 @@ class Move:
         """Raise AdoptError with the words of the node if systemd had to start it again and again."""
         service = self.adoption.service
         if int(systemd.show(service, ["NRestarts"], run=self.run).get("NRestarts") or 0) >= _MOST_RESTARTS:
-            raise AdoptError(f"The node ends in {service}: {systemd.words_at_end(service, run=self.run)}")
+            raise AdoptError(f"The node keeps exiting in {service}: {systemd.words_at_end(service, run=self.run)}")
 
     def _await_next(self, node: NodeClient, patience: float, check: Callable[[], None] = lambda: None) -> float:
         """Wait until a node has made a block after the stop, and return for how many seconds there was none.
@@ -378,7 +378,7 @@ class Move:
                     check()
                 return 0
             if height < least:
-                raise AdoptError(f"Expected block {least} in the store, found one that ends with block {height}")
+                raise AdoptError(f"The block store ends at block {height}, but should contain block {least}")
             first.append(height)
             return height
 
@@ -390,10 +390,10 @@ class Move:
             clock=self.clock,
         )
         if not result.ok:
-            raise AdoptError(f"Expected a new block within {patience:g} s, found height {result.last}")
+            raise AdoptError(f"No new block was produced within {patience:g} s (height: {result.last})")
         if before is None:
             return 0.0
         if node.hash_of(before.height) != before.hash:
-            raise AdoptError(f"Expected block {before.height} with hash {before.hash} in the store, found another one")
+            raise AdoptError(f"Block {before.height} in the block store no longer has the hash {before.hash}")
         times = [node.block(height)["time_ns"] for height in range(before.height, result.last + 1)]
         return float(round(max(later - earlier for earlier, later in zip(times, times[1:])) / 1e9, 3))

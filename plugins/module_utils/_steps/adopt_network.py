@@ -43,7 +43,7 @@ def read_network(pid: int, container: Container, *, run: Runner, proc: str = "/p
     containers = running_containers(run, container.engine)
     node_container = next((entry for entry in containers if entry["Id"] == container.id), None)
     if node_container is None:
-        raise AdoptError(f"Expected container {container.name} to run, found that it has ended; run again")
+        raise AdoptError(f"Container {container.name} is no longer running. Run the playbook again")
     networks = networks_of(node_container)
     return {
         "listeners": [{"port": port, "is_loopback": is_loopback} for port, is_loopback in sorted(listeners.items())],

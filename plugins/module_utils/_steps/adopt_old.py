@@ -146,7 +146,7 @@ def end(old: OldProcess, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
 
 def _await_end(process: ProcessId, old: OldProcess, limit: float, clock: Clock) -> None:
     if not wait_until(lambda: not is_running(process), bool, timeout=limit, interval=_POLL_S, clock=clock).ok:
-        raise AdoptError(f"Expected {old.name} to end within {limit:g} s, found that process {process.pid} still runs")
+        raise AdoptError(f"{old.name} did not stop within {limit:g} s: process {process.pid} is still running")
 
 
 def await_ports(old: OldProcess, *, clock: Clock = SYSTEM_CLOCK) -> None:
@@ -177,7 +177,7 @@ def network(old: OldProcess, *, run: Runner) -> Iterator[None]:
     reply = _engine(old, ["inspect", "--type=container", "--format={{.State.Pid}}", old.container_now], run)
     pid = int(reply.stdout.strip() or 0)
     if not pid:
-        raise AdoptError(f"Expected {old.name} to run, found that it has ended")
+        raise AdoptError(f"{old.name} is no longer running")
     with systemd.network_of(pid):
         yield
 
@@ -203,10 +203,10 @@ def restartable(old: OldProcess, home: str, *, run: Runner, away: str = "", heir
         if any(f"{home}/".startswith(f"{source}/") for source in sources):
             return dataclasses.replace(old, container=str(container["Id"]))
     raise AdoptError(
-        f"Expected {old.name} with {home} mounted, found none; create it again without starting it, for example with "
-        "docker compose --profile moved up --no-start (plus the project's --file options), and repeat the undo. If "
-        f"that fails at {home}, replace the link there by an empty directory first, and do not start the container: "
-        "it would begin a new chain"
+        f"Cannot find {old.name} with {home} mounted. Recreate it without starting it, for example with docker "
+        "compose --profile moved up --no-start (plus the project's --file options), and repeat the undo. If that "
+        f"fails at {home}, first replace the link there with an empty directory. Do not start the container: it would "
+        "begin a new chain"
     )
 
 
@@ -221,9 +221,9 @@ def restartable_beside(old: OldProcess, client: OldProcess, *, run: Runner) -> O
         if container["HostConfig"].get("NetworkMode") == f"container:{client.container}":
             return dataclasses.replace(old, container=str(container["Id"]))
     raise AdoptError(
-        f"Expected {old.name} in the network of {client.name}, found none; create both again without starting them, "
-        "with docker compose --profile moved up --no-start --force-recreate (plus the project's --file options), and "
-        "repeat the undo"
+        f"Cannot find {old.name} in the network of {client.name}. Recreate both without starting them, with docker "
+        "compose --profile moved up --no-start --force-recreate (plus the project's --file options), and repeat the "
+        "undo"
     )
 
 
@@ -244,8 +244,8 @@ def _refuse_unreachable(old: OldProcess, home: str, away: str) -> None:
     missing += as_account(account, lambda: [path for path in outside if not os.access(path, os.X_OK)])
     if missing:
         raise AdoptError(
-            f"Expected that {named(account)} can use {missing[0]}, which the old process needs to start again, found "
-            "that it cannot; allow it with chmod, or start the node with other paths"
+            f"The old process could not be restarted, because {named(account)} cannot access {missing[0]}. Grant "
+            "access with chmod, or start the node with other paths"
         )
 
 

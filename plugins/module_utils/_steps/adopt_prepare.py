@@ -138,7 +138,7 @@ def _signer_files(origin: Origin, plan: Plan, run: Runner) -> dict[str, bytes]:
     for name, path in (("signer.json", plan.signer_file), ("passphrase", plan.passphrase_file)):
         content = old_file(origin, path, run=run)
         if content is None:
-            raise AdoptError(f"Expected the signer's {name} at {path}, found none")
+            raise AdoptError(f"The signer's {name} is missing at {path}")
         contents[name] = content
     return contents
 
@@ -171,13 +171,14 @@ def _prove_blocks(old: OldProcess, interval: float, run: Runner, clock: Clock = 
                 age = 0 if later.ok else limit
     except RpcError as exc:
         raise AdoptError(
-            f"Expected the RPC of the running node at {old.rpc_address}, found: {exc}. Set rpc.address to an IP "
-            "address and a port, start the node again, and repeat the command"
+            f"Cannot query the RPC of the running node at {old.rpc_address}: {exc}. Set rpc.address to an IP address "
+            "and a port, restart the node, and run the playbook again"
         ) from exc
     if age >= limit:
         raise AdoptError(
-            f"Expected a chain that makes blocks, found none after block {height} for {age:.0f} s. Look at the node's "
-            "log for what it waits for, such as its execution client or DA, and run again once blocks come"
+            f"Block production has stopped: there has been no block after {height} for {age:.0f} s. Check the node's "
+            "log for what it is waiting for, such as its execution client or DA, and run the playbook again once it "
+            "produces blocks"
         )
 
 
@@ -187,8 +188,8 @@ def _prove_targets(plan: Plan) -> None:
         # An address elsewhere that does not answer now did not answer the container either.
         if reply["state"] == "unreachable" or (reply["state"] != "open" and reply["address"] == "127.0.0.1"):
             raise AdoptError(
-                f"Expected a program at {reply['address']}:{reply['port']}, which the node uses, found: "
-                f"{reply['reason']}. Let it listen there, or write the name into /etc/hosts, and run again"
+                f"Cannot connect to {reply['address']}:{reply['port']}, which the node uses: {reply['reason']}. Make "
+                "that service listen there, or add its name to /etc/hosts, and run the playbook again"
             )
 
 
@@ -212,16 +213,16 @@ def _prove_owners(plan: Plan, old: OldProcess) -> None:
     weakness = trust.exposure(store, None, content=False) if is_outside else None
     if weakness:
         raise AdoptError(
-            f"Expected that only root can put another directory in the place of the store {store}, which stays there, "
-            f"found that {weakness.reason}; {weakness.remedy}"
+            f"The block store {store} stays in place, but an account other than root could replace it: "
+            f"{weakness.reason}. To fix it: {weakness.remedy}"
         )
     for path in (plan.home_before, *([store] if is_outside else [])):
         owner = os.lstat(path).st_uid
         if old.uid not in (0, owner):
             raise AdoptError(
-                f"Expected {path} to belong to the node's account, {trust.user_name(old.uid)}, found that it is "
-                f"{trust.user_name(owner)}'s; give all of it to the node's account with chown -R: the node can go on"
+                f"{path} is owned by {trust.user_name(owner)}, but the node runs as {trust.user_name(old.uid)}. "
+                "Change the owner to the node's account with chown -R; the node can keep running"
             )
         trouble = tree.unsuitable_entry(path)
         if trouble:
-            raise AdoptError(f"Expected files and directories of a node in {path}, found {trouble}")
+            raise AdoptError(f"{path} cannot be adopted, because it contains {trouble}")

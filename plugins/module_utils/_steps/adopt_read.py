@@ -103,7 +103,7 @@ def old_file(origin: Origin, path: str, *, run: Runner = _run) -> bytes | None:
             content = archive.extractfile(member) if member and member.isreg() else None
             return content.read() if content else None
     except tarfile.TarError as exc:
-        raise AdoptError(f"Expected a text file at {path} in container {origin.container.name}, found none") from exc
+        raise AdoptError(f"Cannot read {path} in container {origin.container.name} as a text file") from exc
 
 
 def rights_of(pid: int) -> Account:
@@ -111,7 +111,7 @@ def rights_of(pid: int) -> Account:
     status = (read_bytes(f"/proc/{pid}/status") or b"").decode("utf-8", "replace")
     fields = dict(line.partition(":")[::2] for line in status.splitlines())
     if "Uid" not in fields:
-        raise AdoptError(f"Expected the node's process {pid}, found that it has ended; run again")
+        raise AdoptError(f"The node's process {pid} has exited. Run the playbook again")
     uid, gid = int(fields["Uid"].split()[0]), int(fields["Gid"].split()[0])
     return Account(uid, gid, tuple(map(int, fields["Groups"].split())))
 

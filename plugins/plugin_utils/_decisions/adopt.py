@@ -51,7 +51,7 @@ _FILE_FLAGS = (flags.PASSPHRASE_FLAG, "signer.signer_path")
 _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 _SECRET_VARIABLE = "EVNODE_SECRET"
-_MIGRATE = "run the same command without --tags adopt to migrate"
+_MIGRATE = "run the playbook again without --tags adopt to migrate"
 
 
 class AdoptionRefusedError(HaError):
@@ -87,15 +87,35 @@ def target(unit: str, overrides: Mapping[str, object], health_timeout: float) ->
     return Target(unit, str(overrides.get("user") or unit), os.path.normpath(home), health_timeout)
 
 
+class _Step(t.NamedTuple):
+    """A step that was reworded. The fingerprint covers the released wording, so that approved plans stay valid."""
+
+    text: str
+    fingerprinted: str
+
+
+def _texts(steps: Sequence[str | _Step]) -> list[str]:
+    return [step.text if isinstance(step, _Step) else step for step in steps]
+
+
+def _fingerprinted(steps: Sequence[str | _Step]) -> list[str]:
+    return [step.fingerprinted if isinstance(step, _Step) else step for step in steps]
+
+
 def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
     """Return how to reach ``state``. Raises AdoptionRefusedError with the reason and a remedy."""
     adoption = facts["adoption"] or {"phase": "", "old": "", "before": "", "after": ""}
     unit, phase, old = f"{target.unit}.service", adoption["phase"], adoption["old"]
     if phase in ("adopting", "returning"):
-        return Plan([f"Finish the move that run {adoption['run']} has begun."], f"{unit} is on the move.", "", phase)
+        return Plan(
+            [f"Finish the move that run {adoption['run']} started."],
+            f"A move into or out of {unit} is unfinished.",
+            "",
+            phase,
+        )
     if state == "returned":
         if phase != "adopted":
-            return Plan([], f"{unit} has not been given a sequencer by --tags adopt, so there is nothing to undo.")
+            return Plan([], f"{unit} was not created by --tags adopt, so there is nothing to undo.")
         steps = [
             f"Stop {unit} right after a block, and remove it.",
             f"Move {adoption['after']} back to {adoption['before']} by a rename, with every block in it.",
@@ -103,14 +123,15 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
         ]
         return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps))
     if facts["service"].get("ActiveState") == "active":
-        sentence = f"{unit} runs the sequencer. To migrate, run the same command without --tags adopt."
+        sentence = f"{unit} runs the sequencer. To migrate, run the playbook again without --tags adopt."
         if facts["adoption"] and facts["adoption"].get("trouble"):
             sentence += f" 'docker compose up' does not work yet: {facts['adoption']['trouble']}."
             return Plan([], sentence, compose=facts["adoption"]["compose"])
         return Plan([], sentence)
     if phase == "adopted":
         raise AdoptionRefusedError(
-            f"{unit} has the sequencer's home and does not run. Start it, and read its log if it ends again."
+            f"The sequencer was moved into {unit}, but that unit is not running. Start it, and check its log if it "
+            "exits again."
         )
     return _plan_move(facts, target)
 
@@ -154,13 +175,19 @@ def _forwards(command: _Command) -> dict[str, str]:
 
 def outcome(result: MoveEnd, unit: str) -> str:
     """Return how a move has ended, in a sentence."""
-    pause = f" No block was made for {result['pause_s']:.1f} s." if result["pause_s"] else ""
+    pause = f" Downtime: {result['pause_s']:.1f} s." if result["pause_s"] else ""
     if result["phase"] == "adopted" and result["reason"]:
-        return f"{unit}.service has the sequencer, because {result['old']} cannot take it back: {result['reason']}."
+        return (
+            f"The sequencer stays in {unit}.service, because the rollback to {result['old']} failed: "
+            f"{result['reason']}."
+        )
     if result["phase"] == "adopted":
         return f"{unit}.service runs the sequencer now.{pause}"
     if result["pause_s"] is None:
-        return f"The home of {result['old']} is back at its old path, and it makes no block: {result['reason']}."
+        return (
+            f"The home of {result['old']} is back at its old path, but the node is not producing blocks: "
+            f"{result['reason']}."
+        )
     reason = f" {unit}.service did not take over: {result['reason']}." if result["reason"] else ""
     return f"The sequencer runs as before, in {result['old']}.{reason}{pause}"
 
@@ -198,9 +225,13 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     changed = _compose_override(facts, client, staying)
     compose = [changed.sentence(), *changed.lines] if changed else []
     forwards = _forwards(command) if staying else {}
-    steps = [
-        f"While the chain goes on: create the account {target.user}, install the running program as "
-        f"{command.program} and the unit {target.unit}.service, and prove that program and key work there.",
+    steps: list[str | _Step] = [
+        _Step(
+            f"Create the account {target.user}, install the running binary as {command.program} with the unit "
+            f"{target.unit}.service, and check that the binary and the signing key work there (no downtime).",
+            f"While the chain goes on: create the account {target.user}, install the running program as "
+            f"{command.program} and the unit {target.unit}.service, and prove that program and key work there.",
+        ),
         *(f"Copy {source}, which the node reads, to {path}." for source, path in command.files.items()),
         *(_client_steps(client) if client else []),
         *(command.network.steps() if command.network else []),
@@ -208,7 +239,10 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
         f"Move {origin['home_on_host']} to {target.home} by a rename, and start {target.unit}.service.",
         *([f"Leave the store in {command.store}, and give it to {target.user}."] if command.stays else []),
         *filter(None, [command.client_stays]),
-        f"If it makes no block, everything goes back, and {old} runs again with the same store.",
+        _Step(
+            f"If the unit produces no block, roll back and restart {old} with the same block store.",
+            f"If it makes no block, everything goes back, and {old} runs again with the same store.",
+        ),
         *([f"Let containers that stay reach them at {', '.join(forwards)}."] if forwards else []),
         *compose,
     ]
@@ -239,20 +273,29 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     }
     programs = client.programs if client else ()
     unit_texts = {target.unit: unit_text, **{program.unit: program.unit_text for program in programs}}
-    fingerprint = _fingerprint([steps, unit_texts])
-    more = ", and as long as the execution client needs to stop and start" if client else ""
-    steps.append(f"Expected pause: about {block_time + 1:.0f} s{more}.")
+    fingerprint = _fingerprint([_fingerprinted(steps), unit_texts])
+    more = ", plus the time that the execution client needs to stop and start" if client else ""
+    steps.append(f"Expected downtime: about {block_time + 1:.0f} s{more}.")
     secrets = {**secret_variables, **{name: text for program in programs for name, text in program.variables.items()}}
     sentence = f"The sequencer runs in {old}."
-    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
+    return Plan(_texts(steps), sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
 
 
-def _client_steps(client: Client) -> list[str]:
+def _client_steps(client: Client) -> list[str | _Step]:
     """Return what happens to an execution client that moves, too."""
     data = f"{client.home_before} to {client.home} by a rename" if client.home != client.home_before else ""
+    swap = (
+        f"stop container {client.name} with SIGTERM, "
+        + (f"move its data from {data}" if data else f"leave its data in {client.home}")
+        + f", start {client.unit}.service, and wait until it"
+    )
     return [
-        f"While the chain goes on: install the running execution client as {client.program}, with the unit "
-        f"{client.unit}.service.",
+        _Step(
+            f"Install the running execution client as {client.program} with the unit {client.unit}.service "
+            "(no downtime).",
+            f"While the chain goes on: install the running execution client as {client.program}, with the unit "
+            f"{client.unit}.service.",
+        ),
         *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
         *([f"Let it listen at {', '.join(client.listeners)}."] if client.listeners else []),
         *(f"Have the execution client write to {new} instead of {old}." for old, new in client.outputs.items()),
@@ -261,10 +304,14 @@ def _client_steps(client: Client) -> list[str]:
             "files of its image."
             for helper in client.helpers
         ),
-        *(f"Between stop and start of the node: end container {helper.name}." for helper in client.helpers),
-        f"Between stop and start of the node: stop container {client.name} with SIGTERM, "
-        + (f"move its data from {data}" if data else f"leave its data in {client.home}")
-        + f", start {client.unit}.service, and wait until it answers.",
+        *(
+            _Step(
+                f"While the node is stopped: stop container {helper.name}.",
+                f"Between stop and start of the node: end container {helper.name}.",
+            )
+            for helper in client.helpers
+        ),
+        _Step(f"While the node is stopped: {swap} responds.", f"Between stop and start of the node: {swap} answers."),
     ]
 
 
@@ -276,8 +323,12 @@ def _refuse_unclear(facts: AdoptFacts, target: Target) -> None:
     if facts["nodes"]:
         nodes = "; ".join(f"process {node['pid']} ({node['program']}, {node['runs_as']})" for node in facts["nodes"])
     raise AdoptionRefusedError(
-        f"Expected one running node that makes blocks on the host in evnode_sequencer, found {nodes}. "
-        + ("Stop those that are not the chain's." if facts["nodes"] else "Start the chain as before, and run again.")
+        f"Exactly one block-producing node must run on the host in evnode_sequencer, but found {nodes}. "
+        + (
+            "Stop those that do not belong to this chain."
+            if facts["nodes"]
+            else "Start the sequencer as usual, and run the playbook again."
+        )
         + " Nothing was changed."
     )
 
@@ -287,30 +338,34 @@ def _refusals(facts: AdoptFacts, target: Target) -> Iterator[str]:
     container, kind, manager = origin["container"], origin["kind"], origin["manager"]
     # A process from a terminal continues in a unit of that name when the move was undone.
     if kind == _origin.UNIT and origin["unit"] != f"evnode-before-{target.unit}.service":
-        yield f"The sequencer runs in {origin['unit']} already. Set evnode_service to that unit, and {_MIGRATE}."
+        yield f"The sequencer already runs in {origin['unit']}. Set evnode_service to that unit, and {_MIGRATE}."
     if kind in (_origin.SUPERVISOR, _origin.USER_UNIT):
         yield (
-            f"{manager or origin['unit']} starts the sequencer again whenever it ends. Take the sequencer out of its "
-            "configuration, start the same command in a terminal or tmux, and run again."
+            f"{manager or origin['unit']} restarts the sequencer whenever it exits. Remove the sequencer from its "
+            "configuration, start the same command in a terminal or tmux, and run the playbook again."
         )
     if service.get("LoadState") != "not-found" and not facts["adoption"]:
         yield (
-            f"{target.unit}.service exists and does not run the sequencer. Remove it, or set evnode_service to the "
-            "name that the new unit shall have."
+            f"{target.unit}.service already exists and does not run the sequencer. Remove it, or set evnode_service "
+            "to another name for the new unit."
         )
     if container:
         yield from _container_refusals(facts, container)
     if not origin["home"]:
-        yield "The node's home was not found: neither --home nor the variable HOME names it. Start it with --home."
+        yield (
+            "The node's home was not found: neither --home nor the environment variable HOME is set. Start the node "
+            "with --home."
+        )
     elif not origin["home_on_host"]:
         if flags.parse(origin["process"]["arguments"][1:]).home is None:
             yield (
-                f"The node's home was not found: its command line has no --home, and {origin['home']} is in no volume "
-                f"of container {container['name']}. Recreate the container with --home and the path of the volume."
+                f"The node's home was not found: its command line has no --home, and {origin['home']} is not in a "
+                f"volume of container {container['name']}. Recreate the container with --home set to the path of the "
+                "volume."
             )
         yield (
-            f"The node's home {origin['home']} lies in the container itself, and not in a volume. Recreate the "
-            "container with a volume for it."
+            f"The node's home {origin['home']} is in the container's own file system instead of a volume. Recreate "
+            "the container with a volume for it."
         )
 
 
@@ -323,11 +378,11 @@ def _unwritable(origin: Origin) -> Iterator[str]:
         name = printable(word.partition("=")[0])[:80]
         if _CONTROL_CHARACTER.search(word):
             yield (
-                f"The node's program or argument {name} holds a line break or another control character, which no unit "
-                "may have. Find out who chose it, and start the node without it."
+                f"The node's binary path or argument {name} contains a line break or another control character, which "
+                "is not allowed in a unit. Find out where it came from, and start the node without it."
             )
         if "\ufffd" in word:
-            yield f"The node's program or argument {name} is not written in UTF-8. Start the node without it."
+            yield f"The node's binary path or argument {name} is not valid UTF-8. Start the node without it."
 
 
 def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str]:
@@ -335,15 +390,15 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
     if container["engine"] not in ("docker", "podman") or container["engine_user"]:
         engine = " of ".join(filter(None, (container["engine"], container["engine_user"])))
         yield (
-            f"The sequencer runs in container {name} of {engine}, and only those of the system's Docker or Podman can "
-            "be moved. Write the unit by hand: docs/verdicts.md, section 'no-unit', has the steps."
+            f"The sequencer runs in container {name} of {engine}, but only containers of the system-wide Docker or "
+            "Podman can be adopted. Write the unit manually: see docs/reference/checks.md#no-unit."
         )
     elif container["unread"]:
-        yield f"{container['engine']} does not describe container {name}: {container['unread']}."
+        yield f"{container['engine']} cannot inspect container {name}: {container['unread']}."
     if container["removed_at_exit"] and not facts.get("generated"):
         yield (
-            f"Container {name} was started with --rm: once stopped it is gone, and there would be no way back. Start "
-            "it without that option."
+            f"Container {name} was started with --rm, so stopping it would delete it and make a rollback impossible. "
+            "Start it without that option."
         )
     if container["network_mode"].startswith("container:"):
         yield (
@@ -352,12 +407,12 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
         )
     if container["started_by_unit"] and not facts.get("generated"):
         yield (
-            f"{container['started_by_unit']} starts container {name}, and would do so again. Start the container "
-            "without that unit first."
+            f"{container['started_by_unit']} manages container {name} and would start it again after the move. Start "
+            "the container without that unit first."
         )
     inner = [mount["destination"] for mount in container["mounts"] if mount["destination"].startswith(f"{home}/")]
     if inner:
-        yield f"{', '.join(inner)} in the node's home {home} are mounts of their own. Put all of it into one volume."
+        yield f"The node's home {home} contains separate mounts: {', '.join(inner)}. Put the whole home into one volume."
     if facts["neighbours"]:
         yield f"The node's volume is also used by {', '.join(facts['neighbours'])}. Stop that first."
 
@@ -400,13 +455,13 @@ class _Command:
     def _refuse_unfit(self) -> None:
         problem = ""
         if not _effective.is_on(self.settings, "node.aggregator"):
-            problem = "The node only follows the chain. Put the host whose node makes the blocks into evnode_sequencer."
-        elif _effective.is_on(self.settings, "raft.enable"):
-            problem = "The node is a member of a Raft cluster, and only a single sequencer can be moved."
-        elif self.settings["signer.signer_type"].value != "file" or flags.PASSPHRASE_FLAG not in self.line.flags:
             problem = (
-                "Only a sequencer whose key is in a file, with a passphrase file, can be moved. Write a unit by hand."
+                "This node is a full node and does not produce blocks. Set evnode_sequencer to the host that does."
             )
+        elif _effective.is_on(self.settings, "raft.enable"):
+            problem = "The node is a member of a Raft cluster. Only a single sequencer can be adopted."
+        elif self.settings["signer.signer_type"].value != "file" or flags.PASSPHRASE_FLAG not in self.line.flags:
+            problem = "Only a sequencer with a key file and a passphrase file can be adopted. Write the unit manually."
         if problem:
             raise AdoptionRefusedError(f"{problem} Nothing was changed.")
 
@@ -421,8 +476,8 @@ class _Command:
             return os.path.relpath(path, home)
         if self._origin["container"]:
             raise AdoptionRefusedError(
-                f"The node's store {path} lies outside of its home {home}, and only the home of a container can be "
-                "moved. Nothing was changed."
+                f"The node's block store {path} is outside its home {home}, and only the home can be moved out of a "
+                "container. Nothing was changed."
             )
         return path
 
@@ -437,8 +492,8 @@ class _Command:
         new = self._new_value(value)
         if self._origin["container"] and _PATH.match(value) and new == value:
             raise AdoptionRefusedError(
-                f"The node's command line names {value}, which exists in its container only. Put that file into the "
-                f"node's home {self._origin['home']}, and recreate the container. Nothing was changed."
+                f"The node's command line refers to {value}, which exists only in its container. Put that file into "
+                f"the node's home {self._origin['home']}, and recreate the container. Nothing was changed."
             )
         return new
 
@@ -486,8 +541,8 @@ class _Command:
         moved = self._moved(self._absolute(value))
         if moved is None:
             raise AdoptionRefusedError(
-                f"The signing key in {self._absolute(value)} lies outside of the node's home {self._origin['home']}, "
-                "and only the home can be moved. Nothing was changed."
+                f"The signing key in {self._absolute(value)} is outside the node's home {self._origin['home']}, and "
+                "only the home can be moved. Nothing was changed."
             )
         return moved
 
@@ -512,18 +567,19 @@ def _before_the_node(command: _Command) -> list[str]:
     return [*(["docker.service"] if command.uses_docker else []), *client]
 
 
-def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tuple[Client | None, str]:
+def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tuple[Client | None, _Step | None]:
     """Return the unit that the execution client gets, if it runs in a container, or why it stays there."""
     client = facts.get("client")
     if not client:
-        return None, ""
+        return None, None
     rpc_port = urlsplit(flags.execution_url(application) or "").port or 0
     try:
-        return planned_client(client, target.unit, rpc_port), ""
+        return planned_client(client, target.unit, rpc_port), None
     except ClientStaysError as exc:
-        return None, (
-            f"Leave the execution client in container {client['name']}: {exc.message}. New machines then need one that "
-            "you install yourself: docs/clients.md."
+        stays = f"Leave the execution client in container {client['name']}: {exc.message}."
+        return None, _Step(
+            f"{stays} You then have to install an execution client on each new host: see docs/migrate/evm.md.",
+            f"{stays} New machines then need one that you install yourself: docs/clients.md.",
         )
 
 

@@ -104,7 +104,7 @@ class Network:
         published = _published(container["published_ports"], port)
         if published is None or published.changes:
             service = container["service"] or container["name"]
-            reason = "published at another port after each start" if published else "not published"
+            reason = "published on a different port with each start" if published else "not published"
             self._add_line(service, port, f"{host}:{port} ({reason})", "127.0.0.1:")
             return None
         return self._target(
@@ -156,11 +156,11 @@ class Network:
             address = "127.0.0.1"
         reason = ""
         if changes:
-            reason = "another one after each start"
+            reason = "changes with each start"
         elif host_port < _FIRST_PORT:
-            reason = "for root only"
+            reason = "privileged"
         elif host_port in self._facts["host_ports"]:
-            reason = "in use there"
+            reason = "already in use"
         if reason:
             service = self._container["compose_service"] or self._container["name"]
             self._add_line(service, port, f"port {host_port} ({reason})", "" if is_public else "127.0.0.1:")
@@ -201,14 +201,14 @@ class Network:
         name, files = self._container["name"], ", ".join(self._container["compose_files"])
         if self._facts["swarm_service"]:
             yield (
-                f"Docker Swarm starts container {name} again for its service {self._facts['swarm_service']}. Start the "
-                "sequencer with Docker Compose or docker run instead."
+                f"Docker Swarm would restart container {name} for its service {self._facts['swarm_service']}. Start "
+                "the sequencer with Docker Compose or docker run instead."
             )
         if self._facts["neighbour_ports"]:
             ports = ", ".join(map(str, self._facts["neighbour_ports"]))
             yield (
-                f"Another program in container {name} listens at port {ports}, and would end with the container. Start "
-                "it in a container of its own."
+                f"Another process in container {name} listens on port {ports} and would stop with the container. Run "
+                "it in a separate container."
             )
         if self._publish:
             reasons = ", ".join(reason for reason, _line in self._publish.values())
