@@ -36,7 +36,7 @@ ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
 MEMBERS = 3
 _CALM_S = 2.0
 """For how long all members are at the same block before a leader is killed."""
-_ACTED = "This member leads at"
+_ACTED = "This member is the leader at height"
 """What a guard says when the member that it guards lacks a block."""
 
 

@@ -80,7 +80,7 @@ def test_canaries_tell_of_root_that_trusts_the_account(lab: Settings, taken: lis
 
 def test_a_store_with_more_than_the_chain_in_it_is_refused(refused: Outcome) -> None:
     assert refused.code != 0
-    assert "Expected files and directories of the chain" in refused.text, refused.tail()
+    assert "not a regular file or directory of the chain data" in refused.text, refused.tail()
 
 
 def test_a_migration_beside_a_taken_over_account(lab: Settings, migrated: Outcome) -> None:

@@ -78,7 +78,7 @@ def test_a_line_for_root_is_refused_in_a_sentence(taken: Taken) -> None:
     chain.wait_for_blocks(taken.lab, taken.host, above=1)
     outcome = taken.run("line", "--tags", "adopt")
     assert outcome.code != 0
-    assert "holds a line break or another control character" in outcome.text, outcome.tail()
+    assert "contains a line break or another control character" in outcome.text, outcome.tail()
     assert not taken.is_in_unit()
     taken.act("start_as_before")
     chain.wait_for_blocks(taken.lab, taken.host, above=1)
@@ -92,7 +92,7 @@ def test_what_is_not_the_nodes_is_refused_while_the_chain_goes_on(taken: Taken, 
     for arguments in (["--check"], []):
         outcome = taken.run(kind, "--tags", "adopt", *arguments)
         assert outcome.code != 0
-        assert f"found {name}" in outcome.text, outcome.tail()
+        assert f"it contains {name}" in outcome.text, outcome.tail()
     assert not taken.is_in_unit()
     taken.act(f"take_out_{kind}")
 

@@ -133,7 +133,7 @@ def test_a_program_that_does_not_start_reaches_one_member_only(
     arguments = ("-e", f"evnode_program={broken}", "-e", "evnode_health_timeout=15")
     outcome = controller.run("broken", "--tags", "restart", *arguments)
     assert outcome.code != 0
-    assert "It runs with its old program again" in outcome.text, outcome.tail()
+    assert "It was rolled back to its previous binary" in outcome.text, outcome.tail()
     assert [found.split()[0] for found in programs(lab)] == [found.split()[0] for found in before]
     assert history.cluster_problems(lab, *start) == []
 

@@ -57,7 +57,7 @@ HELP = {
     "client_height": "Height of the execution client's latest block.",
     "fork_height": "Latest height at which this member's block is not the parent of the next block, 0 if none.",
     "guard_seconds": "Unix time at which this member's guard last read the Raft log.",
-    "unguarded_height": "Latest height at which this member was the leader and may have been missing a block, 0 if none.",
+    "unguarded_height": "Latest height at which this member led and may have been missing a block, 0 if none.",
     "checkpoint": f"First 48 bits of the hash of the latest block whose height is a multiple of {_CHECKPOINT}.",
 }
 

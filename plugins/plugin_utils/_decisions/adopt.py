@@ -412,7 +412,7 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
         )
     inner = [mount["destination"] for mount in container["mounts"] if mount["destination"].startswith(f"{home}/")]
     if inner:
-        yield f"The node's home {home} contains separate mounts: {', '.join(inner)}. Put the whole home into one volume."
+        yield f"The node's home {home} contains separate mounts: {', '.join(inner)}. Use a single volume for it."
     if facts["neighbours"]:
         yield f"The node's volume is also used by {', '.join(facts['neighbours'])}. Stop that first."
 

@@ -56,10 +56,10 @@ def test_a_directory_that_was_made_in_the_old_place_is_kept_beside_the_home(home
 def test_another_directory_at_the_path_of_the_home_stays_there(home: Home) -> None:
     os.rename(home.before, f"{home.before}.away")
     os.mkdir(home.before)
-    with pytest.raises(AdoptError, match="found another directory"):
+    with pytest.raises(AdoptError, match="the directory was replaced"):
         adopt_home.take(home)
     assert os.path.isdir(home.before)
-    with pytest.raises(AdoptError, match="found it in neither place"):
+    with pytest.raises(AdoptError, match=r"home is neither at .* nor at"):
         adopt_home.place(home)
 
 
@@ -83,7 +83,7 @@ def test_something_in_the_new_place_is_not_replaced(home: Home) -> None:
     os.mkdir(home.after)
     assert adopt_home.obstacle(home.before, home.after) == ""
     Path(home.after, "file").touch()
-    assert f"there is something at {home.after}" in adopt_home.obstacle(home.before, home.after)
+    assert f"{home.after} already exists" in adopt_home.obstacle(home.before, home.after)
 
 
 @needs_root
@@ -94,7 +94,7 @@ def test_the_same_number_on_another_device_is_another_directory(home: Home, tmp_
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100k", "tmpfs", other], check=True)
     try:
         home = dataclasses.replace(home, before=str(other), inode=other.stat().st_ino)
-        with pytest.raises(AdoptError, match="found it in neither place"):
+        with pytest.raises(AdoptError, match=r"home is neither at .* nor at"):
             adopt_home.place(home)
     finally:
         subprocess.run(["umount", other], check=True)

@@ -110,7 +110,7 @@ def test_a_program_beside_the_client_has_to_be_in_its_network(commands: Commands
     client = dataclasses.replace(old, container="beef", name="container reth")
     described: dict[str, t.Any] = {"Id": "f00d", "HostConfig": {"NetworkMode": "default"}}
     commands.answer(["docker", "inspect"], json.dumps([described]))
-    with pytest.raises(AdoptError, match="container shim in the network of container reth, found none; create both"):
+    with pytest.raises(AdoptError, match=r"find container shim in the network of container reth. Recreate both"):
         adopt_old.restartable_beside(old, client, run=commands)
     described["HostConfig"] = {"NetworkMode": "container:beef"}
     commands.answer(["docker", "inspect"], json.dumps([described]))
@@ -210,7 +210,7 @@ def test_a_process_of_root_does_not_get_a_home_that_another_account_had(
     (public_dir / "user").chmod(0o700)
     adoption = terminal(uid=0).adoption
     assert adoption.phase == ADOPTED
-    assert f"Expected that user {CHAIN_USER} can use {public_dir / 'user'}" in adoption.reason
+    assert f"user {CHAIN_USER} cannot access {public_dir / 'user'}" in adoption.reason
     (public_dir / "user").chmod(0o755)
     move = terminal(uid=0)
     assert move.adoption.phase == RETURNED

@@ -88,7 +88,7 @@ def prepare(plan: adopt_prepare.Plan, folder: str, commands: Commands) -> None:
 def test_a_refusal_stops_no_node_and_leaves_no_copy_of_a_secret(
     plan: adopt_prepare.Plan, folder: str, commands: Commands
 ) -> None:
-    with pytest.raises(AdoptError, match=r"Expected the RPC of the running node at 127\.0\.0\.1:1,"):
+    with pytest.raises(AdoptError, match=r"Cannot query the RPC of the running node at 127\.0\.0\.1:1:"):
         prepare(dataclasses.replace(plan, old_rpc_address="127.0.0.1:1"), folder, commands)
     # Found after all copies were written.
     with pytest.raises(HaError, match="is not a valid signing key file"):
@@ -123,10 +123,10 @@ def test_a_chain_that_stands_still_is_not_moved(
 ) -> None:
     """It would make no block in the unit either, and go back after a long wait."""
     _origin, old = adopt_prepare.check(plan, folder, run=commands)
-    with pytest.raises(AdoptError, match="Expected a chain that makes blocks"):
+    with pytest.raises(AdoptError, match="Block production has stopped"):
         adopt_prepare._prove_blocks(old, 1, commands, fake_clock)
     monkeypatch.setattr(adopt_prepare, "time", time)
-    with pytest.raises(AdoptError, match="Expected a chain that makes blocks"):
+    with pytest.raises(AdoptError, match="Block production has stopped"):
         prepare(plan, folder, commands)
 
 
@@ -137,7 +137,7 @@ def test_no_file_is_replaced_or_removed(
     """The command line of the old process chooses names, and an operator those of units."""
     (public_dir / path).parent.mkdir(parents=True, exist_ok=True)
     (public_dir / path).write_text("the only copy")
-    with pytest.raises(AdoptError, match=f"Expected nothing at {public_dir / path}"):
+    with pytest.raises(AdoptError, match=f"{public_dir / path} already exists"):
         prepare(plan, folder, commands)
     assert (public_dir / path).read_text() == "the only copy"
 
@@ -158,7 +158,7 @@ with claim({folder!r}, {paths!r}):
     assert (public_dir / "files").exists()
     # With a record that was saved since, they belong to the move.
     (Path(folder) / "record.json").write_text(json.dumps(EARLIER_RECORD))
-    with pytest.raises(AdoptError, match="Expected nothing at"):
+    with pytest.raises(AdoptError, match="already exists"):
         adopt_files.refuse_existing(folder, paths)
     (Path(folder) / "record.json").unlink()
     with adopt_files.claim(folder, paths):
@@ -184,7 +184,7 @@ def test_a_variable_that_systemd_would_not_read_is_named(
     plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(adopt_install, "node_variables", lambda _pid: {"MONIKER": os.fsdecode(b"caf\xe9")})
-    with pytest.raises(AdoptError, match="Expected UTF-8 in the variable MONIKER of chain"):
+    with pytest.raises(AdoptError, match="variable MONIKER of chain is not valid UTF-8"):
         prepare(plan, folder, commands)
 
 
@@ -195,7 +195,7 @@ def test_another_process_in_the_store_is_named(
     store = public_dir / "old" / "data" / "1.sst"
     with subprocess.Popen(["tail", "--follow", store], stdout=subprocess.PIPE) as other:
         assert other.stdout and other.stdout.read(1)
-        with pytest.raises(AdoptError, match=f"found process {other.pid},"):
+        with pytest.raises(AdoptError, match=f"also by process {other.pid},"):
             prepare(plan, folder, commands)
         other.kill()
 
@@ -222,7 +222,7 @@ def test_what_the_program_has_started_may_use_its_data(public_dir: Path) -> None
             open(public_dir / "block", encoding="ascii") as block,
             subprocess.Popen(["sleep", "9"], stdin=block) as other,
         ):
-            with pytest.raises(AdoptError, match=f"only the node uses .* found process {other.pid}, which"):
+            with pytest.raises(AdoptError, match=f"only by the node but also by process {other.pid}, possibly"):
                 adopt_install.prove_user(process.pid, str(public_dir), "the node")
             other.kill()
         os.killpg(process.pid, signal.SIGKILL)
@@ -232,7 +232,7 @@ def test_a_program_with_a_hole_of_a_terabyte_is_not_copied(public_dir: Path) -> 
     running = public_dir / "evm"
     running.touch()
     os.truncate(running, 1 << 40)
-    with pytest.raises(AdoptError, match="found that the running one has 1048576 MiB"):
+    with pytest.raises(AdoptError, match="The running binary has 1048576 MiB"):
         adopt_install.refuse_size(str(running), str(public_dir / "copy"))
 
 
@@ -243,7 +243,7 @@ def test_another_program_in_the_place_of_the_units_is_not_replaced(
     shutil.copy("/usr/bin/tail", program)
     adopt_install.refuse_program(dataclasses.replace(plan, program=str(program)), folder)
     program.write_text("another")
-    with pytest.raises(AdoptError, match="found another one"):
+    with pytest.raises(AdoptError, match="A different file already exists"):
         adopt_install.refuse_program(dataclasses.replace(plan, program=str(program)), folder)
 
 
@@ -253,12 +253,10 @@ def test_what_the_old_account_could_not_start_again_is_refused(
     """Its account or its directory would stop the way back."""
     chain = pwd.getpwnam(CHAIN_USER)
     monkeypatch.setattr(adopt_install, "rights_of", lambda _pid: Account(chain.pw_uid, chain.pw_gid))
-    with pytest.raises(AdoptError, match="to belong to the node's account, user daemon, found that it is user root's"):
+    with pytest.raises(AdoptError, match="is owned by user root, but the node runs as user daemon"):
         adopt_prepare.check(plan, folder, run=commands)
     public_dir.chmod(0o700)
-    with pytest.raises(
-        AdoptError, match=f"Expected that user {CHAIN_USER} can use {public_dir}, which the old process"
-    ):
+    with pytest.raises(AdoptError, match=f"restarted, because user {CHAIN_USER} cannot access {public_dir}. Grant"):
         adopt_prepare.check(plan, folder, run=commands)
 
 

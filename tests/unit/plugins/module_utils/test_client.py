@@ -138,7 +138,7 @@ def test_without_a_client_the_pause_is_of_the_node_alone(monkeypatch: pytest.Mon
 
 def test_a_client_that_never_answers_keeps_its_node_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     units = Units(monkeypatch, silent_for=10_000)
-    with pytest.raises(UnitError, match=r"reth\.service runs and does not answer within 120 s: refused"):
+    with pytest.raises(UnitError, match=r"reth\.service is running but did not respond within 120 s: refused"):
         pause.start_client(CLIENT, run=units, clock=units)
 
 
@@ -159,13 +159,13 @@ def test_a_client_that_ends_after_each_start_is_reported_soon(monkeypatch: pytes
             return Result(0, f"NRestarts={7 + units.now // 2:.0f}\n", "")
         return units(argv, timeout=timeout, stdin=stdin)
 
-    with pytest.raises(UnitError, match=r"reth\.service ends after each start: Fatal: .* already in use$"):
+    with pytest.raises(UnitError, match=r"reth\.service exits after each start: Fatal: .* already in use$"):
         pause.start_client(CLIENT, run=run, clock=units)
     assert units.now < 10
 
 
 def test_a_paused_chain_whose_unit_does_not_run_is_no_chain(monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(UnitError, match="found it stopped; start the chain first"):
+    with pytest.raises(UnitError, match=r"is not running. Start it first"):
         pause.pause("chain", 60, run=Units(monkeypatch))
 
 

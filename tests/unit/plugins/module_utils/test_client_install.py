@@ -278,11 +278,11 @@ def test_nothing_is_written_over(machine: Machine) -> None:
     (machine.root / "etc").mkdir()
     (machine.root / "etc" / "jwt.hex").write_text("another")
     before = tree(machine.root)
-    with pytest.raises(client.ClientError, match=r"another program.*db; move"):
+    with pytest.raises(client.ClientError, match=r"a different binary.*db; move"):
         machine.install()
     assert tree(machine.root) == before
     (data / "db").unlink()
-    with pytest.raises(client.ClientError, match=r"jwt\.hex.* found another content"):
+    with pytest.raises(client.ClientError, match=r"jwt\.hex.* found a file with different content"):
         machine.install()
 
 
@@ -308,7 +308,7 @@ def test_the_node_can_use_the_client(machine: Machine, rpc: Rpc) -> None:
     with pytest.raises(client.ClientError, match=r"accept the sequencer's JWT secret, found .* returned HTTP 401"):
         client.prove(machine.source, machine.target)
     rpc.genesis = "0xbb"
-    with pytest.raises(client.ClientError, match=r"Expected the genesis aa of the sequencer .* found bb"):
+    with pytest.raises(client.ClientError, match=r"reports the genesis bb, but the sequencer's .* has aa"):
         client.prove(machine.source, machine.target)
 
 

@@ -138,10 +138,10 @@ def test_the_identity_of_a_client_stays_with_it(folder: Path) -> None:
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        ("--http.addr 203.0.113.7", "found 203.0.113.7; write 127.0.0.1 or 0.0.0.0 there"),
-        ("--bootnodes enode://abcd@10.0.0.1:30303", "found 10.0.0.1; .* or remove the flag"),
-        ("--config ~/geth", "found --config .*/geth, which may belong to this host only"),
-        ("--http", "Expected the file .*/data/geth/jwtsecret"),
+        ("--http.addr 203.0.113.7", "address 203.0.113.7, .* Replace it with 127.0.0.1 or 0.0.0.0"),
+        ("--bootnodes enode://abcd@10.0.0.1:30303", "address 10.0.0.1, .* remove the flag"),
+        ("--config ~/geth", "uses --config .*/geth, which may be specific to this host"),
+        ("--http", "Cannot find .*/data/geth/jwtsecret"),
     ],
 )
 def test_what_belongs_to_this_host_only_is_refused(folder: Path, arguments: str, words: str) -> None:
@@ -151,9 +151,9 @@ def test_what_belongs_to_this_host_only_is_refused(folder: Path, arguments: str,
 
 def test_a_script_and_flags_in_the_environment_are_refused(folder: Path) -> None:
     (folder / "start-geth.sh").write_text("#!/bin/sh\n")
-    with pytest.raises(client_source.SourceError, match=r"found the script .*/start-geth.sh"):
+    with pytest.raises(client_source.SourceError, match=r"runs the script .*/start-geth.sh"):
         read(folder, "--datadir ~/data", "start-geth.sh")
-    with pytest.raises(client_source.SourceError, match=r"found GETH_NAT in its environment"):
+    with pytest.raises(client_source.SourceError, match=r"through its environment: GETH_NAT\."):
         read(folder, "--datadir ~/data --authrpc.jwtsecret ~/jwt.hex", Environment=["GETH_NAT=extip:203.0.113.7"])
 
 
@@ -171,7 +171,9 @@ def test_a_program_that_only_the_process_names_is_refused(folder: Path, chosen: 
     assert (named.program, named.arguments) == (f"{folder}/ev-reth", line.split())
     (process / "exe").unlink()
     (process / "exe").symlink_to(program)
-    with pytest.raises(client_source.SourceError, match="which daemon may have chosen; write the client's command"):
+    with pytest.raises(
+        client_source.SourceError, match=r"daemon may have chosen the binary .* Put the client's command"
+    ):
         read(folder, "", ExecStart=command, User=CHAIN_USER)
 
 
@@ -196,7 +198,9 @@ def listener(folder: Path, name: str, group: str) -> None:
 
 def test_the_unit_is_found_by_the_port_of_the_client(folder: Path) -> None:
     line = "--datadir ~/data --authrpc.jwtsecret ~/jwt.hex"
-    with pytest.raises(client_source.SourceError, match=r"listen at http://b:8551, found none; name the client's unit"):
+    with pytest.raises(
+        client_source.SourceError, match=r"No process .* at http://b:8551\. Set evnode_execution_service"
+    ):
         read(folder, line, named="")
     listener(folder, "geth", "execution.service")
     assert read(folder, line, named="").unit == "execution"
@@ -205,7 +209,9 @@ def test_the_unit_is_found_by_the_port_of_the_client(folder: Path) -> None:
 @pytest.mark.parametrize(("name", "group"), [("geth", f"docker-{'0a' * 32}.scope"), ("docker-proxy", "docker.service")])
 def test_a_client_in_a_container_is_named(folder: Path, name: str, group: str) -> None:
     listener(folder, name, group)
-    with pytest.raises(client_source.SourceError, match="found it in the docker container el-1; start the same prog"):
+    with pytest.raises(
+        client_source.SourceError, match=r"in the docker container el-1 instead .* Start the same binary"
+    ):
         read(folder, "--datadir ~/data", named="")
 
 
@@ -214,7 +220,7 @@ def test_a_client_that_runs_as_root_uses_files_of_root_only(folder: Path) -> Non
     line = "--datadir ~/data --authrpc.jwtsecret ~/jwt.hex"
     assert read(folder, line, User="root").user == "root"
     shutil.chown(folder / "geth", CHAIN_USER)
-    refusal = r"geth belongs to user .*; give the client an account of its own"
+    refusal = r"geth belongs to user .*\. Run the client under a dedicated account"
     with pytest.raises(client_source.SourceError, match=refusal):
         read(folder, line, User="root")
 

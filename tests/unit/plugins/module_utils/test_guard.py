@@ -179,7 +179,9 @@ def test_without_a_proof_no_second_leadership_is_ended_at_one_height(member: Mem
         member.start()
     assert member.elect(term=4) == []
     (alert,) = filter(None, member.sentences[60:])
-    assert alert.startswith("ALERT: This member leads at 204, and its Raft log has block 205. It goes on leading")
+    assert alert.startswith(
+        "ALERT: This member is the leader at height 204, but its Raft log already has block 205. This member remains"
+    )
     assert (member.folder / guard.UNGUARDED).read_text() == "205"
     member.height, member.newest, member.leads = 205, 206, True
     assert member.elect(term=5), "another height"
@@ -257,7 +259,7 @@ def test_a_leadership_that_has_made_its_first_block_is_not_judged(member: Member
         member.clock.sleep(member.guard.interval_s)
     assert member.events == []
     member.write(term=4, is_elected=True, has_block=True)
-    assert "made its first block before it was judged" in member.guard.look()
+    assert "produced its first block as leader before the guard finished checking" in member.guard.look()
 
 
 def test_a_node_that_drops_a_request_when_it_becomes_the_leader_is_asked_again(member: Member) -> None:

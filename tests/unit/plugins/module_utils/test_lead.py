@@ -102,7 +102,7 @@ def test_clients_are_kept_out_until_the_old_leader_follows(
 def test_a_leader_that_makes_no_block_is_relieved_at_once(relieve):
     """For example that of an idle lazy chain, which has the ports of its clients closed meanwhile."""
     cluster, run = relieve(makes_blocks=False)
-    with pytest.raises(settle.SettleError, match="was not level"):  # nobody makes a block in this test
+    with pytest.raises(settle.SettleError, match="did not catch up"):  # nobody makes a block in this test
         run()
     assert len(cluster.elected) == 1 and cluster.ended_at < 5
 
@@ -131,8 +131,8 @@ def test_ports_that_a_killed_run_has_closed_are_closed_again(relieve, commands):
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        ({"lag": 6}, "it lacks 6 entries. node-1 still leads"),
-        ({"elects": False}, "Expected node-3 to be elected instead of node-1 within 10 s, found no new leader"),
+        ({"lag": 6}, "is 6 entries behind. node-1 is still the leader"),
+        ({"elects": False}, "from node-1 to node-3 timed out: no new leader was found within 10 s"),
     ],
     ids=["its Raft log lags", "it gets no votes"],
 )

@@ -102,9 +102,9 @@ def host(tmp_path, monkeypatch):
 
 
 def test_a_port_is_closed_once_and_opened_without_a_trace(host):
-    assert host.close(check=True).changes == ["let only node-2, node-3 reach port 5001"]
+    assert host.close(check=True).changes == ["restrict port 5001 to node-2, node-3"]
     assert host.left() == []
-    assert host.close() == (["let only node-2, node-3 reach port 5001"], "")
+    assert host.close() == (["restrict port 5001 to node-2, node-3"], "")
     assert raft_ports.closed_for(host.port, run=host) == Rules(5001, PEERS)
     assert host.timers == set()
     assert host.close() == ((), "")
@@ -121,7 +121,7 @@ def test_a_port_is_closed_once_and_opened_without_a_trace(host):
         pytest.param(["10.0.0.3"], (), None, "no connection arrived from node-2 (10.0.0.102)", id="never-arrives"),
         pytest.param(
             ["10.0.0.102", "10.0.0.3"], {"10.0.0.3"}, None,
-            "with the rules no connection arrived from node-3 (10.0.0.3)", id="refused-by-the-rules",
+            "no connection arrived from node-3 (10.0.0.3) with the firewall rules in place", id="refused-by-the-rules",
         ),
         pytest.param(
             ["10.0.0.102", "10.0.0.3"], (), {"node-3": ()},
@@ -153,7 +153,7 @@ def test_a_port_is_opened_again_where_the_member_falls_behind(host, monkeypatch)
     monkeypatch.setattr(
         raft_ports, "ask", lambda address, **_how: RaftMember("n", address, 1, 7 if address == ME.raft_address else 9)
     )
-    assert "its Raft log ends at 7, that of another member at 9" in host.close().warning
+    assert "its Raft log ends at index 7, while another member is at 9" in host.close().warning
     assert host.left() == []
 
 
@@ -161,7 +161,9 @@ def test_new_members_reach_a_closed_port_until_it_is_closed_for_the_next_members
     new = [*PEERS, Peer("node-4", "10.0.0.4:5002", ("10.0.0.104",))]
     assert raft_ports.admit(host.port, new, run=host) == []
     host.close()
-    assert raft_ports.admit(host.port, new, check=True, run=host) == ["let 10.0.0.104, 10.0.0.4 reach port 5001"]
+    assert raft_ports.admit(host.port, new, check=True, run=host) == [
+        "allow 10.0.0.104, 10.0.0.4 to connect to port 5001"
+    ]
     assert "10.0.0.104" not in host.tables[host.port.table]
     assert len(raft_ports.admit(host.port, new, run=host)) == 1
     assert raft_ports.admit(host.port, new, run=host) == []

@@ -173,7 +173,9 @@ def test_the_fence_of_a_handover_that_is_under_way_stays(settle, fence):
 @pytest.mark.parametrize(("indexes", "level"), [((None, 90, 90, 90), 3), ((90, 90, 90, 0), 3), ((None,) * 4, 0)])
 def test_a_second_member_is_not_taken_down(settle, indexes, level):
     host = long_ago()
-    with pytest.raises(SettleError, match=f"{level} of the 4 other members are up and level; repair the others first"):
+    with pytest.raises(
+        SettleError, match=f"{level} of the 4 other members are up and in sync. Repair the other members first"
+    ):
         settle(Node([10, 11]), host, indexes=indexes)
     assert host.order == []
 
@@ -192,7 +194,7 @@ def test_others_that_are_behind_for_a_moment_or_in_a_fast_chain_are_waited_for(s
     [([10], 90, "height 10, Raft index 90 of 90"), ([10, 11, 12], 0, "height 12, Raft index 0 of 90")],
 )
 def test_a_member_that_stands_still_or_has_no_raft_log_is_not_settled(settle, heights, own, seen):
-    with pytest.raises(SettleError, match=f"was not level with the others within 3 s: {seen}"):
+    with pytest.raises(SettleError, match=f"did not catch up with the other members within 3 s: {seen}"):
         settle(Node(heights), long_ago(), own=own)
 
 
@@ -204,7 +206,10 @@ def test_a_member_that_stands_still_or_has_no_raft_log_is_not_settled(settle, he
             ["INF starting", f"Error: follower worker: validate block: invalid last app hash {'ab' * 3000}", "Usage:"],
             "it has executed a block that differs from the other members' block .*-e evnode_wiped=node-2",
         ),
-        (["Error: listen tcp :7331: address already in use", "Usage:", "  --x"], "its log: Error: listen tcp :7331"),
+        (
+            ["Error: listen tcp :7331: address already in use", "Usage:", "  --x"],
+            "last log lines: Error: listen tcp :7331",
+        ),
     ],
 )
 def test_a_member_that_stays_down_says_why(settle, lines, expected):
@@ -220,7 +225,7 @@ def test_a_member_that_stays_down_says_why(settle, lines, expected):
 
 
 def test_only_a_member_in_raft_mode_is_settled(settle):
-    with pytest.raises(SettleError, match="is in mode follower, expected raft"):
+    with pytest.raises(SettleError, match="is in mode follower instead of raft"):
         settle(Node([10, 11]), mode="follower")
 
 
@@ -251,9 +256,9 @@ def programs(place):
 def test_a_new_program_takes_the_place_of_the_old_one(settle, programs):
     host = started(100)
     options = programs.arrives("second")
-    assert settle(Node([10, 11]), host, check=True, **options).reason == "a new program is there"
+    assert settle(Node([10, 11]), host, check=True, **options).reason == "a new binary is staged"
     assert programs.copy.exists() and [path.name for path in programs.folder.iterdir()] == ["evnode"]
-    assert settle(Node([10, 11]), host, **options).reason == "a new program is there"
+    assert settle(Node([10, 11]), host, **options).reason == "a new binary is staged"
     assert (programs.installed(), host.order) == ({"evnode": "second"}, [f"restart {NODE}"])
 
 
@@ -263,7 +268,7 @@ DOWN = [RpcError("refused", "down")] * 31
 
 def test_a_member_that_does_not_come_back_gets_its_old_program(settle, programs):
     host = Host()
-    with pytest.raises(SettleError, match=r"was not level .* It runs with its old program again"):
+    with pytest.raises(SettleError, match=r"did not catch up .* It was rolled back to its previous binary"):
         settle(Node([10, *DOWN, 10, 11]), host, **programs.arrives("second"))
     assert programs.installed() == {"evnode": "first"}
     assert host.order.count(f"restart {NODE}") == 2
@@ -282,7 +287,7 @@ def broken_off(settle, programs):
 
 
 def test_a_failed_upgrade_brings_back_the_program_before_it_and_no_older_one(settle, programs, broken_off):
-    with pytest.raises(SettleError, match="It runs with its old program again"):
+    with pytest.raises(SettleError, match="It was rolled back to its previous binary"):
         settle(Node([10, *DOWN, 10, 11]), **programs.arrives("third"))
     assert programs.installed() == {"evnode": "second"}
 
@@ -293,14 +298,14 @@ def test_an_upgrade_that_was_broken_off_is_finished_by_the_next_run(settle, prog
     if comes_up:
         settle(Node([10, 11, 12]), host, **options)
     else:
-        with pytest.raises(SettleError, match="It runs with its old program again"):
+        with pytest.raises(SettleError, match="It was rolled back to its previous binary"):
             settle(Node([10, *DOWN, 10, 11]), host, **options)
     programs.copy.unlink()
     assert programs.installed() == {"evnode": "second" if comes_up else "first"}
 
 
 def test_a_member_keeps_its_program_where_the_others_are_not_level(settle, programs):
-    with pytest.raises(SettleError, match="repair the others first"):
+    with pytest.raises(SettleError, match="Repair the other members first"):
         settle(Node([10, 11]), indexes=(90, 90, None, None), **programs.arrives("second"))
     assert programs.installed() == {"evnode": "first"}
 

@@ -240,7 +240,7 @@ def test_a_store_on_which_a_node_ran_during_the_copy_stays_half_a_copy(
         return receive(*arguments)
 
     monkeypatch.setattr(store_copy, "_receive", receive_and_start)
-    with pytest.raises(StoreError, match=r"Expected chain\.service to be stopped while its files are written"):
+    with pytest.raises(StoreError, match=r"Cannot write the chain data while chain\.service is running"):
         pair.copy_checkpoint()
     assert half_copy.unfinished(pair.state) == [str(pair.here)]
 
@@ -248,7 +248,7 @@ def test_a_store_on_which_a_node_ran_during_the_copy_stays_half_a_copy(
 def test_a_checkpoint_alone_is_no_copy(pair: Pair) -> None:
     """The files of the first copy are missing."""
     pair.served_now()
-    with pytest.raises(StoreError, match=r"Expected 3 bytes in chain/000001.sst after the copy, found no such file"):
+    with pytest.raises(StoreError, match=r"copy of chain/000001.sst should have 3 bytes \(found: no such file\)"):
         pair.copy_checkpoint()
     assert half_copy.unfinished(pair.state) == [str(pair.here)]
 
@@ -262,16 +262,14 @@ def test_a_copy_that_was_broken_off_is_begun_again(pair: Pair) -> None:
 
 def test_nothing_is_written_under_a_node_that_runs(pair: Pair) -> None:
     pair.stopped(False)
-    with pytest.raises(StoreError, match=r"Expected chain.service to be stopped"):
+    with pytest.raises(StoreError, match=r"while chain.service is running"):
         pair.copy()
     assert not pair.here.exists()
 
 
 def test_a_node_that_runs_while_its_checkpoint_is_made_spoils_it(pair: Pair) -> None:
     pair.copy()
-    with pytest.raises(
-        StoreError, match=r"Expected chain\.service to stand still while it was copied, found that it ran"
-    ):
+    with pytest.raises(StoreError, match=r"chain\.service was running during the checkpoint"):
         pair.copy_checkpoint(Node(pair.there, restarted=True))
     with pytest.raises(StoreError, match="could not be read"):
         pair.copy(changed=True)
@@ -314,8 +312,8 @@ def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) 
 @pytest.mark.parametrize(
     ("limit", "free", "message"),
     [
-        (60, 0, "Expected [0-9]+ bytes free at .* for a checkpoint, found 0, so the node was not stopped"),
-        (0, 1 << 40, r"Expected to copy what the node changes all the time within 0 s, .* so the node was not stopped"),
+        (60, 0, "checkpoint needs [0-9]+ bytes free at .*, but only 0 are free. The node was not stopped"),
+        (0, 1 << 40, r"keeps changing took .* more than the limit of 0 s, so the node was not stopped"),
     ],
 )
 def test_no_node_is_stopped_for_a_checkpoint_that_would_not_be_made(
@@ -333,7 +331,7 @@ def test_a_node_runs_again_when_its_disk_is_full(pair: Pair) -> None:
     copied = pair.there / store_files.FOLDER / "files/chain"
     copied.mkdir(parents=True)
     (copied / "log").symlink_to("/dev/full")
-    with pytest.raises(StoreError, match=r"could not be copied on its own disk: .*No space left on device"):
+    with pytest.raises(StoreError, match=r"Cannot create a local checkpoint of .*: .*No space left on device"):
         pair.copy_checkpoint()
     with pytest.raises(StoreError, match="could not be read"):
         pair.copy(changed=True)
@@ -362,9 +360,7 @@ def test_a_source_that_sends_nothing_more_is_not_waited_for(
     """Its disk may stall while its ssh server still answers."""
     monkeypatch.setattr(store_files, "_SILENCE_S", silence)
     monkeypatch.setattr(store_copy, "_ssh", lambda *_connection: ["sh", "-c", "printf some; exec sleep 1000"])
-    with pytest.raises(
-        StoreError, match=f"Expected all data within {limit} s and no pause of {silence} s, found [04] byte"
-    ):
+    with pytest.raises(StoreError, match=f"and [04] bytes .limits: {limit} s in total, {silence} s without data"):
         pair.copy(limit=limit)
     assert half_copy.unfinished(pair.state)
 
@@ -466,7 +462,7 @@ def test_a_source_writes_nothing_outside_the_store(hostile_source: HostileSource
     """Links in a first archive, and files behind them in a second."""
     folder = hostile_source.login.parent
     for link in (_link("x", folder), _link("x", "../.ssh"), _link("x", "node_key.json", tarfile.LNKTYPE)):
-        with pytest.raises(StoreError, match=r"Expected files and directories of the chain from the source, found 'x'"):
+        with pytest.raises(StoreError, match=r"sent 'x', which is not a regular file or directory of the chain data"):
             hostile_source.send(link)
     # As if a link had come in all the same.
     (hostile_source.store / "x").symlink_to(folder)
@@ -499,7 +495,7 @@ def test_the_process_that_writes_sees_the_store_alone(
 
 @pytest.mark.parametrize("name", ["node_key.json", "chain/../node_key.json", "./node_key.json", "/node_key.json"])
 def test_a_source_changes_nothing_that_makes_this_host_itself(hostile_source: HostileSource, name: str) -> None:
-    with pytest.raises(StoreError, match=r"found 'node_key.json'"):
+    with pytest.raises(StoreError, match=r"sent 'node_key.json'"):
         hostile_source.send(_file(name, 7))
     hostile_source.check()
 

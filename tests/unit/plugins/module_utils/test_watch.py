@@ -159,7 +159,7 @@ def test_whether_the_guard_runs_and_where_it_was_of_no_use_are_metrics(watched, 
     assert "evnode_ha_guard_seconds" not in watch.metrics(settings)
     assert re.search(r"^evnode_ha_unguarded_height\{.*\} 44$", watch.metrics(settings), re.MULTILINE)
     (tmp_path / "chain" / "unguarded_height").write_text("none")
-    with pytest.raises(HaError, match="Expected a height in"):
+    with pytest.raises(HaError, match="does not contain a valid block height"):
         watch.published_height(settings, "unguarded_height")
 
 

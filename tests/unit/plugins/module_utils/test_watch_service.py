@@ -130,7 +130,7 @@ def test_the_service_answers_once_it_is_installed(answering: Host, tmp_path: Pat
 
 def test_a_service_that_does_not_answer_is_an_error_in_every_run(answering: Host) -> None:
     for _run in range(2):
-        with pytest.raises(HaError, match=r"w\.service to answer at http://127\.0\.0\.1:\d+/leader .*refused"):
+        with pytest.raises(HaError, match=r"w\.service did not respond at http://127\.0\.0\.1:\d+/leader .*refused"):
             answering.install()
 
 
@@ -200,5 +200,5 @@ def test_a_service_that_an_operator_has_disabled_stays_off(host: Host, tmp_path:
 def test_a_port_that_another_program_has_is_named(host: Host, serve: t.Callable[[], Server]) -> None:
     host.systemctl.answer(["systemctl", "show"], "ActiveState=activating\n")
     port = int(serve().address.rpartition(":")[2])  # it closes every connection
-    with pytest.raises(HaError, match=f"another program of this host has port {port}"):
+    with pytest.raises(HaError, match=f"port {port} is in use by another process"):
         host._replace(member=host.member._replace(watch_port=port)).install()

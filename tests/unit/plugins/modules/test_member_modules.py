@@ -95,7 +95,7 @@ def test_a_full_node_is_started_once(tmp_path: Path, tools: Path, profile: dict[
     for name in ("args.env", "evnode.yaml"):
         (folder / name).write_text("")
     told = step("following", profile, tools, check=True)
-    assert told["changes"] == ["turn the mode from absent to follower", "start chain.service: the unit is inactive"]
+    assert told["changes"] == ["switch the mode from absent to follower", "start chain.service: the unit is inactive"]
     assert not os.path.lexists(tmp_path / "etc" / "chain" / "current")
     assert step("following", profile, tools)["changes"] == told["changes"]
     assert os.readlink(tmp_path / "etc" / "chain" / "current") == "follower"
@@ -107,7 +107,7 @@ def test_a_step_that_cannot_be_done_fails_in_one_sentence(tools: Path, profile: 
     assert answer["failed"] is True
     assert "Run the config stage first" in answer["msg"]
     replaced = step("installed", {**profile, "binary_sha256": "other"}, tools)["msg"]
-    assert "it was replaced during this run. Run again" in replaced, "no node key is made with another program"
+    assert "was replaced during this run: its SHA-256 is" in replaced, "no node key is made with another program"
     del profile["yaml_path"]
     assert "The profile has no yaml_path" in step("installed", profile, tools)["msg"]
 

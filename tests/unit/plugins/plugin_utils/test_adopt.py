@@ -93,16 +93,16 @@ def test_a_secret_of_the_command_line_is_for_root_only(given: tuple[str, ...]) -
         (
             [],
             {"engine": "crio"},
-            "runs in container sequencer of crio, and only those of the system's Docker or Podman",
+            "runs in container sequencer of crio, but only containers of the system-wide Docker or Podman",
         ),
         ([], {"network_mode": "container:c0ffee"}, "Container sequencer shares the network of another container"),
-        ([], {"started_by_unit": "chain.service"}, "chain.service starts container sequencer"),
+        ([], {"started_by_unit": "chain.service"}, "chain.service manages container sequencer"),
         ([], {"removed_at_exit": True}, "Container sequencer was started with --rm"),
-        (["--evnode.node.aggregator=false"], {}, "only follows the chain"),
+        (["--evnode.node.aggregator=false"], {}, "is a full node"),
         (["--evnode.raft.enable"], {}, "is a member of a Raft cluster"),
-        (["--evnode.db_path=/data"], {}, "lies outside of its home"),
-        (["--app.genesis", "/app/genesis.json"], {}, "names /app/genesis.json, which exists in its container only"),
-        (["--evnode.signer.signer_path=/keys"], {}, "The signing key in /keys lies outside"),
+        (["--evnode.db_path=/data"], {}, "is outside its home"),
+        (["--app.genesis", "/app/genesis.json"], {}, "refers to /app/genesis.json, which exists only in its container"),
+        (["--evnode.signer.signer_path=/keys"], {}, "The signing key in /keys is outside"),
     ],
 )
 def test_a_node_that_the_unit_could_not_continue_or_give_back_is_refused(

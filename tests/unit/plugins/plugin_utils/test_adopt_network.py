@@ -112,7 +112,7 @@ def test_one_refusal_names_every_line_that_is_missing_in_the_compose_file() -> N
     for value in ("http://reth:8545", "ws://reth:8546", "http://reth:8545", "0.0.0.0:9090"):
         subject.translated(value)
     (refusal,) = subject.refusals()
-    assert "reth:8545 (not published), reth:8546 (not published), port 9090 (in use there)" in refusal
+    assert "reth:8545 (not published), reth:8546 (not published), port 9090 (already in use)" in refusal
     # 8546 and 9090 are taken on the host.
     lines = '"127.0.0.1:8545:8545" for reth, "127.0.0.1:8547:8546" for reth, "127.0.0.1:9091:9090" for sequencer'
     assert f"Add to ports in /srv/chain/compose.yml: {lines}." in refusal
@@ -125,7 +125,7 @@ def test_a_port_that_the_engine_chooses_anew_at_each_start_is_refused() -> None:
     subject._facts["containers"][0]["published_ports"] = [published(8551, 32768, changes=True)]
     subject.translated("http://reth:8551")
     (refusal,) = subject.refusals()
-    reasons = "port 32769 (another one after each start), reth:8551 (published at another port after each start)"
+    reasons = "port 32769 (changes with each start), reth:8551 (published on a different port with each start)"
     assert reasons in refusal
     assert '"127.0.0.1:9090:9090" for sequencer, "127.0.0.1:8551:8551" for reth' in refusal
 
@@ -133,14 +133,14 @@ def test_a_port_that_the_engine_chooses_anew_at_each_start_is_refused() -> None:
 def test_a_port_for_root_only_is_refused() -> None:
     subject = network(published(9090, 80))
     subject.translated("0.0.0.0:9090")
-    assert "port 80 (for root only)" in next(subject.refusals())
+    assert "port 80 (privileged)" in next(subject.refusals())
 
 
 @pytest.mark.parametrize(
     ("facts", "reason"),
     [
-        ({"neighbour_ports": [8551]}, "Another program in container chain_sequencer_1 listens at port 8551"),
-        ({"swarm_service": "chain_sequencer"}, "Docker Swarm starts container chain_sequencer_1 again"),
+        ({"neighbour_ports": [8551]}, "Another process in container chain_sequencer_1 listens on port 8551"),
+        ({"swarm_service": "chain_sequencer"}, "Docker Swarm would restart container chain_sequencer_1"),
     ],
 )
 def test_what_would_end_or_come_back_with_the_container_is_refused(facts: dict[str, Any], reason: str) -> None:
