@@ -223,6 +223,7 @@ def test_one_that_cannot_leave_stays_and_the_plan_says_why(
     plan = _adopt.plan(given, TARGET, "adopted")
     assert plan.request["client"] is None
     assert f"Leave the execution client in container chain-reth-1: {reason}." in " ".join(plan.steps)
+    assert re.findall(r"docs/\S+\.md", " ".join(plan.steps)) == ["docs/migrate/evm.md"]
     assert "  sequencer:" in plan.compose and "  reth:" not in plan.compose
 
 
