@@ -104,7 +104,7 @@ class ExecutionClient:
         try:
             status, body = self._server.request(json_body=question, headers=headers)
             if status != 200:
-                raise ExecutionError(f"{self.url} returned HTTP {status} for {method}")
+                raise ExecutionError(f"{self.url} answered {status} to {method}")
             reply = parse_json(body)
         except http_client.HttpError as exc:
             # pylint does not follow the base class of HttpError into another package.

@@ -305,7 +305,7 @@ def test_no_account_can_replace_the_files_of_the_other(machine: Machine) -> None
 def test_the_node_can_use_the_client(machine: Machine, rpc: Rpc) -> None:
     machine.install()
     rpc.secret = b"another"
-    with pytest.raises(client.ClientError, match=r"accept the sequencer's JWT secret, found .* returned HTTP 401"):
+    with pytest.raises(client.ClientError, match=r"accept the sequencer's JWT secret, found .* answered 401"):
         client.prove(machine.source, machine.target)
     rpc.genesis = "0xbb"
     with pytest.raises(client.ClientError, match=r"reports the genesis bb, but the sequencer's .* has aa"):
@@ -320,7 +320,7 @@ def test_a_client_of_the_operator_is_tried_without_the_secret(machine: Machine, 
     assert client.jwt_refusal(source, machine.target) is None
     rpc.secret = b"another"
     refusal = client.jwt_refusal(source, machine.target)
-    assert refusal and "returned HTTP 401" in refusal.found
+    assert refusal and "answered 401" in refusal.found
 
 
 def test_a_port_of_the_client_that_another_program_uses_is_refused(machine: Machine) -> None:

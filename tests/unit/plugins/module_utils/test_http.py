@@ -124,7 +124,7 @@ def test_a_file_is_no_address(tmp_path):
 def test_nobody_is_sent_elsewhere(serve):
     elsewhere = serve(OK, b'{"result": "geth"}')
     moved = serve(b"HTTP/1.1 302 Found\r\nLocation: http://%s/\r\n\r\n" % elsewhere.address.encode())
-    with pytest.raises(HaError, match="returned HTTP 302"):
+    with pytest.raises(HaError, match="answered 302"):
         ExecutionClient(moved.address).version()
     assert elsewhere.requests == []
 
@@ -138,7 +138,7 @@ def test_the_account_of_a_url_is_sent_and_not_shown(serve):
     refusing = serve(b"HTTP/1.1 401 Unauthorized\r\n\r\n")
     with pytest.raises(HaError) as caught:
         ExecutionClient(f"http://node:p%40ss@{refusing.address}").version()
-    assert caught.value.message == f"http://<hidden>@{refusing.address} returned HTTP 401 for web3_clientVersion"
+    assert caught.value.message == f"http://<hidden>@{refusing.address} answered 401 to web3_clientVersion"
 
 
 def test_a_client_behind_a_password_is_asked_with_the_one_of_the_members_configuration(serve, tmp_path, monkeypatch):
