@@ -224,12 +224,14 @@ def described(facts: Mapping[str, t.Any]) -> str:
     if kind == SUPERVISOR:
         return f"under {facts['manager']}"
     if kind == TERMINAL:
-        return f"in the terminal {facts['terminal']} of {user}" if facts["terminal"] else f"since a login of {user}"
+        return (
+            f"in the terminal {facts['terminal']} of {user}" if facts["terminal"] else f"in a login session of {user}"
+        )
     if kind == USER_UNIT:
-        return f"in {unit} of {user}'s own systemd"
+        return f"in the systemd user unit {unit} of {user}"
     if kind == UNIT:
         return f"in {unit}"
-    return f"as a process of {user} that nothing supervises" + (f", left by {unit}" if unit else "")
+    return f"as an unsupervised process of {user}" + (f", left behind by {unit}" if unit else "")
 
 
 class Cgroup(t.NamedTuple):
@@ -398,7 +400,7 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
     user = _user_name(cgroup.user_id) if cgroup.user_id is not None else None
     unread = Container(identity, cgroup.engine, user)
     if cgroup.engine not in ("docker", "podman"):
-        return dataclasses.replace(unread, unread=f"containers of {cgroup.engine} are not read")
+        return dataclasses.replace(unread, unread=f"inspecting {cgroup.engine} containers is not supported")
     try:
         ask = engine_runner(cgroup.engine, user, run=run, run_as=run_as)
         code, output, errors = ask("inspect", "--type", "container", identity)
