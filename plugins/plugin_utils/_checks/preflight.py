@@ -10,6 +10,7 @@ import typing as t
 
 from .._model.verdicts import OK, joined, worst_first
 from . import (
+    capabilities,
     distance,
     execution,
     hosts,
@@ -52,6 +53,7 @@ _CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
 _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
     sequencer.sequencer,
     own_addresses.own_addresses,
+    capabilities.privileged_ports,
     producer.places,
     hosts.disk_speed,
     hosts.own_ports,
