@@ -352,8 +352,24 @@ def _home(process: Process, base: str) -> str | None:
     if home:
         return os.path.normpath(os.path.join(read_link(f"{base}/cwd") or "/", home))
     variables = dict(item.partition("=")[::2] for item in _text(f"{base}/environ").split("\0"))
-    program = os.path.basename(process.arguments[0]) if process.arguments else ""
-    return os.path.join(variables["HOME"], f".{program}") if variables.get("HOME") and program else None
+    if not variables.get("HOME"):
+        return None
+    # The default is $HOME/.<application>, and that name is compiled in. The file name is only the best guess.
+    user_home = os.path.normpath(variables["HOME"])
+    in_use = _dot_directories_in_use(user_home, base)
+    guess = f".{os.path.basename(process.arguments[0])}" if process.arguments else None
+    name = in_use.pop() if len(in_use) == 1 else guess
+    return os.path.join(user_home, name) if name else None
+
+
+def _dot_directories_in_use(user_home: str, base: str) -> set[str]:
+    """Return the names of the dot directories in a user's home in which the process has a database open."""
+    database_file = re.compile(rf"{re.escape(user_home.rstrip('/'))}/(\.[\w-][\w.-]*)/data/.+")
+    try:
+        targets = [read_link(f"{base}/fd/{number}") or "" for number in os.listdir(f"{base}/fd")]
+    except (OSError, FileError):
+        return set()
+    return {match[1] for match in map(database_file.fullmatch, targets) if match}
 
 
 def _mount_of(path: str, mounts: Sequence[Mount]) -> Mount | None:

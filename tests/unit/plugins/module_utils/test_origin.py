@@ -98,6 +98,17 @@ def test_how_a_node_was_started(host, cgroup, parents, expected):
     assert (found.home_on_host, found.process.started, found.container) == ("/root/.evm", 1000, None)
 
 
+@pytest.mark.parametrize(
+    ("open_files", "home"),
+    [(["/root/.evm/data/evm-single/000001.vlog", "/root/.cache/log"], "/root/.evm"), ([], "/root/.sequencer")],
+)
+def test_the_default_home_of_a_renamed_binary_is_where_its_block_store_is_open(host, open_files, home):
+    pid = host.start(100, "/usr/bin/sequencer", "start", environment=["HOME=/root"])
+    for number, path in enumerate(open_files, 3):
+        (host.proc / str(pid) / "fd" / str(number)).symlink_to(path)
+    assert host.read(pid).home == home
+
+
 @pytest.mark.parametrize("engine", ["docker", "podman"])
 def test_a_container_with_its_compose_service_and_the_place_of_its_home(host, engine):
     host.containers[ID] = container(
