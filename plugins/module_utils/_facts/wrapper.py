@@ -41,8 +41,9 @@ _NOT_THE_NODES = re.compile(
     "|".join(
         (
             # systemd tells the process that it starts about its unit.
-            r"INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_\w+|MANAGERPID|MAINPID|NOTIFY_SOCKET|WATCHDOG_\w+|LISTEN_\w+",
-            r"MEMORY_PRESSURE_\w+|(?:RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY",
+            r"INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_\w+|(?:MANAGER|MAIN)PID(?:FDID)?|NOTIFY_SOCKET|WATCHDOG_\w+",
+            r"LISTEN_\w+|DEBUG_INVOCATION|FDSTORE|(?:MEMORY|CPU|IO)_PRESSURE_\w+",
+            r"(?:RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|(?:ENCRYPTED_)?CREDENTIALS)_DIRECTORY",
             # A login, or a unit with User=, says who the user is and in which language. A unit sets its own.
             r"HOME|USER|LOGNAME|SHELL|MAIL|LANG|LC_\w+|XDG_\w+|DBUS_\w+|SSH_\w+|SUDO_\w+",
             # A shell keeps its state there.

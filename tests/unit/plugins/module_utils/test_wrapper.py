@@ -127,6 +127,11 @@ def test_no_variable_brings_another_one_along(host: Host) -> None:
     assert host.read(script)["unit_settings"]["environment"] == ["REGION=eu", "A=1"]
 
 
+def test_variables_that_newer_systemd_versions_set_are_not_copied_to_members(host: Host) -> None:
+    script = host.runs_below_script(environment=["MAINPIDFDID=7", "DEBUG_INVOCATION=1", "IO_PRESSURE_WATCH=/x", "A=1"])
+    assert host.read(script)["unit_settings"]["environment"] == ["REGION=eu", "A=1"]
+
+
 def test_a_script_that_the_account_can_write_proves_nothing(host: Host) -> None:
     script = host.runs_below_script()
     os.chown(script, pwd.getpwnam(CHAIN_USER).pw_uid, 0)
