@@ -87,21 +87,6 @@ def target(unit: str, overrides: Mapping[str, object], health_timeout: float) ->
     return Target(unit, str(overrides.get("user") or unit), os.path.normpath(home), health_timeout)
 
 
-class _Step(t.NamedTuple):
-    """A step that was reworded. The fingerprint covers the released wording, so that approved plans stay valid."""
-
-    text: str
-    fingerprinted: str
-
-
-def _texts(steps: Sequence[str | _Step]) -> list[str]:
-    return [step.text if isinstance(step, _Step) else step for step in steps]
-
-
-def _fingerprinted(steps: Sequence[str | _Step]) -> list[str]:
-    return [step.fingerprinted if isinstance(step, _Step) else step for step in steps]
-
-
 def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
     """Return how to reach ``state``. Raises AdoptionRefusedError with the reason and a remedy."""
     adoption = facts["adoption"] or {"phase": "", "old": "", "before": "", "after": ""}
@@ -225,12 +210,10 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     changed = _compose_override(facts, client, staying)
     compose = [changed.sentence(), *changed.lines] if changed else []
     forwards = _forwards(command) if staying else {}
-    steps: list[str | _Step] = [
-        _Step(
+    steps = [
+        (
             f"Create the account {target.user}, install the running binary as {command.program} with the unit "
-            f"{target.unit}.service, and check that the binary and the signing key work there (no downtime).",
-            f"While the chain goes on: create the account {target.user}, install the running program as "
-            f"{command.program} and the unit {target.unit}.service, and prove that program and key work there.",
+            f"{target.unit}.service, and check that the binary and the signing key work there (no downtime)."
         ),
         *(f"Copy {source}, which the node reads, to {path}." for source, path in command.files.items()),
         *(_client_steps(client) if client else []),
@@ -239,10 +222,7 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
         f"Move {origin['home_on_host']} to {target.home} by a rename, and start {target.unit}.service.",
         *([f"Leave the store in {command.store}, and give it to {target.user}."] if command.stays else []),
         *filter(None, [command.client_stays]),
-        _Step(
-            f"If the unit produces no block, roll back and restart {old} with the same block store.",
-            f"If it makes no block, everything goes back, and {old} runs again with the same store.",
-        ),
+        f"If the unit produces no block, roll back and restart {old} with the same block store.",
         *([f"Let containers that stay reach them at {', '.join(forwards)}."] if forwards else []),
         *compose,
     ]
@@ -273,15 +253,15 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     }
     programs = client.programs if client else ()
     unit_texts = {target.unit: unit_text, **{program.unit: program.unit_text for program in programs}}
-    fingerprint = _fingerprint([_fingerprinted(steps), unit_texts])
+    fingerprint = _fingerprint([steps, unit_texts])
     more = ", plus the time that the execution client needs to stop and start" if client else ""
     steps.append(f"Expected downtime: about {block_time + 1:.0f} s{more}.")
     secrets = {**secret_variables, **{name: text for program in programs for name, text in program.variables.items()}}
     sentence = f"The sequencer runs in {old}."
-    return Plan(_texts(steps), sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
+    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
 
 
-def _client_steps(client: Client) -> list[str | _Step]:
+def _client_steps(client: Client) -> list[str]:
     """Return what happens to an execution client that moves, too."""
     data = f"{client.home_before} to {client.home} by a rename" if client.home != client.home_before else ""
     swap = (
@@ -290,11 +270,9 @@ def _client_steps(client: Client) -> list[str | _Step]:
         + f", start {client.unit}.service, and wait until it"
     )
     return [
-        _Step(
+        (
             f"Install the running execution client as {client.program} with the unit {client.unit}.service "
-            "(no downtime).",
-            f"While the chain goes on: install the running execution client as {client.program}, with the unit "
-            f"{client.unit}.service.",
+            "(no downtime)."
         ),
         *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
         *([f"Let it listen at {', '.join(client.listeners)}."] if client.listeners else []),
@@ -304,14 +282,8 @@ def _client_steps(client: Client) -> list[str | _Step]:
             "files of its image."
             for helper in client.helpers
         ),
-        *(
-            _Step(
-                f"While the node is stopped: stop container {helper.name}.",
-                f"Between stop and start of the node: end container {helper.name}.",
-            )
-            for helper in client.helpers
-        ),
-        _Step(f"While the node is stopped: {swap} responds.", f"Between stop and start of the node: {swap} answers."),
+        *(f"While the node is stopped: stop container {helper.name}." for helper in client.helpers),
+        f"While the node is stopped: {swap} responds.",
     ]
 
 
@@ -567,7 +539,7 @@ def _before_the_node(command: _Command) -> list[str]:
     return [*(["docker.service"] if command.uses_docker else []), *client]
 
 
-def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tuple[Client | None, _Step | None]:
+def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tuple[Client | None, str | None]:
     """Return the unit that the execution client gets, if it runs in a container, or why it stays there."""
     client = facts.get("client")
     if not client:
@@ -577,10 +549,7 @@ def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tu
         return planned_client(client, target.unit, rpc_port), None
     except ClientStaysError as exc:
         stays = f"Leave the execution client in container {client['name']}: {exc.message}."
-        return None, _Step(
-            f"{stays} You then have to install an execution client on each new host: see docs/migrate/evm.md.",
-            f"{stays} New machines then need one that you install yourself: docs/clients.md.",
-        )
+        return None, f"{stays} You then have to install an execution client on each new host: see docs/migrate/evm.md."
 
 
 def _unit_text(target: Target, command: _Command, arguments: Sequence[str | Variable], environment_file: str) -> str:

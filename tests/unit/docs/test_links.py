@@ -63,8 +63,6 @@ def test_references_in_code_and_configuration_resolve() -> None:
         for reference in re.findall(r"\bdocs/[\w/-]+\.md(?:#[\w-]+)?", path.read_text(encoding="utf-8"))
     }
     assert references
-    # Never printed: this old path is only hashed, to keep the fingerprint of the adopt plan stable.
-    references.remove(("plugins/plugin_utils/_decisions/adopt.py", "docs/clients.md"))
     assert sorted(item for item in references if not resolves(item[1], CHECKOUT / "README.md")) == []
 
 
