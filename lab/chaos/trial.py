@@ -68,7 +68,8 @@ END_LIMIT_S = 150.0
 PRODUCE_LIMIT_S = 90.0
 # A run that fails has to say how it left the chain, or that it could not even begin.
 _SAYS = re.compile(
-    r"[Tt]he single sequencer (produces|is producing)| (leads|is the leader)\.|as before|not touched|[Nn]othing was changed"
+    r"(The|and the) single sequencer (produces|is producing)| (leads|is the leader)\.|as before|not touched"
+    r"|[Nn]othing was changed"
     r"|[Rr]un ([a-z -]+ )?again"
 )
 _UNFENCED = re.compile(r"([\w-]+(?:, [\w-]+)*) (?:was|were) removed from the cluster")

@@ -30,7 +30,7 @@ def test_members_start_the_node_as_the_script_did(
     lab: Settings, controller: Controller, note: Callable[[str], None]
 ) -> None:
     first = history.height(lab, lab.hosts[0]) or 0
-    outcome = controller.run("migrate")
+    outcome = controller.run("migrate", "-e", "evnode_seed=copy")
     assert outcome.code == 0, outcome.errors()
     receipt = history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []

@@ -74,7 +74,7 @@ def test_binary_is_copied_and_no_temporary_file_is_left(
 def test_nothing_is_taken_away_from_a_cluster(tmp_path: Path) -> None:
     chain = {"discovery_chain": {"state": "cluster"}}
     shown = play(tmp_path, [role("provision", "remove")], {"node-1": chain, "node-2": chain}, code=2)
-    assert "members need their keys. Go back with --tags rollback" in " ".join(shown.split())
+    assert "members need their keys. Run --tags rollback" in " ".join(shown.split())
 
 
 def test_nothing_that_is_printed_has_the_secrets_of_an_execution_client(tmp_path: Path) -> None:

@@ -152,7 +152,8 @@ def test_hosts_that_are_all_down_are_told_on_one_screen(tmp_path: Path) -> None:
     shown = done.stdout.splitlines()
     assert done.returncode != 0
     assert len(shown) <= 20, done.stdout
-    (told,) = (line for line in shown if "unreachable: " in line and "Connection refused" in line)
+    (told,) = (line for line in shown if "[unreachable]" in line)
+    assert "Connection refused" in " ".join(done.stdout.split())
     assert ", ".join(f"node-{number}" for number in range(1, 6)) in told
 
 
