@@ -294,7 +294,7 @@ def test_status_shows_the_others_while_the_host_of_old_is_away(
         shown = controller.run("away", "--tags", "status")
         refused = controller.run("away-back", "--tags", "rollback")
     assert refused.code != 0
-    said = "Expected node-1 to produce blocks.*was unreachable.*Nothing was changed"
+    said = "node-1 is not known to run as the sequencer.*was unreachable.*Nothing was changed"
     assert re.search(said, refused.text), refused.tail()
     assert (shown.code, shown.count("changed")) == (0, 0), shown.tail()
     assert "node-1: was unreachable: ssh: connect to host" in shown.text
