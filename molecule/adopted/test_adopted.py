@@ -84,7 +84,7 @@ def test_a_line_for_root_is_refused_in_a_sentence(taken: Taken) -> None:
     chain.wait_for_blocks(taken.lab, taken.host, above=1)
 
 
-@pytest.mark.parametrize(("kind", "name"), [("device", "a device"), ("hard_link", "a file with a second name")])
+@pytest.mark.parametrize(("kind", "name"), [("device", "a device"), ("hard_link", "a hard link")])
 def test_what_is_not_the_nodes_is_refused_while_the_chain_goes_on(taken: Taken, kind: str, name: str) -> None:
     if kind == "device" and not taken.is_container:
         pytest.skip("no account can make devices")

@@ -237,7 +237,7 @@ def end_listeners(address: str, settings: Settings | None = None, *, run: Runner
             is_of_account = listener.uid == (listener.opened_by if account_uid is None else account_uid)
             is_of_unit = settings is not None and listener.unit == settings.service and not listener.is_container
             if not is_of_unit and (not is_of_account or _is_of_a_service(listener, run)):
-                sys.stderr.write(f"{address} is taken by {listener}, which goes on; stop it there\n")
+                sys.stderr.write(f"{address} is in use by {listener}, which was left running; stop it\n")
                 continue
             with contextlib.suppress(OSError, HaError):  # the process has ended by itself
                 ended.append({"process": _named(str(listener.pid)), "user": listener.uid})

@@ -193,4 +193,4 @@ def _process_of(container: Mapping[str, t.Any], run: Runner) -> Origin:
         origin = _origin.read(pid, run=run)
         if origin and origin.container and origin.container.id == container["Id"] and kind_of(origin.program):
             return origin
-    raise _StaysError("another program than reth or geth answers there")
+    raise _StaysError("the process that responds there is neither reth nor geth")

@@ -54,7 +54,7 @@ def service(member: Member) -> Service:
 def _path_text(member: Member) -> str:
     return unit_writer.unit(
         {
-            "Unit": [("Description", f"Waits for the names of members of {member.unit} that are gone")],
+            "Unit": [("Description", f"Watch the list of dead members of {member.unit}")],
             "Path": [("PathChanged", _file(member))],
             "Install": [("WantedBy", "multi-user.target")],
         },
@@ -69,7 +69,7 @@ def _service_text(member: Member) -> str:
     return unit_writer.unit(
         {
             "Unit": [
-                ("Description", f"Closes the connections of {member.unit} to members that are gone"),
+                ("Description", f"Close the connections of {member.unit} to dead members"),
                 ("StartLimitIntervalSec", "0"),
             ],
             "Service": [

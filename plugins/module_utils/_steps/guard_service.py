@@ -49,7 +49,7 @@ def unit_text(member: Member, program: str, settings: Mapping[str, t.Any]) -> st
     return unit_writer.unit(
         {
             "Unit": [
-                ("Description", f"Keeps {member.unit} from making a block again that another leader has made"),
+                ("Description", f"Double-signing guard for {member.unit}"),
                 ("After", "network-online.target"),
                 ("Wants", "network-online.target"),
                 ("StartLimitIntervalSec", "0"),

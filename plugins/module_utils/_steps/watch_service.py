@@ -71,10 +71,7 @@ def unit_text(watched_unit: str, program: str, settings: Mapping[str, t.Any]) ->
     return unit_writer.unit(
         {
             "Unit": [
-                (
-                    "Description",
-                    f"Hands the leadership on if {watched_unit} leads and makes no block, and tells who leads",
-                ),
+                ("Description", f"Failover and health monitor for {watched_unit}"),
                 ("After", "network-online.target"),
                 ("Wants", "network-online.target"),
                 ("StartLimitIntervalSec", "0"),

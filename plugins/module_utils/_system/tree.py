@@ -188,7 +188,7 @@ class _Examiner:
         if stat.S_ISCHR(status.st_mode) or stat.S_ISBLK(status.st_mode):
             return f"a device ({path}); remove it"
         if stat.S_ISREG(status.st_mode) and status.st_nlink > 1:
-            return f"a file with a second name (hard link) ({path}); replace it with a copy, or move it away"
+            return f"a hard link ({path}); replace it with a copy, or move it away"
         if status.st_uid not in self._owners:
             return (
                 f"an entry owned by {user_name(status.st_uid)} ({path}); give it to the owner of {self._top} with "

@@ -449,7 +449,7 @@ def clocks(evidence: Evidence) -> Iterator[Verdict]:
     for name, host in evidence.answering.items():
         clock = host.get("clock") or {}
         if clock.get("synchronized") is False:
-            yield CLOCK_UNSYNCHRONIZED(name, "a synchronized clock", "the kernel says it is not")
+            yield CLOCK_UNSYNCHRONIZED(name, "a synchronized clock", "an unsynchronized clock")
     bounds = {name: bound for name, host in evidence.answering.items() if (bound := clock_bounds(host)) is not None}
     offsets = {
         (name_a, name_b): offset

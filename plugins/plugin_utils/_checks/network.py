@@ -92,7 +92,7 @@ def mesh(evidence: Evidence) -> Iterator[Verdict]:
             if jitter > _JITTER_WARN_MS:
                 yield JITTER(pair, f"jitter below {_JITTER_WARN_MS:g} ms", f"{jitter:g} ms")
             if float(peer.get("max_ms") or 0) > _RTT_WARN_MS:
-                yield LONG_WAY(pair, f"a round trip below {_RTT_WARN_MS:g} ms", f"{peer['max_ms']:g} ms")
+                yield LONG_WAY(pair, f"an RTT below {_RTT_WARN_MS:g} ms", f"{peer['max_ms']:g} ms")
     if pair_count:
         yield _timing(evidence)
 
@@ -111,7 +111,7 @@ def _timing(evidence: Evidence) -> Verdict:
     except TimingError as exc:
         return RAFT_TIMINGS("all", "timings that a Raft member accepts", str(exc))
     listed = ", ".join(f"{name} {value}" for name, value in member_timings.items())
-    return RAFT_TIMINGS("all", f"timings for a round trip of {longest_trip_ms(evidence):g} ms", listed, severity=OK)
+    return RAFT_TIMINGS("all", f"timeouts for an RTT of {longest_trip_ms(evidence):g} ms", listed, severity=OK)
 
 
 PORT_REACHED = rule("port-reached", OK)("The first host can reach the port on the second.")

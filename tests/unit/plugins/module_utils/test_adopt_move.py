@@ -234,7 +234,7 @@ def test_the_unit_is_not_stopped_for_a_home_that_could_not_go_back(
     os.link(block, public_dir / "backup")
     adoption = terminal().adoption
     assert adoption.phase == ADOPTED
-    assert f"a file with a second name (hard link) ({block})" in adoption.reason
+    assert f"a hard link ({block})" in adoption.reason
     assert not commands.starting_with("systemctl", "stop")
 
 

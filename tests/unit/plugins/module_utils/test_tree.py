@@ -99,7 +99,7 @@ def _deep(entry: Path) -> None:
     ("make", "reason"),
     [
         (_device, "a device"),
-        (_hard_link, "a file with a second name (hard link)"),
+        (_hard_link, "a hard link"),
         (_file_of_root, "an entry owned by user root"),
         (_deep, "are nested more than"),
     ],
