@@ -13,6 +13,7 @@ from pkgutil import iter_modules
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionClient, ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import python_problem
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils import _checks
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import hosts, preflight, producer
@@ -907,6 +908,21 @@ def test_clients_that_do_not_fit(world: World, spoil: Callable[[World], None], i
     with_clients(world)
     spoil(world)
     assert found(world) == {(identity, "block", member)}
+
+
+@pytest.mark.parametrize(
+    ("status", "identity"), [(401, "jwt-differs"), (403, "jwt-differs"), (503, "execution-silent")]
+)
+def test_a_rejected_jwt_is_recognized_in_the_real_error_message(
+    world: World, serve: Callable[..., t.Any], status: int, identity: str
+) -> None:
+    server = serve(f"HTTP/1.1 {status} Error\r\n\r\n".encode())
+    with pytest.raises(ExecutionError) as caught:
+        ExecutionClient(f"http://{server.address}", timeout=30).engine_methods()
+    refusal = {"expected": "an accepted JWT", "found": caught.value.message, "remedy": "fix the client"}
+    with_clients(world)
+    world["options"]["clients"] = Clients({}, "", {}, {"node-3": {"needed": False, "refused": [refusal]}})
+    assert found(world) == {(identity, "block", "node-3")}
 
 
 SAME = [f"--evm.eth-url={URL}", "--evm.engine-url", ENGINE, "--evm.genesis-hash=0xG", "--other=1"]
