@@ -88,7 +88,8 @@ class CallbackModule(CallbackBase):
             started_by=f"{getpass.getuser()} on {socket.gethostname()}",
         )
         ended = f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M:%S} UTC"
-        data = report(t.cast("Decisions", self._decisions), self._stages, ended, commands)
+        check_mode = bool(context.CLIARGS.get("check"))
+        data = report(t.cast("Decisions", self._decisions), self._stages, ended, commands, check_mode=check_mode)
         path = Path(self.get_option("directory")).absolute() / str(data["run"])
         try:
             path.parent.mkdir(mode=0o750, parents=True, exist_ok=True)

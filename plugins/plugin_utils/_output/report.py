@@ -130,7 +130,9 @@ class Commands(t.NamedTuple):
     started_by: str = ""
 
 
-def report(decisions: Decisions, stages: Stages, ended: str, commands: Commands | None = None) -> Report:
+def report(
+    decisions: Decisions, stages: Stages, ended: str, commands: Commands | None = None, *, check_mode: bool = False
+) -> Report:
     """Return the report of a run as plain data."""
     chain = decisions["chain"]
     ends = {"cluster": decisions.get("cutover"), "single sequencer": decisions.get("back")}
@@ -147,12 +149,13 @@ def report(decisions: Decisions, stages: Stages, ended: str, commands: Commands 
     has_failed = any(stage.failed for stage in stages.all)
     asked = (decisions.get("closing"), decisions.get("verify"), decisions.get("status"), decisions.get("back"))
     asked_last = next((result.get("members") for result in asked if result), None) or []
+    has_changed = any(stage.changed for stage in stages.all)
     data: Report = {
         "run": chain["run"],
         "chain": chain["sequencer"].get("chain_id"),
         "ended": ended,
         "seconds": round(stages.all[-1].ended - stages.began, 1),
-        "headline": _headline(handovers, failed=has_failed, changed=any(stage.changed for stage in stages.all)),
+        "headline": _headline(handovers, failed=has_failed, changed=has_changed, check_mode=check_mode),
         "producing": stages.producing,
         "commands": (commands or Commands())._asdict(),
         "program": {
@@ -222,12 +225,14 @@ def _split_downtime(downtime: float | None, parts: Mapping[str, float]) -> dict[
     return {**steps, _LAST_DOWNTIME_STEP: remaining}
 
 
-def _headline(handovers: Sequence[HandoverReport], *, failed: bool, changed: bool) -> str:
+def _headline(handovers: Sequence[HandoverReport], *, failed: bool, changed: bool, check_mode: bool) -> str:
     producers = [handover["to"] for handover in handovers if handover["verdict"] == "healthy"]
     if producers:
         return f"The chain runs as a {producers[-1]}" + (", but the run did not complete" if failed else "")
     if failed:
         return "The run failed"
+    if check_mode:
+        return "Check mode: nothing was changed"
     return "The members were updated" if changed else "Nothing was changed"
 
 

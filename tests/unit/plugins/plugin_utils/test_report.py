@@ -7,10 +7,13 @@ from __future__ import annotations
 
 import json
 import typing as t
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible import context
 
+from ansible_collections.evnode.sequencer_ha.plugins.callback.report import CallbackModule
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import Commands, page, report
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
 
@@ -63,6 +66,21 @@ def test_the_headline_says_what_the_chain_runs_as(decisions: t.Any, failures: li
     shown = page(data)
     assert data["headline"] in shown
     assert all(words in shown for words in failures)
+
+
+@pytest.mark.parametrize(
+    ("check", "headline"), [(False, "The members were updated"), (True, "Check mode: nothing was changed")]
+)
+def test_the_headline_claims_no_change_in_check_mode(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, check: bool, headline: str
+) -> None:
+    monkeypatch.setattr(context, "CLIARGS", {"check": check})
+    callback = CallbackModule()
+    monkeypatch.setattr(callback, "get_option", lambda _name: str(tmp_path))
+    callback._stages, callback._decisions = stages(), {"chain": CHAIN}
+    callback._stages.all[0].changed.append("node-1")
+    callback.v2_playbook_on_stats(None)
+    assert json.loads((tmp_path / "R.json").read_text())["headline"] == headline
 
 
 @pytest.mark.parametrize(
