@@ -114,7 +114,7 @@ def test_a_good_start(world):
     assert text.endswith(" ok, 0 warnings, 0 errors")
     assert "\n" not in text
     (timing,) = (verdict for verdict in verdicts if verdict.id == "raft-timings")
-    assert "round trip of 1.2 ms" in timing.expected
+    assert "RTT of 1.2 ms" in timing.expected
     assert "heartbeat_timeout 700ms" in timing.found
 
 
