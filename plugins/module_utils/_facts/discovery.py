@@ -144,7 +144,7 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
     elif not home and managed_unit:
         # The original command line has no --home. Keep the home that the cluster was made with.
         home = default_home.from_member_arguments(config_dir, unit) or ""
-    if not line.home and node and _variable(node.pid, "HOME", host) != _unit_home(properties, command):
+    if not line.home and node and (_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
         # Also with an override: in the mode single the unit starts this command line without the script.
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:

@@ -244,7 +244,7 @@ def _refuse_unreachable(old: OldProcess, home: str, away: str) -> None:
     missing += as_account(account, lambda: [path for path in outside if not os.access(path, os.X_OK)])
     if missing:
         raise AdoptError(
-            f"The old process could not be restarted, because {named(account)} cannot access {missing[0]}. Grant "
+            f"The old process would fail to restart, because {named(account)} cannot access {missing[0]}. Grant "
             "access with chmod, or start the node with other paths"
         )
 

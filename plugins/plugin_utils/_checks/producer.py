@@ -80,9 +80,10 @@ SEQUENCER_OUTDATED = rule("sequencer-outdated", BLOCK)("""
 def producer(evidence: Evidence) -> Iterator[Verdict]:
     """Yield one verdict if the unit runs no node, or one of before a living cluster; nothing otherwise."""
     if evidence.options.get("outdated"):
-        outdated, _stop, remedy = str(evidence.options["outdated"]).partition(" Stop its unit")
+        # The first sentence is the finding. The rest is its remedy, which depends on whether this host may be right.
+        finding, _period, remedy = str(evidence.options["outdated"]).partition(". ")
         yield SEQUENCER_OUTDATED(
-            evidence.sequencers[0], "the newest state of the chain", outdated, f"stop its unit{remedy}"
+            evidence.sequencers[0], "the newest state of the chain", f"{finding}.", remedy[:1].lower() + remedy[1:]
         )
         return
     problems = {str(problem["id"]): problem for problem in evidence.sequencer.get("problems") or []}

@@ -13,6 +13,8 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import Evidence, judge
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.producer import producer
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.members import Host, living_cluster
 from tests.unit.plugins.plugin_utils.test_preflight import NAMES, host
 from tests.unit.plugins.plugin_utils.test_profile import YAML, Case
 
@@ -245,3 +247,13 @@ def test_no_configuration_is_made_without_a_home() -> None:
     home_unknown(chain)
     with pytest.raises(HaError, match="has no --home"):
         chain.reading().material()
+
+
+@pytest.mark.parametrize(("cluster", "first_step"), [(0, "stop its unit"), (1, "run --tags status")])
+def test_a_sequencer_is_only_to_be_stopped_if_it_is_known_to_be_outdated(cluster: int, first_step: str) -> None:
+    member = Host(mode="raft", cluster=1, membership=dict.fromkeys(NAMES[:3], ""))
+    hosts = {"node-1": Host(mode="single", cluster=cluster), "node-2": member, "node-3": member}
+    chain = Chain()
+    options = {**chain.options, "outdated": living_cluster(hosts, "node-1")}
+    (result,) = producer(Evidence(chain.profile(), chain.hosts, [], ["node-1"], chain.joiners, {}, {}, options))
+    assert result.remedy.startswith(first_step)
