@@ -34,7 +34,7 @@ PREPARING = [
         Place("single", task, TASK)
         for task in (
             "Create the service account and directories",
-            "Install the file on the new members",
+            "Install the binary or directory on the new members",
             "Generate a node key and install the unit",
             "Signer, passphrase, JWT, genesis and environment files: present",
             "Start the node as a full node",

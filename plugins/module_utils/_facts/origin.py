@@ -428,7 +428,9 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
     except HaError as exc:
         return dataclasses.replace(unread, unread=printable(exc.message))
     except (ValueError, LookupError, TypeError, AttributeError):
-        return dataclasses.replace(unread, unread=f"{cgroup.engine} inspect did not describe the container")
+        return dataclasses.replace(
+            unread, unread=f"the output of {cgroup.engine} inspect is not JSON in the expected format"
+        )
 
 
 def _client_unit(container: Container, proc: str) -> str | None:

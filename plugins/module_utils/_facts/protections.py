@@ -77,10 +77,14 @@ def store_link_problem_path(unit: str, state_dir: str = STATE_DIR) -> str:
 
 def _raft_rules_problem(unit: str, config_dir: str, run: Runner) -> Problem | None:
     if not os.path.exists(raft_rules_path(unit, config_dir)):
-        return Problem("the rules are not installed", f"{RERUN} while all members are up, and read its warnings")
+        return Problem(
+            "its nftables rules are not installed", f"{RERUN} while all members are up, and read its warnings"
+        )
     if "reject" not in run(["nft", "list", "table", "inet", raft_table(unit)]).stdout:
         timer = f"evnode-raft-port-{unit}.timer"
-        return Problem("the rules are not loaded", f"check that {timer} is active, which reloads them within 30 s")
+        return Problem(
+            "its nftables rules are not loaded", f"check that {timer} is active, which reloads them within 30 s"
+        )
     return None
 
 

@@ -55,7 +55,7 @@ def unit_text(settings: Settings, python: str) -> str:
     return unit_writer.unit(
         {
             "Unit": [
-                ("Description", f"Handover of block production, {settings.unit}, run {settings.run}"),
+                ("Description", f"Cutover or rollback of {settings.unit} (run {settings.run})"),
                 ("Wants", "network-online.target"),
                 ("After", "network-online.target"),
                 ("StartLimitIntervalSec", "0"),

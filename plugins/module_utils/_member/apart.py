@@ -67,7 +67,9 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
     mode = os.path.join(member.config_dir, member.unit, "raft")
     saved_arguments = _files.read_bytes(os.path.join(mode, "args.env"))
     if saved_arguments is None:
-        raise ApartError(f"The configuration for Raft mode is missing from {mode}. Run the config stage first")
+        raise ApartError(
+            f"The configuration for Raft mode is missing from the directory {mode}. Run the config stage first"
+        )
     node = member.profile
     variables = {name: value for name, _equals, value in (item.partition("=") for item in member.environment)}
     arguments = read_arguments_file(saved_arguments.decode("utf-8", "surrogateescape"))

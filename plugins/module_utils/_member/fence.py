@@ -47,7 +47,7 @@ def lift(unit: str, config_dir: str, run_dir: str, *, run: Runner = _run) -> lis
         return []
     if systemd.active_state(handover_unit(unit), run=run) not in ("inactive", "failed"):
         raise FenceError(
-            f"The fence {fence} keeps {unit}.service stopped during a handover. Run the playbook again when the "
+            f"The fence file {fence} keeps {unit}.service stopped during a handover. Run the playbook again when the "
             "handover has ended"
         )
     files.fsync_dir(os.path.join(config_dir, unit))

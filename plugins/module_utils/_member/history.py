@@ -175,7 +175,10 @@ class HistoryRecord:
         try:
             write_atomic(self._path, json.dumps(self.history.as_dict()).encode(), mode=0o600)
         except (FileError, OSError) as exc:
-            return f"Could not record which blocks were compared: {exc}"
+            return (
+                f"Could not record which blocks were compared: {exc}. The node is not affected, but the check for "
+                f"orphaned blocks cannot save its progress. Check the disk of {self._path}"
+            )
         self._written = self.history
         return ""
 

@@ -69,7 +69,11 @@ def sequencer_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
     refused = None
     if os.path.isdir(folder) and not is_writable:
         remedy = f"chown {folder} to the service account; the node can keep running"
-        refused = Refusal(f"that {named(account)} can replace {yaml}", f"that it cannot write to {folder}", remedy)
+        refused = Refusal(
+            f"that {named(account)} can replace {yaml}",
+            f"{named(account)} cannot write to {folder} to replace {yaml}",
+            remedy,
+        )
     return [refusal for refusal in (refused, dir_refusal(account, raft_dir)) if refusal]
 
 
@@ -82,7 +86,11 @@ def program_refusal(program: str) -> Refusal | None:
     remedy = f"copy the sequencer's binary to {program} on this host yourself"
     if not weakness.remedy.startswith("chown"):  # a login user's home is not to become root's
         remedy = f"run {weakness.remedy}, or {remedy}"
-    return Refusal(f"that only root can install a binary in {folder}", f"that {weakness.reason}", remedy)
+    return Refusal(
+        f"that only root can install a binary in {folder}",
+        f"an account other than root could replace a binary in {folder}, because {weakness.reason}",
+        remedy,
+    )
 
 
 def _is_below(path: str, folder: str) -> bool:
@@ -113,7 +121,9 @@ def _foreign_files(home: str, account: Account) -> Refusal | None:
         return None
     return Refusal(
         f"everything in {home} to belong to {named(account)}",
-        ", ".join(first) + (f" and {count - _SHOWN} more" if count > _SHOWN else ""),
+        f"{home} contains files that do not belong to {named(account)}: "
+        + ", ".join(first)
+        + (f" and {count - _SHOWN} more" if count > _SHOWN else ""),
         f"run chown -R to give {home} to the service account, or move it away",
     )
 
@@ -136,6 +146,6 @@ def _secret_refusal(path: str, account: Account, *, is_shared: bool) -> Refusal 
         remedy = "make it readable for the service account's group, and remove access for others (chmod o=)"
     return Refusal(
         f"nothing at {path}, or a file owned by {named(account)}",
-        f"one owned by user {status.st_uid}, mode {mode:04o}",
+        f"{path} already exists, and is owned by user {status.st_uid} (mode {mode:04o}) instead of {named(account)}",
         remedy,
     )

@@ -136,7 +136,8 @@ def _forget_old(path: str) -> None:
 def _swap(path: str, sha256: str) -> None:
     if sha256_file(path + _NEXT) != sha256:
         raise ProgramError(
-            f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged"
+            f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged. "
+            "It was not installed. Find out what changed it, and run the playbook again"
         )
     _forget_old(path)  # backups of interrupted upgrades
     before = _before(path, sha256)

@@ -57,7 +57,10 @@ class RaftRecord:
         try:
             write_atomic(self._path, json.dumps(record, sort_keys=True).encode(), mode=0o600)
         except (FileError, OSError) as exc:
-            return f"Could not record the highest indexes of the Raft logs: {exc}"
+            return (
+                f"Could not record the highest indexes of the Raft logs: {exc}. The node is not affected, but after "
+                f"an outage a member that was restored from a backup may go undetected. Check the disk of {self._path}"
+            )
         self._written = dict(self._members)
         return ""
 

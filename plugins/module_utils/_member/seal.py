@@ -45,7 +45,11 @@ def sealed_state(state_dir: str, unit: str, raft_dir: str) -> Sealed:
     path = record_path(state_dir, unit)
     content = _files.read_bytes(path)
     if content is None:
-        return Sealed(False, f"{raft_dir} was never sealed ({path} is missing); seal it first")
+        return Sealed(
+            False,
+            f"{raft_dir} was never sealed ({path} is missing); seal it first (a run without tags does that: it writes "
+            "the membership to the Raft log)",
+        )
     try:
         record = json.loads(content)
         files, owner = dict(record["files"]), as_account.Account(*record["owner"])
@@ -58,7 +62,11 @@ def sealed_state(state_dir: str, unit: str, raft_dir: str) -> Sealed:
     except (OSError, HaError) as exc:
         return Sealed(False, f"{raft_dir} cannot be read: {exc}; seal it again")
     if not files or files != fingerprints:
-        return Sealed(False, f"{raft_dir} has changed since it was sealed; seal it again")
+        return Sealed(
+            False,
+            f"{raft_dir} has changed since it was sealed; seal it again (a run without tags does that: it writes the "
+            "membership to the Raft log)",
+        )
     return Sealed(True, "")
 
 
@@ -70,7 +78,8 @@ def newest_block(state_dir: str, unit: str) -> int:
         owner, log = as_account.Account(*record["owner"]), os.path.join(record["raft_dir"], LOG)
     except (ValueError, KeyError, TypeError) as exc:
         raise SealError(
-            f"{path}, which records the location of this member's Raft log, is missing or not readable"
+            f"{path}, which records the location of this member's Raft log, is missing or not readable, so the newest "
+            "block in that log is unknown"
         ) from exc
     return as_account.as_account(owner, lambda: raft_store.newest_block(log))
 

@@ -153,7 +153,8 @@ def _foreign_drop_ins(plan: Member) -> list[str]:
             text = (read_bytes(os.path.join(folder, name)) or b"").decode("utf-8", "replace")
             if re.search(r"^\s*Exec\w+\s*=", text, re.MULTILINE):
                 warnings.append(
-                    f"{os.path.join(folder, name)} changes how {plan.unit} is started and wins over the collection"
+                    f"{os.path.join(folder, name)} changes how {plan.unit} is started, and overrides the collection's "
+                    "drop-in"
                 )
     return warnings
 

@@ -56,7 +56,9 @@ def peer_id_of_key(content: bytes, path: str) -> str:
         public = base64.b64decode(key["pub_key"], validate=True)
         private = base64.b64decode(key["priv_key"], validate=True)
     except (ValueError, KeyError, TypeError, binascii.Error) as exc:
-        raise NodeKeyError(f"{path} is not a valid node key; {remedy}") from exc
+        raise NodeKeyError(
+            f"{path} is not a valid node key (JSON with pub_key and priv_key in Base64); {remedy}"
+        ) from exc
     # The private half is seed and public key in one; halves of two keys would give an id that no peer accepts.
     if len(private) != 2 * _KEY_BYTES or private[_KEY_BYTES:] != public:
         raise NodeKeyError(f"The private key and the public key in {path} do not match; {remedy}")

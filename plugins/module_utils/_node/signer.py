@@ -52,7 +52,9 @@ def address_of(content: bytes | None, path: str) -> str:
     try:
         public = base64.b64decode(parse_json(content)["pub_key"], validate=True)
     except (ValueError, KeyError, TypeError, binascii.Error) as exc:
-        raise SignerError(f"{path} is not a valid signing key file. Copy the chain's signer.json there") from exc
+        raise SignerError(
+            f"{path} is not a valid signing key file: its public key cannot be read. Copy the chain's signer.json there"
+        ) from exc
     if len(public) != 32:
         raise SignerError(f"The public key in {path} has {len(public)} bytes, but an Ed25519 public key has 32 bytes")
     return base64.b64encode(hashlib.sha256(public).digest()).decode()

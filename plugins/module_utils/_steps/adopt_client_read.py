@@ -89,8 +89,8 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
     client = _process_of(container, run)
     described = client.container
     if described is None or described.unread:
-        raise _StaysError(f"{engine} does not describe its container: {described and described.unread}")
-    _refuse_lost(described, "its container", run)
+        raise _StaysError(f"{engine} cannot inspect the client's container: {described and described.unread}")
+    _refuse_lost(described, "the client's container", run)
     helpers = [
         _read_helper(other, run)
         for other in running_containers(run, engine)
@@ -98,15 +98,17 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
     ]
     data = data_dir(client.process.arguments[1:])
     if not data or not os.path.isabs(data):
-        raise _StaysError("its command line has no --datadir with an absolute path")
+        raise _StaysError("the client's command line has no --datadir with an absolute path")
     data = os.path.normpath(data)
     on_host = _origin.path_on_host(data, described.mounts)
     if on_host is None:
-        raise _StaysError(f"its data directory {data} lies in the container itself, and not in a volume")
+        raise _StaysError(
+            f"the client's data directory {data} is in the container's own file system instead of a volume"
+        )
     volume = next(mount.source for mount in described.mounts if f"{on_host}/".startswith(f"{mount.source}/"))
     others = sharing(on_host, volume, [described.id, node.container.id if node.container else ""], engine, run=run)
     if others:
-        raise _StaysError(f"{', '.join(others)} uses its data, too")
+        raise _StaysError(f"the client's data directory is also used by {', '.join(others)}")
     network = read_network(client.process.pid, described, run=run) if described.network_mode != "host" else None
     if network:
         network["neighbour_ports"] = sorted(
@@ -130,9 +132,11 @@ def _refuse_lost(container: Container, subject: str, run: Runner) -> None:
     if is_generated(container, run=run):
         return
     if container.removed_at_exit:
-        raise _StaysError(f"{subject} was started with --rm, and would be gone after the move")
+        raise _StaysError(
+            f"{subject} was started with --rm, so stopping it would delete it and make a rollback impossible"
+        )
     if container.started_by_unit:
-        raise _StaysError(f"{container.started_by_unit} starts {subject}, and would do so again")
+        raise _StaysError(f"{container.started_by_unit} manages {subject} and would start it again after the move")
 
 
 def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any]:
@@ -140,8 +144,8 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
     pid, name = int(container["State"]["Pid"]), str(container["Name"]).lstrip("/")
     helper = _origin.read(pid, run=run)
     if helper is None or helper.container is None or helper.container.unread:
-        raise _StaysError(f"{name} shares its network, and cannot be read")
-    _refuse_lost(helper.container, f"{name}, which shares its network,", run)
+        raise _StaysError(f"container {name} shares the client's network and cannot be inspected")
+    _refuse_lost(helper.container, f"container {name}, which shares the client's network,", run)
     sockets = {sock.inode: sock for sock in tcp_sockets(f"/proc/{pid}")}
     own = [
         sockets[inode]
@@ -152,10 +156,13 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
     for sock in own:
         is_inside = sock.peer_ip.is_loopback or sock.peer_ip == sock.ip
         if sock.state == ESTABLISHED and sock.port not in ports and not is_inside:
-            raise _StaysError(f"{name} shares its network, and is connected to {sock.peer_ip} port {sock.peer_port}")
+            raise _StaysError(
+                f"container {name} shares the client's network and has an outgoing connection to {sock.peer_ip} port "
+                f"{sock.peer_port}"
+            )
     mount = _mount_in_use(helper)
     if mount:
-        raise _StaysError(f"{name} shares its network, and keeps data or a socket in {mount}")
+        raise _StaysError(f"container {name} shares the client's network and keeps data or a socket in {mount}")
     return {
         "name": name,
         "origin": dataclasses.asdict(helper),
@@ -193,4 +200,4 @@ def _process_of(container: Mapping[str, t.Any], run: Runner) -> Origin:
         origin = _origin.read(pid, run=run)
         if origin and origin.container and origin.container.id == container["Id"] and kind_of(origin.program):
             return origin
-    raise _StaysError("the process that responds there is neither reth nor geth")
+    raise _StaysError("the process that serves the Engine API is neither reth nor geth")

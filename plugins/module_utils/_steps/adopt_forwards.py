@@ -45,7 +45,7 @@ def install(unit: str, forwards: Mapping[str, str], *, run: Runner) -> None:
         name = f"{_prefix(unit)}{address.rpartition(':')[2]}"
         socket = unit_writer.unit(
             {
-                "Unit": [("Description", f"Port of {unit} for containers")],
+                "Unit": [("Description", f"Socket for connections from containers to {unit}")],
                 # Docker may make its network later.
                 "Socket": [("ListenStream", address), ("FreeBind", "yes")],
                 "Install": [("WantedBy", "sockets.target")],
@@ -53,7 +53,7 @@ def install(unit: str, forwards: Mapping[str, str], *, run: Runner) -> None:
         )
         service = unit_writer.unit(
             {
-                "Unit": [("Description", f"Passes connections of containers on to {unit}")],
+                "Unit": [("Description", f"Proxy for connections from containers to {unit}")],
                 "Service": [("ExecStart", Command([proxy, target])), ("DynamicUser", "yes"), ("PrivateTmp", "yes")],
             }
         )

@@ -125,7 +125,10 @@ def prove_user(pid: int, folder: str, subject: str) -> None:
     """Prove that a process has files in a directory open, and no other one but those that it has started."""
     processes = open_files.holders([folder]) if os.path.realpath(folder) == folder else []
     if pid not in processes:
-        raise AdoptError(f"Cannot confirm that {subject} keeps its data in {folder}: it has no database open there")
+        raise AdoptError(
+            f"Cannot confirm that {subject} keeps its data in {folder}: it has no database open there. Check the data "
+            "directory in its command line, and run the playbook again"
+        )
     others = sorted({*processes} - {*below(pid, children_of())})
     if others:
         raise AdoptError(
@@ -317,7 +320,9 @@ def _copy_files(origin: Origin, moving: Moving, run: Runner) -> Iterator[str]:
 def _needed_file(origin: Origin, path: str, run: Runner) -> bytes:
     content = old_file(origin, path, run=run)
     if content is None:
-        raise AdoptError(f"The command line refers to {path}, but there is no such file")
+        raise AdoptError(
+            f"The command line refers to {path}, but there is no such file. Restore it, and run the playbook again"
+        )
     return content
 
 

@@ -112,7 +112,7 @@ def _unit_text(folder: str, adoption: Adoption) -> str:
     return unit_writer.unit(
         {
             "Unit": [
-                ("Description", f"Move of {adoption.unit} into its unit, run {adoption.run}"),
+                ("Description", f"Move the sequencer into or out of {adoption.unit}.service (run {adoption.run})"),
                 *([("After", "docker.service")] if adoption.old.container and adoption.old.engine == "docker" else []),
                 ("StartLimitIntervalSec", "0"),
             ],

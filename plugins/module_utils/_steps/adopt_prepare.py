@@ -138,7 +138,10 @@ def _signer_files(origin: Origin, plan: Plan, run: Runner) -> dict[str, bytes]:
     for name, path in (("signer.json", plan.signer_file), ("passphrase", plan.passphrase_file)):
         content = old_file(origin, path, run=run)
         if content is None:
-            raise AdoptError(f"The signer's {name} is missing at {path}")
+            raise AdoptError(
+                f"The signer's {name} is missing at {path}, so the new unit could not sign blocks. Restore it, and "
+                "run the playbook again"
+            )
         contents[name] = content
     return contents
 

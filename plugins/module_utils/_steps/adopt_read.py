@@ -103,7 +103,10 @@ def old_file(origin: Origin, path: str, *, run: Runner = _run) -> bytes | None:
             content = archive.extractfile(member) if member and member.isreg() else None
             return content.read() if content else None
     except tarfile.TarError as exc:
-        raise AdoptError(f"Cannot read {path} in container {origin.container.name} as a text file") from exc
+        raise AdoptError(
+            f"Cannot read {path} in container {origin.container.name} as a text file, so it cannot be copied to the "
+            "host. Write the unit manually: see docs/reference/checks.md#no-unit"
+        ) from exc
 
 
 def rights_of(pid: int) -> Account:

@@ -152,13 +152,17 @@ def refusals(source: Source, target: Target, *, run: Runner = _run) -> list[Refu
         foreign = [path for path in (*source.directories, *files) if _is_below(path, target.home)]
         if source.jwt_file == target.jwt_file:  # node and client read one file
             foreign += [source.jwt_file for path in source.directories if _is_below(source.jwt_file, path)]
-        remedy = "move it to a directory of root on the sequencer, such as /etc/ethereum, or install the client by hand"
+        remedy = (
+            "move it to a root-owned directory on the sequencer, such as /etc/ethereum, or install the client by hand"
+        )
         expected = f"the client's files where neither {source.user} nor {target.user} can replace the other's"
-        refused += [Refusal(expected, path, remedy) for path in dict.fromkeys(foreign)]
+        problem = f"is in a directory where one of the accounts {source.user} and {target.user} can replace the other's"
+        refused += [Refusal(expected, f"{path} {problem} files", remedy) for path in dict.fromkeys(foreign)]
     weakness = exposed_to_root([*source.directories, *files], owner)
     if weakness:
-        remedy = "give the client an account of its own on the sequencer, or install it by hand"
-        refused.append(Refusal("that only root controls the files of a client that runs as root", weakness, remedy))
+        remedy = "run the client under a dedicated account on the sequencer, or install it by hand"
+        found = f"the client runs as root, but another account could change its files, because {weakness}"
+        refused.append(Refusal("that only root controls the files of a client that runs as root", found, remedy))
     refused += _taken_ports(source, run)
     if not _has_program(source):
         refused.append(_program_refusal(source, record))
@@ -180,7 +184,7 @@ def _program_refusal(source: Source, record: Record | None) -> Refusal | None:
     if folder and source.user != "root":
         return Refusal(
             f"the client's binary where {source.user} cannot replace it",
-            f"{source.program}, in {folder}",
+            f"{source.user} could replace the client's binary {source.program}, because it is in {folder}",
             "move it to /usr/local/bin on the sequencer, or copy it to the new host yourself",
         )
     if record and source.program in record.paths:
@@ -202,7 +206,7 @@ def _taken_ports(source: Source, run: Runner) -> Iterator[Refusal]:
     for port in sorted(sockets.keys() - own_ports):
         yield Refusal(
             f"port {port} free, at which the sequencer's execution client listens",
-            listeners.get(str(port), "another process"),
+            f"port {port}, which the client needs, is in use by {listeners.get(str(port), 'another process')}",
             "stop that process, or configure it to use another port",
         )
 
@@ -210,8 +214,8 @@ def _taken_ports(source: Source, run: Runner) -> Iterator[Refusal]:
 def _taken(path: str, content: str) -> Refusal:
     return Refusal(
         f"nothing at {path}, which the sequencer's execution client uses",
-        content,
-        "move it away, or start the execution client of this host if it belongs to one",
+        f"{path}, which the client needs, already holds {content}",
+        "move it away or, if it belongs to an execution client on this host, start that client",
     )
 
 
@@ -485,7 +489,7 @@ def prove(source: Source, target: Target) -> None:
             )
     refusal = jwt_refusal(source, target)
     if refusal:
-        raise ClientError(str(refusal))
+        raise ClientError(f"The execution client on this host did not accept the sequencer's JWT secret: {refusal}")
 
 
 def jwt_refusal(source: Source, target: Target) -> Refusal | None:

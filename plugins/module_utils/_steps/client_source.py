@@ -146,7 +146,8 @@ def read(
             raise
         raise SourceError(
             f"{engine_url} is served by {os.path.basename(raw['binary'])} of {unit}.service, which is neither geth "
-            f"nor reth. If it is a proxy, set evnode_execution_service to the client's unit, {_BY_HAND}"
+            "nor reth. If it is a proxy, set evnode_execution_service to the client's unit. Otherwise install an "
+            "execution client on every new host manually."
         ) from exc
     account = discovery.rights_of(raw["account"])
     _require_root_configured(unit, raw, account)

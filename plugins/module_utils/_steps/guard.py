@@ -180,7 +180,7 @@ class Guard:
             if (self._node.raft_node() or {}).get("is_leader"):
                 return (
                     "ALERT: This member produced its first block as leader before the guard finished checking it. "
-                    f"{self._trouble}"
+                    f"Run --tags verify to check for a fork. {self._trouble}"
                 )
         return ""
 
@@ -241,7 +241,10 @@ class Guard:
     def _let_lead(self, reason: str, height: int) -> str:
         """Leave a leader alone that may make the block at ``height`` again, and record that for an alert."""
         self._publish(UNGUARDED, height)
-        return self._judged(f"ALERT: {reason} This member remains the leader and may double-sign block {height}.")
+        return self._judged(
+            f"ALERT: {reason} This member remains the leader and may double-sign block {height}. Run --tags verify to "
+            "check for a fork."
+        )
 
     def _publish(self, name: str, height: int) -> None:
         """Tell the other services of this member a height."""

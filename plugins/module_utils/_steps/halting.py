@@ -52,5 +52,8 @@ class Halting:
             return ""
         self._served_by = 0
         if not self._process.end():
-            return f"ALERT: The node closed its RPC port {HANGING_S:.0f} s ago and hangs, but could not be killed."
+            return (
+                f"ALERT: The node closed its RPC port {HANGING_S:.0f} s ago and hangs, but could not be killed. Kill "
+                "its process manually, so that systemd restarts it."
+            )
         return f"Killed the node: it closed its RPC port {HANGING_S:.0f} s ago and hung during shutdown."

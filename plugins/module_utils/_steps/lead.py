@@ -99,7 +99,10 @@ def _call_election(member: Member, address: str, node: NodeClient, clock: Clock)
             )
         stand_for_election(address)
     except (RpcError, RaftProbeError) as exc:
-        raise LeadError(f"Cannot transfer leadership from {member.name} to {member.successor}: {exc.message}") from exc
+        raise LeadError(
+            f"Cannot transfer leadership from {member.name} to {member.successor}: {exc.message}. Check the cluster "
+            "with --tags status, and run the playbook again."
+        ) from exc
 
     def is_replaced() -> bool:
         """Tell whether a member has added an entry as the next leader, which this one must not precede."""

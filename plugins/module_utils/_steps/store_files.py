@@ -119,7 +119,8 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
             name = os.path.normpath(f"/{member.name}").lstrip("/")
             if not (member.isreg() or member.isdir()) or is_kept(name, kept):
                 raise StoreError(
-                    f"The source host sent {name!r}, which is not a regular file or directory of the chain data."
+                    f"The source host sent {name!r}, which is not a regular file or directory of the chain data. The "
+                    "copy was aborted. Check the data directory on the source host."
                 )
             if member.isdir():
                 os.makedirs(name or ".", exist_ok=True)
@@ -148,7 +149,8 @@ def _read_sizes(files: tarfile.TarFile) -> dict[str, int]:
         raise tarfile.ReadError("the file list is missing")
     if member.size > _MOST_NAMES:
         raise StoreError(
-            f"The file list from the source host has {member.size} bytes, more than the limit of {_MOST_NAMES}."
+            f"The file list from the source host has {member.size} bytes, more than the limit of {_MOST_NAMES}. The "
+            "copy was aborted. Check the data directory on the source host, or set evnode_seed: follow."
         )
     content = t.cast("t.IO[bytes]", files.extractfile(member)).read()
     entries = (entry.split(" ", 1) for entry in os.fsdecode(content).split("\0") if entry)

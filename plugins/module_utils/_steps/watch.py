@@ -161,7 +161,9 @@ def published_height(settings: Watched, name: str) -> int:
     try:
         return int(read_bytes(path) or 0)
     except ValueError:
-        raise HaError(f"{path} does not contain a valid block height") from None
+        raise HaError(
+            f"{path} does not contain a valid block height: it should hold one integer, written by the guard service"
+        ) from None
 
 
 def _guard_directory(settings: Watched) -> str:

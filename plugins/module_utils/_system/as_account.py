@@ -64,7 +64,7 @@ class Refusal(t.NamedTuple):
     remedy: str
 
     def __str__(self) -> str:
-        return f"Expected {self.expected}, found {self.found}; {self.remedy}"
+        return f"{self.found}; {self.remedy}"
 
 
 # The kernel's own overflow id.
@@ -203,7 +203,7 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
     if is_handed_over and is_system_dir(os.path.realpath(path)):
         return Refusal(
             f"a dedicated directory for the node at {path}",
-            "a system directory, whose owner is never changed",
+            f"{path} is a system directory, whose owner is never changed",
             "choose another directory; if you do mean this one, create it by hand and chown it to the service account",
         )
 
@@ -212,29 +212,44 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
         while not os.path.lexists(existing_path):
             existing_path = os.path.dirname(existing_path)
         if not os.path.exists(existing_path):
-            link = f"a link to {os.readlink(existing_path)}, which does not exist"
+            link = f"{existing_path} is a link to {os.readlink(existing_path)}, which does not exist"
             return [f"a directory at {existing_path}", link, "create the link's target, or remove the link"]
         if not os.path.isdir(existing_path):
-            return [f"a directory at {existing_path}", "a file that is not a directory", "move it away"]
+            return [
+                f"a directory at {existing_path}",
+                f"{existing_path} is a file that is not a directory",
+                "move it away",
+            ]
         owner = os.stat(existing_path).st_uid
         if existing_path != path:
             # A separate check reports read-only file systems.
             if os.access(existing_path, os.W_OK | os.X_OK) or os.statvfs(existing_path).f_flag & os.ST_RDONLY:
                 return []
             remedy = f"run chown -R to give {existing_path} to the service account"
-            return [f"that {named(account)} can create {path}", f"that it cannot write to {existing_path}", remedy]
+            return [
+                f"that {named(account)} can create {path}",
+                f"{named(account)} cannot write to {existing_path} to create {path}",
+                remedy,
+            ]
         if owner == account.uid:
             return []
         if not is_handed_over or owner != rights.uid:
             remedy = "find out what uses it, then run chown -R to give it to the service account, or move it away"
-            return [f"{path} to belong to {named(account)}", f"user {owner}", remedy]
+            return [
+                f"{path} to belong to {named(account)}",
+                f"{path} belongs to user {owner} instead of {named(account)}",
+                remedy,
+            ]
         # Every new ext4 file system has lost+found, which belongs to root.
         names = sorted(set(os.listdir(path)) - {"lost+found"})
         if not names:
             return []
         return [
             f"{path} to be empty or to belong to {named(account)}",
-            f"that it belongs to root and contains {', '.join(names[:4])}{', ...' if len(names) > 4 else ''}",
+            (
+                f"{path} belongs to root instead of {named(account)}, and contains "
+                f"{', '.join(names[:4])}{', ...' if len(names) > 4 else ''}"
+            ),
             "choose a dedicated directory for the node; if everything in this one is the node's, run chown -R to "
             "give it to the service account",
         ]
@@ -358,7 +373,10 @@ def _outcome(account: Account, work: t.Callable[[], t.Any], root: str | None) ->
         # The change of user also clears the dumpable flag, so the account cannot read this copy of root's memory.
         os.setresuid(account.uid, account.uid, account.uid)
         if os.geteuid() != account.uid:  # setresuid(2) ignores -1, and root's ID would stay
-            raise PermissionError(errno.EPERM, f"{account.uid} is not a valid user id")
+            raise PermissionError(
+                errno.EPERM,
+                f"cannot switch to user id {account.uid}, which the kernel reserves; use an account with another id",
+            )
         value = work()
     except OSError as exc:
         return {"os_error": [exc.errno, exc.strerror, exc.filename]}, b""

@@ -56,7 +56,7 @@ def load_rules(script: str, *, run: Runner = _run) -> None:
     """Run an nft script. IntakeError if nft refuses it."""
     done = run(["nft", "-f", "-"], stdin=script)
     if done.rc != 0:
-        raise IntakeError(f"nft could not load the rules: {done.stderr.strip()}")
+        raise IntakeError(f"nft could not load the firewall rules: {done.stderr.strip()}")
 
 
 def delete_table(table: str, *, run: Runner = _run) -> None:

@@ -74,7 +74,10 @@ def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: str)
     for library in _mapped(pid):
         libraries.setdefault(_library_name(library), library)
         if sum(map(len, libraries.values())) > _MOST_BYTES:
-            raise LibrariesError(f"The binary's shared libraries exceed the limit of {_MOST_BYTES >> 20} MiB")
+            raise LibrariesError(
+                f"The binary's shared libraries exceed the limit of {_MOST_BYTES >> 20} MiB. Use a statically linked "
+                "binary"
+            )
     files.make_dirs(folder, mode=0o755)
     for name, library in libraries.items():
         if not name:
@@ -106,7 +109,10 @@ def relocated(content: bytes | mmap.mmap, program: str) -> bytes:
     replaced = {_SEARCH, _SEARCH_LATER} & tags or {_DEBUG} & tags
     strings = next((value for tag, value in entries.values() if tag == _STRINGS), None)
     if old is None or strings is None or not replaced or old.size <= len(_SEARCHED):
-        raise LibrariesError("the binary has no room for the path of its libraries")
+        raise LibrariesError(
+            "the binary has no room for the path of its libraries, so it cannot be patched to run outside its "
+            "container. Use a statically linked binary"
+        )
     loader = os.path.join(folder_of(program), os.path.basename(loader_in(content))).encode() + b"\0"
     new = bytearray(content)
     new[old.offset : old.offset + old.size] = _SEARCHED.ljust(old.size, b"\0")

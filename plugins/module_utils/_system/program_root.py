@@ -200,7 +200,10 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
             archive.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             path, total = os.path.normpath(f"/{member.name}"), total + member.size
             if total > LARGEST:
-                raise ProgramRootError(f"The files of the image exceed the limit of {LARGEST >> 20} MiB")
+                raise ProgramRootError(
+                    f"The files of the image exceed the limit of {LARGEST >> 20} MiB. Use a smaller image, or a "
+                    "statically linked binary"
+                )
             if path == "/":
                 continue
             os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)

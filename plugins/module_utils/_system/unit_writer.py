@@ -148,7 +148,7 @@ def arguments_file(arguments: Sequence[str]) -> str:
 
 def _line(name: str, value: Value, *, literal: bool = True) -> str:
     if not _SETTING_NAME.match(name):
-        raise UnitFileError(f"{name[:40]!r} is not a valid name for a systemd setting")
+        raise UnitFileError(f"{name[:40]!r} is not a valid name for a systemd setting, so the unit cannot be written")
     text = (_escaped(value) if literal else value) if isinstance(value, str) else value.written()
     _refuse_control_characters(text, f"{name}=")
     # systemd strips blanks, and joins a line that ends with a backslash with the next one.

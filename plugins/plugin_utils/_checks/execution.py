@@ -86,7 +86,7 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
 EXECUTION_REFUSED = rule("execution-refused", BLOCK)("""
     The `provision` stage installs the sequencer's execution client on this host, and never overwrites existing files.
     Evidence: whether the client's binary, data directory, files or ports already exist or are in use on this host.
-    Message: The execution client cannot be installed here. The installation expects {expected}, but found {found}.
+    Message: The execution client cannot be installed here: {found}.
     Remedy: move the conflicting file or directory away, free the port, or install the execution client on this host
     manually""")
 EXECUTION_SPACE = rule("execution-space", BLOCK)("""

@@ -71,14 +71,14 @@ DIRECTORY_REFUSED = rule("directory-refused", BLOCK)("""
     collection changes the owner of an existing root-owned directory only if it is empty and is not a system directory.
     On the sequencer, the service account or root must be able to replace `evnode.yaml`. Evidence: owners, modes and
     symlinks of these directories and their parents.
-    Message: A directory cannot be used for the node. The run expects {expected}, but found {found}.
+    Message: A directory cannot be used for the node: {found}.
     Remedy: change the directory's owner to the service account, move the directory away, or configure a different
     one""")
 FILE_REFUSED = rule("file-refused", BLOCK)("""
     The collection does not replace a key file that belongs to another account. It installs the binary only if all
-    parent directories are writable by root alone, because another account could otherwise replace the binary. Evidence:
-    owners and modes of these files and their parent directories on each new member.
-    Message: A file cannot be installed on this host. The run expects {expected}, but found {found}.
+    parent directories are writable by root alone, because another account could otherwise replace the binary.
+    Evidence: owners and modes of these files and their parent directories on each new member.
+    Message: A file cannot be installed on this host: {found}.
     Remedy: move the existing file away or change its owner to the service account, and make the binary's parent
     directories writable by root only""")
 

@@ -20,10 +20,10 @@ if t.TYPE_CHECKING:
 
 NO_SOCKET_DESTROY = rule("no-socket-destroy", WARN)("""
     A member closes its connections to a dead leader with `ss --kill`, which silently does nothing if the kernel was
-    built without `CONFIG_INET_DIAG_DESTROY`. A failover can then take 8 s longer. Evidence: `ss --kill` on a loopback
-    connection that preflight opens itself.
+    built without `CONFIG_INET_DIAG_DESTROY`. A failover can then take 8 s longer than usual, because the new leader
+    waits for the dead one. Evidence: `ss --kill` on a loopback connection that preflight opens itself.
     Message: The kernel cannot close dead connections: a test connection stayed open after ss --kill.
-    Remedy: boot a kernel with CONFIG_INET_DIAG_DESTROY, or accept that a failover can take 8 s longer""")
+    Remedy: boot a kernel with CONFIG_INET_DIAG_DESTROY, or accept that a failover can take 8 s longer than usual""")
 NO_RENAME_EXCHANGE = rule("no-rename-exchange", WARN)("""
     The store link keeps an old configuration from opening the block store and double-signing. It is installed with
     `renameat2(RENAME_EXCHANGE)`, which OpenZFS supports only from 2.2 on. Without it the member runs without this

@@ -102,5 +102,8 @@ def _together(evidence: Evidence, override_values: Mapping[str, object]) -> Iter
     if evidence.sequencer and (has_port or "p2p.listen_address" in override_values) and not _LISTENER.match(listen):
         issue = CONFIG_OVERRIDE if "p2p.listen_address" in override_values else BAD_SETTING
         remedy = "set p2p.listen_address to a multiaddress such as /ip4/0.0.0.0/tcp/7676"
-        message = f"The members' P2P addresses cannot be derived from p2p.listen_address, which is {listen!r}"
+        message = (
+            f"The members' P2P addresses cannot be derived from p2p.listen_address, which is {listen!r} instead of a "
+            "multiaddress with an IP address and a port"
+        )
         yield issue("all", "a P2P multiaddress with an IP address and a port", listen, remedy, message=message)

@@ -137,11 +137,13 @@ BLANKS_IN_PEERS = rule("blanks-in-peers", WARN)("""
     Message: p2p.peers contains whitespace, and the node silently ignores such entries: {found}.
     Remedy: remove the whitespace from p2p.peers""")
 PENDING_LIMIT = rule("pending-limit", WARN)("""
-    A leader with more pending headers than this limit produces no blocks, and a member that synced as a follower counts
-    all of its headers as pending. Evidence: `node.max_pending_headers_and_data`.
-    Message: node.max_pending_headers_and_data is {found}. A new leader with more pending headers than that produces no
-    blocks.
-    Remedy: increase the limit, or set it to 0 for the migration""")
+    A header is pending until it has been submitted to the DA layer. A leader with more pending headers than this limit
+    produces no blocks, and a member that synced as a follower counts all of its headers as pending. Evidence:
+    `node.max_pending_headers_and_data`.
+    Message: node.max_pending_headers_and_data is {found}. A new leader with more pending headers (not yet submitted to
+    the DA layer) than that produces no blocks.
+    Remedy: increase the limit, or set it to 0 (no limit) until the cluster has submitted all headers to the DA
+    layer""")
 RPC_EXPOSED = rule("rpc-exposed", WARN)("""
     The node's RPC has no authentication. Evidence: `rpc.address`.
     Message: The node's RPC listens on {found} and has no authentication.

@@ -37,7 +37,9 @@ _SEND_STORE = Need(("cp", "setpriv", "ssh-keygen", "sshd", "tar", "xargs"), "to 
 _FETCH_STORE = Need(("prlimit", "ssh", "ssh-keygen"), "to copy the block store")
 _INTAKE = Need(("nft",), "to close evnode_intake_ports during the cutover")
 _RAFT_FIREWALL = Need(("nft",), "for the Raft firewall; without it, any host can reach the Raft port", WARN)
-_DEAD_CONNECTIONS = Need(("ss",), "to close dead connections; without it, a failover can take 8 s longer", WARN)
+_DEAD_CONNECTIONS = Need(
+    ("ss",), "to close dead connections; without it, a failover can take 8 s longer than usual", WARN
+)
 _PATH_MTU = Need(("ping",), "to check the path MTU", WARN)
 
 TOOL_MISSING = rule("tool-missing", BLOCK, WARN)("""

@@ -252,7 +252,10 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
             verdicts.append(SEAM(member, f"block {last_height + 1} on top of {last_hash}", "it is", severity=OK))
         elif height == last_height and block_hash == last_hash:
             remedy = "wait for the next block, then run verify again"
-            message = f"The continuity check needs block {height + 1}, but this member is still at height {height}"
+            message = (
+                f"The continuity check needs block {height + 1}, but this member is still at height {height}. The "
+                "check confirms that this block builds on the last one before the cutover"
+            )
             verdicts.append(
                 SEAM(member, f"a block {height + 1}", f"still at {height}", remedy, severity=WARN, message=message)
             )
@@ -299,11 +302,11 @@ def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict
 
 SECOND_HISTORY = rule("second-history", WARN)("""
     A leader failed while its last block was being replicated, and the next leader produced a different block at the
-    same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is not part of
-    the chain. Evidence: on every member, the parent hash of each block, compared with the hash of the previous block.
-    The result shows the height, both hashes, and the members that have the canonical block.
-    Remedy: while another member is the leader, wipe this member and run the playbook with evnode_wiped set to its name.
-    See docs/troubleshoot/fork.md#orphaned-block""")
+    same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is not part
+    of the chain. Evidence: on every member, the parent hash of each block, compared with the hash of the previous
+    block. The result shows the height, both hashes, and the members that have the canonical block.
+    Remedy: while another member is the leader, wipe this member (delete its node's data, configuration and unit) and
+    run the playbook with evnode_wiped set to its name. See docs/troubleshoot/fork.md#orphaned-block""")
 HISTORY_UNREAD = rule("history-unread", WARN)("""
     It is unknown whether this member has an orphaned block. Evidence: the same as for `second-history`.
     Message: This member could not be checked for orphaned blocks: {found}.
@@ -347,8 +350,8 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
                 ", ".join(members),
                 f"block {height} with hash {parent_hash[:_SHORT]}, on which the chain continues{source}",
                 f"another block {height}, {block_hash[:_SHORT]} (compared from block {first} on)",
-                f"while another member is the leader, wipe {members[0]}, then run with "
-                f"-e evnode_wiped={members[0]}. See docs/troubleshoot/fork.md#orphaned-block",
+                f"while another member is the leader, wipe {members[0]} (delete its node's data, configuration and "
+                f"unit), then run with -e evnode_wiped={members[0]}. See docs/troubleshoot/fork.md#orphaned-block",
                 message=f"Block {height} ({block_hash[:_SHORT]}) is orphaned. The chain continues from a different "
                 f"block {height}, {parent_hash[:_SHORT]}{source}. Blocks were compared from height {first}",
             )

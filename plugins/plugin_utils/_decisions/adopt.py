@@ -94,7 +94,7 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
     if phase in ("adopting", "returning"):
         return Plan(
             [f"Finish the move that run {adoption['run']} started."],
-            f"A move into or out of {unit} is unfinished.",
+            f"An earlier run did not finish moving the sequencer into or out of {unit}.",
             "",
             phase,
         )
@@ -103,7 +103,7 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
             return Plan([], f"{unit} was not created by --tags adopt, so there is nothing to undo.")
         steps = [
             f"Stop {unit} right after a block, and remove it.",
-            f"Move {adoption['after']} back to {adoption['before']} by a rename, with every block in it.",
+            f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
             f"Start {old} again.",
         ]
         return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps))
@@ -171,7 +171,7 @@ def outcome(result: MoveEnd, unit: str) -> str:
     if result["pause_s"] is None:
         return (
             f"The home of {result['old']} is back at its old path, but the node is not producing blocks: "
-            f"{result['reason']}."
+            f"{result['reason']}. Check the node's log for the cause."
         )
     reason = f" {unit}.service did not take over: {result['reason']}." if result["reason"] else ""
     return f"The sequencer runs as before, in {result['old']}.{reason}{pause}"
@@ -219,11 +219,19 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
         *(_client_steps(client) if client else []),
         *(command.network.steps() if command.network else []),
         f"Stop {old} with SIGTERM right after a block" + (", and keep it from starting at boot." if container else "."),
-        f"Move {origin['home_on_host']} to {target.home} by a rename, and start {target.unit}.service.",
-        *([f"Leave the store in {command.store}, and give it to {target.user}."] if command.stays else []),
+        f"Rename {origin['home_on_host']} to {target.home} (no data is copied), and start {target.unit}.service.",
+        *(
+            [f"Leave the block store in {command.store}, and change its owner to {target.user}."]
+            if command.stays
+            else []
+        ),
         *filter(None, [command.client_stays]),
         f"If the unit produces no block, roll back and restart {old} with the same block store.",
-        *([f"Let containers that stay reach them at {', '.join(forwards)}."] if forwards else []),
+        *(
+            [f"Forward connections from the remaining containers to the new units, at {', '.join(forwards)}."]
+            if forwards
+            else []
+        ),
         *compose,
     ]
     request = {
@@ -263,10 +271,10 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
 
 def _client_steps(client: Client) -> list[str]:
     """Return what happens to an execution client that moves, too."""
-    data = f"{client.home_before} to {client.home} by a rename" if client.home != client.home_before else ""
+    data = f"{client.home_before} to {client.home}" if client.home != client.home_before else ""
     swap = (
         f"stop container {client.name} with SIGTERM, "
-        + (f"move its data from {data}" if data else f"leave its data in {client.home}")
+        + (f"rename its data directory {data}" if data else f"leave its data in {client.home}")
         + f", start {client.unit}.service, and wait until it"
     )
     return [
@@ -275,8 +283,8 @@ def _client_steps(client: Client) -> list[str]:
             "(no downtime)."
         ),
         *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
-        *([f"Let it listen at {', '.join(client.listeners)}."] if client.listeners else []),
-        *(f"Have the execution client write to {new} instead of {old}." for old, new in client.outputs.items()),
+        *([f"Configure the execution client to listen on {', '.join(client.listeners)}."] if client.listeners else []),
+        *(f"Configure the execution client to write to {new} instead of {old}." for old, new in client.outputs.items()),
         *(
             f"Install container {helper.name}, which shares the client's network, as {helper.unit}.service, with the "
             "files of its image."
@@ -366,7 +374,10 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
             "Podman can be adopted. Write the unit manually: see docs/reference/checks.md#no-unit."
         )
     elif container["unread"]:
-        yield f"{container['engine']} cannot inspect container {name}: {container['unread']}."
+        yield (
+            f"{container['engine']} cannot inspect container {name}: {container['unread']}. Check the output of "
+            f"'{container['engine']} inspect {name}', and run the playbook again."
+        )
     if container["removed_at_exit"] and not facts.get("generated"):
         yield (
             f"Container {name} was started with --rm, so stopping it would delete it and make a rollback impossible. "
@@ -386,7 +397,10 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
     if inner:
         yield f"The node's home {home} contains separate mounts: {', '.join(inner)}. Use a single volume for it."
     if facts["neighbours"]:
-        yield f"The node's volume is also used by {', '.join(facts['neighbours'])}. Stop that first."
+        yield (
+            f"The node's volume is also used by {', '.join(facts['neighbours'])}. Stop that first, because the node's "
+            "home is about to be moved."
+        )
 
 
 class _Command:

@@ -201,8 +201,9 @@ class _Planner:
         for port, (address, host_port) in self._ports.items():
             if host_port != port or address not in ("127.0.0.1", "0.0.0.0"):
                 raise ClientStaysError(
-                    f"{facts['name']} shares its network and needs port {port} of it at 127.0.0.1, and it is published "
-                    f'at {address}:{host_port}: write "127.0.0.1:{port}:{port}"'
+                    f"container {facts['name']} shares the client's network and needs its port {port} at 127.0.0.1, "
+                    f"but that port is published at {address}:{host_port}. To move the client too, publish it as "
+                    f'"127.0.0.1:{port}:{port}"'
                 )
         host_names = [name for name in self._network.names if _HOST_NAME.fullmatch(name)] if self._network else []
         return Helper(
@@ -224,7 +225,7 @@ class _Planner:
         return unit_writer.unit(
             {
                 "Unit": [
-                    ("Description", f"{facts['name']}, beside the execution client of the sequencer"),
+                    ("Description", f"Sidecar {facts['name']} of the sequencer's execution client"),
                     # It stops and starts again with the client, which also starts it.
                     ("PartOf", Units([client])),
                     ("After", Units([client])),
@@ -257,8 +258,8 @@ class _Planner:
             return [("IPAddressDeny", "any"), *(("IPAddressAllow", name) for name in allowed)]
         if len(public) < len(ports):
             raise ClientStaysError(
-                f"the program that shares its network publishes port {public[0]} at all addresses and others not: "
-                f'write "127.0.0.1:{public[0]}:{public[0]}"'
+                f"a container that shares the client's network publishes port {public[0]} beyond 127.0.0.1, but not "
+                f'its other ports. To move the client too, publish it as "127.0.0.1:{public[0]}:{public[0]}"'
             )
         return []
 
@@ -278,7 +279,9 @@ class _Planner:
             return flag._replace(arguments=[])
         output = _output_path(flag.name, path)
         if output is None:
-            raise ClientStaysError(f"--{flag.name} names {value}, which is not in its data directory {data}")
+            raise ClientStaysError(
+                f"--{flag.name} points to {value}, which is outside the client's data directory {data}"
+            )
         self._outputs[path] = f"{self._home}/{output}"
         return _written(flag.name, self._outputs[path])
 
@@ -313,7 +316,9 @@ class _Planner:
                 flags = _replaced(flags, address_flag, address)
             flags = _replaced(flags, port_flag, str(host_port))
         if len(open_ports) > (values.get(PEERS_PORT.port) == "0"):  # with 0 the client chooses that port itself
-            raise ClientStaysError(f"it listens at port {min(open_ports)}, which none of its known flags sets")
+            raise ClientStaysError(
+                f"the client listens on port {min(open_ports)}, which is not set by any flag that the collection knows"
+            )
         refusal = next(self._network.refusals(), None)
         if refusal:
             raise ClientStaysError(refusal.removesuffix("."))

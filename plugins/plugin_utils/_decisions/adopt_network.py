@@ -183,17 +183,18 @@ class Network:
             f"{name} at {host}:{port}" for name, (host, port) in self.targets.items() if name != f"{host}:{port}"
         ]
         if reached:
-            yield f"Let the node reach {', '.join(reached)}."
+            yield f"Configure the node to connect to {', '.join(reached)}."
         if self.listeners:
             # The lines that the plan adds to a Compose file give the name to the host.
             is_found = self._facts["host_gateway"] and self._container["compose_service"]
-            lost = "" if is_found else " Other containers do not reach it by name any more."
-            yield f"Let the node listen at {', '.join(self.listeners.values())}.{lost}"
+            lost = "" if is_found else " Other containers can no longer reach it by name."
+            yield f"Configure the node to listen on {', '.join(self.listeners.values())}.{lost}"
         public_ports = [address for address in self.listeners.values() if not address.startswith("127.0.0.1:")]
         if public_ports:
             yield (
-                f"Before that, allow connections to {', '.join(public_ports)} in the host's firewall, if it has one: "
-                "published ports of containers bypass ufw and firewalld, and those of the unit do not."
+                f"Before you apply this plan, allow connections to {', '.join(public_ports)} in the host's firewall, "
+                "if it has one: published container ports bypass ufw and firewalld, but the ports of a systemd unit "
+                "do not."
             )
 
     def refusals(self) -> Iterator[str]:

@@ -261,7 +261,8 @@ def _refuse_a_healthy_member(wiped: str, host: Host) -> None:
     if host.mode == "raft" and host.is_running and host.was_handed_over:
         raise ChainError(
             f"evnode_wiped is {wiped}, but that member is running in the cluster. The setting is for a member whose "
-            "old host was wiped. Correct the name, or omit the setting if the host is back. Nothing was changed."
+            "old host was wiped (its disk erased or destroyed). Correct the name, or omit the setting if the host is "
+            "back. Nothing was changed."
         )
 
 

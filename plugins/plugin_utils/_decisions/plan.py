@@ -131,7 +131,7 @@ class Plan(t.NamedTuple):
 def _lazy_note(pauses: Mapping[str, Pause], idle_s: float) -> list[str]:
     if not pauses or not idle_s:
         return []
-    return [f"In lazy mode, without transactions, the next block follows after {idle_s:g} s as usual."]
+    return [f"In lazy mode (node.lazy_mode), without transactions, the next block follows after {idle_s:g} s as usual."]
 
 
 def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> Plan:

@@ -16,7 +16,10 @@ if t.TYPE_CHECKING:
 _PROTECTIONS = {
     "raft-firewall": ("Raft firewall", "Any host can reach the Raft port, which has no authentication."),
     "store-link": ("store link", "An old configuration could open the block store and double-sign."),
-    "dead-connections": ("closing of dead connections", "A failover can take 8 s longer."),
+    "dead-connections": (
+        "way to close connections to a dead leader",
+        "A failover can take 8 s longer than usual, because the new leader waits for the dead one.",
+    ),
 }
 _OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_close_raft_ports: false"
 
@@ -25,7 +28,8 @@ def protections(inventory: Inventory) -> Protections:
     """Return the ``missing_protections`` of all members that could be read, and the same as ``lines``."""
     wants_firewall, statuses = inventory.setting("evnode_close_raft_ports"), inventory.statuses("status")
     unchecked = [
-        f"WARNING: the protections of {name} could not be checked: {' '.join(reason.split())}"
+        f"WARNING: the protections of {name} could not be checked: {' '.join(reason.split())} (it is unknown whether "
+        "its Raft firewall and store link are in place; to check again, run --tags status)"
         for name, status in statuses.items()
         if (reason := (status.get("reasons") or {}).get("missing_protections"))
     ]

@@ -122,7 +122,10 @@ def standstill(statuses: Mapping[str, Status], command: str) -> str:
     """
     answers = {name: status or {} for name, status in statuses.items()}
     if not any(status.keys() - {"reasons"} for status in answers.values()):
-        return "No member could be queried, so it is unknown whether blocks are being produced."
+        return (
+            "No member could be queried, so it is unknown whether blocks are being produced. Fix the errors shown "
+            "for each host, and run --tags status again."
+        )
     members = [name for name, status in answers.items() if status.get("mode") in ("raft", "lost")]
     if not members and not any(status.get("unit_active") or makers_of_blocks(status) for status in answers.values()):
         return "Block production has stopped: no node is running on any reachable host. Start the sequencer's unit."

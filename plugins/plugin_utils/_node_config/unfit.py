@@ -72,7 +72,7 @@ LIGHT_NODE = rule("light-node", BLOCK)("""
 
 def _modes(settings: Settings) -> Iterator[Unfit]:
     for key, issue, why in (
-        ("node.promotable", PROMOTABLE, "Raft cannot be combined with promotable mode"),
+        ("node.promotable", PROMOTABLE, "the node refuses to start with both that setting and Raft"),
         ("node.based_sequencer", BASED_SEQUENCER, "a based sequencer needs no Raft cluster"),
         ("node.light", LIGHT_NODE, "a light node does not produce blocks"),
     ):

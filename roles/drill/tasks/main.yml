@@ -27,7 +27,7 @@
       - drill_ended.longest_s <= evnode_drill_budget | float
     fail_msg: >-
       The longest downtime was {{ drill_ended.longest_s }} s, which exceeds evnode_drill_budget ({{ evnode_drill_budget
-      }} s).
+      }} s). Check the members' journals to see what delayed the failover, or raise the budget.
     success_msg: "{{ drill_ended.lines }}"
   run_once: true
   when: not ansible_check_mode

@@ -22,7 +22,7 @@
       register: provision_reader
       changed_when: false
       when: evnode_is_sequencer
-    - name: Export the file on the sequencer
+    - name: Export the binary or directory on the sequencer
       evnode.sequencer_ha.binary_export:
         unit: "{{ evnode_unit }}"
         path: "{{ provision_source }}"
@@ -32,7 +32,7 @@
       register: provision_export
       when: evnode_is_sequencer
     # With become, fetch would load the whole file into memory.
-    - name: Fetch the file to the controller
+    - name: Fetch the binary or directory to the controller
       ansible.builtin.fetch:
         src: "{{ provision_export.export }}"
         dest: "{{ provision_directory.path }}/program"
@@ -41,7 +41,7 @@
         ansible_become: false
       changed_when: false
       when: evnode_is_sequencer
-    - name: Install the file on the new members
+    - name: Install the binary or directory on the new members
       ansible.builtin.copy:
         src: "{{ provision_directory.path }}/program"
         dest: "{{ provision_dest }}"

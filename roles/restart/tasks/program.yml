@@ -8,7 +8,7 @@
       now '{{ evnode_program_sha256 }}'). Nothing was changed.
     quiet: true
   run_once: true
-- name: Read the checksum of the file
+- name: Read the checksum of the new binary
   ansible.builtin.stat:
     path: "{{ evnode_program }}"
     checksum_algorithm: sha256

@@ -34,12 +34,12 @@
   ignore_unreachable: true
   failed_when: false
   register: rollback_fenced
-- name: List the removed hosts that must be wiped
+- name: List the removed hosts that still have the signing key
   ansible.builtin.debug:
     msg: >-
       {{ rollback_unfenced | join(', ') }} {{ 'were' if rollback_unfenced | length > 1 else 'was' }} removed from the
       cluster, but could not be reached or cleaned up. A removed host can no longer be elected, but it still has the
-      signing key. Wipe or destroy it.
+      signing key. Wipe or destroy it, including every copy of its disk.
   vars:
     rollback_unfenced: "{{ rollback_fenced.results | default([]) | rejectattr('changes', 'defined') | map(attribute='item.key') | list }}"
   run_once: true

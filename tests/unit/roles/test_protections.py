@@ -22,8 +22,8 @@ NO_SS = {"protection": "dead-connections", "reason": "ss is not installed", "rem
 @pytest.mark.parametrize(
     ("close_raft_ports", "expected"),
     [
-        (True, ["node-2 has no Raft firewall", "node-2 has no closing of dead connections"]),
-        (False, ["node-2 has no closing of dead connections"]),
+        (True, ["node-2 has no Raft firewall", "node-2 has no way to close connections to a dead leader"]),
+        (False, ["node-2 has no way to close connections to a dead leader"]),
     ],
 )
 def test_the_closing_summary_lists_them(tmp_path: Path, close_raft_ports: bool, expected: list[str]) -> None:

@@ -73,12 +73,13 @@ def test_one_that_serves_others_and_asks_the_client_moves(helper: Helper, comman
 
 def test_one_that_needs_another_program_is_named(helper: Helper, commands: Commands) -> None:
     helper.sockets.append(helper.socket(ESTABLISHED, 40000, ELSEWHERE))
-    with pytest.raises(HaError, match=r"^shim shares its network, and is connected to 10\.0\.0\.9 port 9000$"):
+    refusal = r"^container shim shares the client's network and has an outgoing connection to 10\.0\.0\.9 port 9000$"
+    with pytest.raises(HaError, match=refusal):
         helper.facts(commands)
 
 
 def test_one_that_keeps_data_is_named(helper: Helper, commands: Commands, tmp_path: Path) -> None:
-    refusal = r"^shim shares its network, and keeps data or a socket in /config$"
+    refusal = r"^container shim shares the client's network and keeps data or a socket in /config$"
     (tmp_path / "cache").touch()
     with pytest.raises(HaError, match=refusal):
         helper.facts(commands)
@@ -91,5 +92,5 @@ def test_one_that_keeps_data_is_named(helper: Helper, commands: Commands, tmp_pa
 
 def test_one_that_would_be_gone_is_named(helper: Helper, commands: Commands) -> None:
     helper.container = origin.Container(ID, "docker", None, name="shim", removed_at_exit=True)
-    with pytest.raises(HaError, match=r"^shim, which shares its network, was started with --rm"):
+    with pytest.raises(HaError, match=r"^container shim, which shares the client's network, was started with --rm"):
         helper.facts(commands)

@@ -53,7 +53,7 @@ def test_a_link_leads_to_nothing_that_the_account_cannot_reach_itself(home: Path
         as_account.write_file(CHAIN, str(home / "folder/new"), b"", mode=0o600)
     with pytest.raises(files.FileError, match="Permission denied"):
         as_account.empty_dir(CHAIN, str(home / "folder"))
-    with pytest.raises(files.FileError, match=r"Expected .*folder to belong to user 61001, found user 0"):
+    with pytest.raises(files.FileError, match=r"folder belongs to user 0 instead of user 61001"):
         as_account.make_dir(CHAIN, str(home / "folder"), mode=0o700)
     assert (home.parent / "secret").read_text() == "of root"
 
@@ -215,8 +215,8 @@ def test_a_directory_that_is_used_by_others_is_not_given_away(home: Path) -> Non
     os.chown(other, 61002, 61002)
     (shared / "postgres").mkdir(parents=True)
     for path, reason in (
-        (other, "to belong to user 61001, found user 61002; find out what uses it"),
-        (shared, "found that it belongs to root and contains postgres; choose a dedicated directory"),
+        (other, "belongs to user 61002 instead of user 61001; find out what uses it"),
+        (shared, "belongs to root instead of user 61001, and contains postgres; choose a dedicated directory"),
     ):
         before = path.stat()
         with pytest.raises(files.FileError, match=reason):
@@ -236,7 +236,7 @@ def test_a_directory_that_is_used_by_others_is_not_given_away(home: Path) -> Non
 def test_directories_of_the_system_are_not_given_away(path: str, is_given: bool) -> None:
     refused = as_account.dir_refusal(CHAIN, path)
     assert (refused is None) == is_given
-    assert refused is None or refused.found == "a system directory, whose owner is never changed"
+    assert refused is None or refused.found == f"{path} is a system directory, whose owner is never changed"
 
 
 def test_what_keeps_a_directory_from_being_made_is_named(home: Path) -> None:
@@ -244,10 +244,10 @@ def test_what_keeps_a_directory_from_being_made_is_named(home: Path) -> None:
     (home / "file").touch()
     (home / "roots").mkdir()
     for path, found in (
-        ("away", "a link to /nowhere/at/all, which does not exist"),
-        ("away/config", "a link to /nowhere/at/all, which does not exist"),
-        ("file/config", "a file that is not a directory"),
-        ("roots/config", f"that it cannot write to {home}/roots"),
+        ("away", f"{home}/away is a link to /nowhere/at/all, which does not exist"),
+        ("away/config", f"{home}/away is a link to /nowhere/at/all, which does not exist"),
+        ("file/config", f"{home}/file is a file that is not a directory"),
+        ("roots/config", f"user 61001 cannot write to {home}/roots to create {home}/roots/config"),
     ):
         refused = as_account.dir_refusal(CHAIN, str(home / path))
         assert refused and refused.found == found

@@ -265,7 +265,7 @@ def test_root_writes_no_program_into_a_directory_of_the_client(machine: Machine)
     found = [
         refusal.found for refusal in client.refusals(source._replace(user="other"), machine.target, run=machine.systemd)
     ]
-    assert f"{home}/bin/geth, in {home}" in found
+    assert f"other could replace the client's binary {home}/bin/geth, because it is in {home}" in found
     assert client.refusals(source._replace(user="root"), machine.target, run=machine.systemd) == []
 
 
@@ -282,7 +282,7 @@ def test_nothing_is_written_over(machine: Machine) -> None:
         machine.install()
     assert tree(machine.root) == before
     (data / "db").unlink()
-    with pytest.raises(client.ClientError, match=r"jwt\.hex.* found a file with different content"):
+    with pytest.raises(client.ClientError, match=r"jwt\.hex.* already holds a file with different content"):
         machine.install()
 
 
@@ -291,21 +291,22 @@ def test_no_account_can_replace_the_files_of_the_other(machine: Machine) -> None
     source, target = machine.source._replace(jwt_file=shared), machine.target._replace(jwt_file=shared)
     assert [
         refusal.found for refusal in client.refusals(source, target._replace(user="other"), run=machine.systemd)
-    ] == [shared]
+    ] == [f"{shared} is in a directory where one of the accounts root and other can replace the other's files"]
     assert client.refusals(source, target, run=machine.systemd) == []
     inside = machine.target._replace(home=f"{machine.root}/srv")
     data = machine.source.directories[0]
     found = [
         refusal.found for refusal in client.refusals(machine.source, inside._replace(user="other"), run=machine.systemd)
     ]
-    assert found == [data, f"{data}/genesis.json"]
+    problem = "is in a directory where one of the accounts root and other can replace the other's files"
+    assert found == [f"{data} {problem}", f"{data}/genesis.json {problem}"]
     assert client.refusals(machine.source, inside, run=machine.systemd) == []
 
 
 def test_the_node_can_use_the_client(machine: Machine, rpc: Rpc) -> None:
     machine.install()
     rpc.secret = b"another"
-    with pytest.raises(client.ClientError, match=r"accept the sequencer's JWT secret, found .* answered 401"):
+    with pytest.raises(client.ClientError, match=r"accept the sequencer's JWT secret: .* answered 401"):
         client.prove(machine.source, machine.target)
     rpc.genesis = "0xbb"
     with pytest.raises(client.ClientError, match=r"reports the genesis bb, but the sequencer's .* has aa"):

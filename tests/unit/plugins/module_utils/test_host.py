@@ -227,6 +227,7 @@ def test_a_home_with_files_that_the_account_cannot_read_is_told_by_their_owners(
     node = {**names, "home": str(home), "db_path": f"{home}/data", "binary": "/usr/bin/env"}
     more = {**names, "home": str(home), "raft_dir": f"{home}/raft", "unit": None}
     (refused,) = member(public_dir, commands, proc, **more, node=node, role="joiner")["refused_directories"]
-    assert refused["found"] == "config owned by user 0, config/genesis.json owned by user 0"
+    files = "config owned by user 0, config/genesis.json owned by user 0"
+    assert refused["found"] == f"{home} contains files that do not belong to user {CHAIN_USER}: {files}"
     with pytest.raises(HaError, match=r"genesis\.json cannot be read: Permission denied"):
         member(public_dir, commands, proc, **more)

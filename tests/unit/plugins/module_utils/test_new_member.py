@@ -70,7 +70,7 @@ def test_all_owners_below_the_home_are_told_at_once(host: Host) -> None:
     os.chown(host.home / "data", 61002, 61002)
     (refused,) = host.refused()
     assert refused.startswith(
-        f"Expected everything in {host.home} to belong to user {CHAIN_USER}, found config owned by user 0, "
+        f"{host.home} contains files that do not belong to user {CHAIN_USER}: config owned by user 0, "
         "config/genesis.json owned by user 0, config/node_key.json owned by user 0, "
         "data owned by user 61002 and 2 more; run chown -R to give"
     )
@@ -82,8 +82,7 @@ def test_a_link_in_the_home_that_leads_nowhere_is_told(host: Host) -> None:
     (host.home / "data").symlink_to("/nowhere")
     os.chown(host.home / "data", *os.stat(host.home)[4:6], follow_symlinks=False)
     assert host.refused() == [
-        f"Expected a directory at {host.home}/data, found a link to /nowhere, which does not exist; create the "
-        "link's target, or remove the link"
+        f"{host.home}/data is a link to /nowhere, which does not exist; create the link's target, or remove the link"
     ]
 
 
@@ -93,7 +92,7 @@ def test_a_key_of_somebody_else_is_told_and_a_jwt_secret_may_be_the_clients(host
         (host.keys / name).chmod(0o640)
         shutil.chown(host.keys / name, "root", CHAIN_USER)
     (refused,) = host.refused()
-    assert "passphrase, or a file owned by user" in refused
+    assert "passphrase already exists, and is owned by user" in refused and f"instead of user {CHAIN_USER}" in refused
     (host.keys / "jwt").chmod(0o644)
     assert ["chmod o=" in refused for refused in host.refused()] == [False, True]
 
@@ -103,7 +102,9 @@ def test_the_sequencers_evnode_yaml_is_in_a_directory_that_the_account_cannot_ch
     host.node["yaml_path"] = str(host.home / "config" / "evnode.yaml")
     who, raft_dir = account(CHAIN_USER, CHAIN_USER), f"{host.home}/raft"
     (refused,) = sequencer_refusals(host.node, raft_dir, who)
-    assert refused.found == f"that it cannot write to {host.home}/config"
+    assert refused.found == (
+        f"user {CHAIN_USER} cannot write to {host.home}/config to replace {host.home}/config/evnode.yaml"
+    )
     shutil.chown(host.home, "root", "root")  # and root can do it itself
     assert sequencer_refusals(host.node, raft_dir, who) == []
 

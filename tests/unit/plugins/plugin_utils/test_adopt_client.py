@@ -97,7 +97,10 @@ def test_logs_and_sockets_move_into_the_data_directory(flag: str, old: str, new:
 
 def test_the_plan_reports_the_new_log_directory() -> None:
     plan = _adopt.plan({**node_facts(), "client": facts("--log.file.directory", "/root/logs")}, TARGET, "adopted")
-    assert "Have the execution client write to /var/lib/ev-node-client/data/logs instead of /root/logs." in plan.steps
+    assert (
+        "Configure the execution client to write to /var/lib/ev-node-client/data/logs instead of /root/logs."
+        in plan.steps
+    )
 
 
 def test_a_log_file_that_is_standard_output_is_dropped() -> None:
@@ -172,9 +175,15 @@ def test_a_program_beside_the_client_that_was_public_stays_so() -> None:
 @pytest.mark.parametrize(
     ("published", "reason"),
     [
-        ({8545: ("127.0.0.1", 18545)}, 'published at 127.0.0.1:18545: write "127.0.0.1:8545:8545"'),
-        ({8645: ("10.0.0.1", 8645)}, 'published at 10.0.0.1:8645: write "127.0.0.1:8645:8645"'),
-        ({8645: ("0.0.0.0", 8645)}, "publishes port 8645 at all addresses and others not"),
+        (
+            {8545: ("127.0.0.1", 18545)},
+            'published at 127.0.0.1:18545. To move the client too, publish it as "127.0.0.1:8545:8545"',
+        ),
+        (
+            {8645: ("10.0.0.1", 8645)},
+            'published at 10.0.0.1:8645. To move the client too, publish it as "127.0.0.1:8645:8645"',
+        ),
+        ({8645: ("0.0.0.0", 8645)}, "publishes port 8645 beyond 127.0.0.1, but not its other ports"),
     ],
 )
 def test_ports_that_would_change_for_a_program_beside_the_client_are_named(
@@ -209,8 +218,16 @@ def test_a_secret_of_its_command_line_is_for_root_only(given: tuple[str, ...]) -
     ("more", "changes", "reason"),
     [
         ((), {"stays": "el-shim shares its network"}, "el-shim shares its network"),
-        (("--datadir.ancient=/cold",), {}, "--datadir.ancient names /cold, which is not in its data directory /data"),
-        ((), {"listeners": (8545, 4000)}, "it listens at port 4000, which none of its known flags sets"),
+        (
+            ("--datadir.ancient=/cold",),
+            {},
+            "--datadir.ancient points to /cold, which is outside the client's data directory /data",
+        ),
+        (
+            (),
+            {"listeners": (8545, 4000)},
+            "the client listens on port 4000, which is not set by any flag that the collection knows",
+        ),
     ],
 )
 def test_one_that_cannot_leave_stays_and_the_plan_says_why(

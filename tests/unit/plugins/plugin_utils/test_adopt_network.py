@@ -97,7 +97,7 @@ def test_an_address_means_the_same_on_the_host(value: str, translated: str) -> N
 def test_the_plan_says_when_other_containers_lose_the_node(gateway: str, *, is_lost: bool) -> None:
     subject = network(host_gateway=gateway)
     subject.translated("0.0.0.0:7331")
-    assert ("Other containers do not reach it by name any more." in " ".join(subject.steps())) == is_lost
+    assert ("Other containers can no longer reach it by name." in " ".join(subject.steps())) == is_lost
 
 
 def test_what_the_node_connects_to_is_tried_before_the_stop() -> None:

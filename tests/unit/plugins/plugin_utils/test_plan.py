@@ -173,7 +173,7 @@ def test_what_takes_longer_makes_it_longer() -> None:
 
 def test_a_lazy_chain_is_said_to_wait_for_transactions() -> None:
     lazy = {"effective": {"node.lazy_mode": {"value": True, "origin": "yaml"}}, "longest_interval_s": 120.0}
-    note = "In lazy mode, without transactions, the next block follows after 120 s as usual."
+    note = "In lazy mode (node.lazy_mode), without transactions, the next block follows after 120 s as usual."
     assert plan(lazy).expected[-1] == plan(lazy).headline[-1] == note
 
 
