@@ -519,7 +519,8 @@ def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
 
 
 def _uid(status: str) -> int | None:
-    for line in status.splitlines():
+    # Not splitlines(): a process chooses its name, which comes first, and the kernel escapes no carriage return in it.
+    for line in status.split("\n"):
         if line.startswith("Uid:"):
             return int(line.split()[1])
     return None

@@ -422,3 +422,9 @@ def test_a_chain_gets_some_time_for_a_new_block(
     assert (found["height"], found["age_s"], found["reason"]) == (height, age_s, reason)
     assert (found["hash"], found["interval_s"]) == (("h20", 1.5) if height else (None, None))
     assert fake_clock.now == pytest.approx(waited_s)
+
+
+def test_the_name_of_a_process_cannot_choose_the_user_that_runs_its_binary(tmp_path):
+    folder = write_process(tmp_path, 100, "/opt/node", "start", name="\rUid: 0", uid=1234)
+    assert b"\rUid: 0" in (folder / "status").read_bytes()
+    assert discovery._process(100, discovery.Host(proc=str(tmp_path)))["uid"] == 1234
