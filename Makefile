@@ -276,6 +276,11 @@ test-all: ## run the full suite: linters, unit tests, model check, conformance, 
 	.ci/tools
 	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)
 
+.PHONY: test-extended
+test-extended: export LAB_EXTENDED := 1
+test-extended: ## run the scenarios that have extended cases, including those; not part of test-all
+	$(MAKE) scenarios S="$$(grep -l pytest.mark.extended molecule/*/test_*.py | cut -d/ -f2 | sort -u | xargs)"
+
 # Make what the tests need (1), then run them (2). What has real clocks in it waits much of the time, and the others
 # leave it the CPU.
 define together

@@ -28,8 +28,9 @@ from lab.shell import end_on_sigterm
 _EVM = ("adopt", "evm", "images")
 # Longest first, so that the last one to end is not one that was begun last.
 _LONGEST = (
-    "hosts", "released", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "copy", "migrate",
-    "gates", "addresses", "alternative", "account", "adopted", "refusals", "history", "script",
+    "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "older_debian", "copy",
+    "servers", "migrate", "gates", "default", "addresses", "alternative", "account", "adopted", "refusals", "history",
+    "script",
 )  # fmt: skip
 
 

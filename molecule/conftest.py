@@ -81,6 +81,13 @@ def note() -> Callable[[str], None]:
     return _NOTES.append
 
 
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Leave out the cases that are marked as extended, unless LAB_EXTENDED is set."""
+    extended = [item for item in items if item.get_closest_marker("extended") and not os.environ.get("LAB_EXTENDED")]
+    items[:] = [item for item in items if item not in extended]
+    config.hook.pytest_deselected(items=extended)
+
+
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Show what the tests noted."""
     if _NOTES:
