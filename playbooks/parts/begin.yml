@@ -21,7 +21,7 @@
   become: true
   ignore_unreachable: true # all members that cannot be read are named together
   tasks:
-    - name: "Skip: no setting refers to facts"
+    - name: "Skip fact gathering: no setting refers to facts"
       ansible.builtin.meta: end_play
       when: not (hostvars['localhost'].discovery_request | default({})).facts | default(false)
     - name: Gather network facts

@@ -120,7 +120,8 @@ PORT_FILTERED = rule("port-filtered", BLOCK)("""
     Raft ports and the P2P port of every other member, from a privileged source port as in a handover. With
     `evnode_seed: copy`, new members also test `evnode_copy_port` on the source. If no node uses a port, preflight
     briefly listens on it. A refused connection to a Raft port on which a member is listening counts as blocked.
-    Remedy: open the Raft, handover, P2P and copy ports between the members in all firewalls""")
+    Remedy: open evnode_raft_port, the port after it, the P2P port and the copy port between the members in all
+    firewalls, also for source ports below 1024""")
 
 
 def probed_ports(evidence: Evidence) -> Iterator[Verdict]:

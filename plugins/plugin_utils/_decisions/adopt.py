@@ -213,7 +213,7 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     steps = [
         (
             f"Create the account {target.user}, install the running binary as {command.program} with the unit "
-            f"{target.unit}.service, and check that the binary and the signing key work there (no downtime)."
+            f"{target.unit}.service, and test the binary and the signing key as that account (no downtime)."
         ),
         *(f"Copy {source}, which the node reads, to {path}." for source, path in command.files.items()),
         *(_client_steps(client) if client else []),
@@ -390,8 +390,8 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
         )
     if container["started_by_unit"] and not facts.get("generated"):
         yield (
-            f"{container['started_by_unit']} manages container {name} and would start it again after the move. Start "
-            "the container without that unit first."
+            f"{container['started_by_unit']} manages container {name} and would start it again next to the new "
+            "unit. Start the container without that unit first."
         )
     inner = [mount["destination"] for mount in container["mounts"] if mount["destination"].startswith(f"{home}/")]
     if inner:
@@ -445,7 +445,7 @@ class _Command:
                 "This node is a full node and does not produce blocks. Set evnode_sequencer to the host that does."
             )
         elif _effective.is_on(self.settings, "raft.enable"):
-            problem = "The node is a member of a Raft cluster. Only a single sequencer can be adopted."
+            problem = "The node is a member of a Raft cluster. --tags adopt is only for a single sequencer."
         elif self.settings["signer.signer_type"].value != "file" or flags.PASSPHRASE_FLAG not in self.line.flags:
             problem = "Only a sequencer with a key file and a passphrase file can be adopted. Write the unit manually."
         if problem:

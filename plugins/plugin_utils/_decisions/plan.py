@@ -193,8 +193,8 @@ def failures(members: Sequence[MemberFacts]) -> list[str]:
     return [
         f"If the run fails before the cutover, {source} keeps producing blocks. Run it again, or leave the new members "
         "running as full nodes.",
-        f"If the cutover fails before its commit, {source} resumes as the single sequencer by itself, even if the "
-        "controller and all other hosts are lost.",
+        f"If the cutover fails before its commit (the symlink switch), {source} resumes as the single sequencer by "
+        "itself, even if the controller and all other hosts are lost.",
         f"After the commit, {needed} of {len(members)} members suffice. If they produce no block, this run rolls back.",
         "Later, --tags rollback returns to a single sequencer. A rollback keeps every block.",
     ]
@@ -282,8 +282,8 @@ def _headline(members: Sequence[MemberFacts], options: Options, pauses: Mapping[
         downtime = "No downtime is expected."
         if options.get("seed") == "copy":
             downtime = (
-                f"Expect a short downtime only if {options.get('seed_from') or source}, which stops for a checkpoint, "
-                "is the leader or is needed for a quorum."
+                f"Expect a short downtime only if {options.get('seed_from') or source}, which stops briefly for the "
+                "copy, is the leader or is needed for a quorum."
             )
         return [f"Replace the lost host of {', '.join(_joining(members, options))}.", downtime]
     action = f"Migrate {source} to a {len(members)}-member Raft cluster."
@@ -413,7 +413,7 @@ def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: O
     steps += [
         "Write the Raft configuration and membership on all members (not active yet).",
         f"Add a systemd drop-in to {profile.get('unit')}.service on {source} (no restart). With it, a symlink selects "
-        "the mode in which the node starts.",
+        "whether the node starts as the single sequencer or as a Raft member.",
         f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "
         "the symlink in one rename.",
         "Start all members together, wait for the next block, and compare block hashes.",

@@ -89,7 +89,7 @@ NOT_EVNODE = rule("not-evnode", BLOCK)("""
     the unit's command line, and every node process on the host.
     Remedy: set evnode_service to the unit that runs the node""")
 SEVERAL_COMMANDS = rule("several-commands", BLOCK)("""
-    The members' units can run only one command. Evidence: the unit files.
+    The members' units can have only one `ExecStart=` command. Evidence: the unit files.
     Remedy: keep only the ExecStart= line that starts the node""")
 EXEC_PREFIX = rule("exec-prefix", BLOCK)("""
     With the prefix `+` or `!`, the node does not run as the account in `User=`. Evidence: `ExecStart=`.

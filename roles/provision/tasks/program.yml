@@ -22,7 +22,7 @@
       register: provision_reader
       changed_when: false
       when: evnode_is_sequencer
-    - name: Export the binary or directory on the sequencer
+    - name: Stage the binary or its libraries in /var/tmp on the sequencer
       evnode.sequencer_ha.binary_export:
         unit: "{{ evnode_unit }}"
         path: "{{ provision_source }}"
