@@ -256,7 +256,7 @@ def test_what_the_old_account_could_not_start_again_is_refused(
     with pytest.raises(AdoptError, match="is owned by user root, but the node runs as user daemon"):
         adopt_prepare.check(plan, folder, run=commands)
     public_dir.chmod(0o700)
-    with pytest.raises(AdoptError, match=f"restarted, because user {CHAIN_USER} cannot access {public_dir}. Grant"):
+    with pytest.raises(AdoptError, match=f"restart, because user {CHAIN_USER} cannot access {public_dir}. Grant"):
         adopt_prepare.check(plan, folder, run=commands)
 
 

@@ -45,5 +45,6 @@ def test_each_change_is_logged_once(
         sockets[5001] = {inode} if inode else set()
         messages.append(check.poll())
     logged = [message for message in messages if message]
-    assert all(part in message for part, message in zip(expected, logged, strict=True))
+    assert len(logged) == len(expected)
+    assert all(part in message for part, message in zip(expected, logged))
     assert (tmp_path / kill_check.CANNOT_KILL).exists() is is_marked
