@@ -272,14 +272,14 @@ test: ## run the quick suite: linters, unit tests with one Python, model check, 
 	$(call together,$(VENV)/.ready standin image,quick-scenarios unit-systemd unit-members unit-others model quick-lint)
 
 .PHONY: test-all
-test-all: ## run the full suite: linters, unit tests, model check, conformance, scenarios
+test-all: ## run what CI runs: linters, unit tests, model check, conformance, scenarios
 	.ci/tools
 	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)
 
 .PHONY: test-extended
-test-extended: export LAB_EXTENDED := 1
-test-extended: ## run the scenarios that have extended cases, including those; not part of test-all
-	$(MAKE) scenarios S="$$(grep -l pytest.mark.extended molecule/*/test_*.py | cut -d/ -f2 | sort -u | xargs)"
+test-extended: ## run every scenario and case, including those that test-all leaves out to save time
+	$(MAKE) geth
+	$(MAKE) scenarios S=--extended
 
 # Make what the tests need (1), then run them (2). What has real clocks in it waits much of the time, and the others
 # leave it the CPU.

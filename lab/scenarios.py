@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the Molecule scenarios: `python3 -m lab.scenarios [NAME ...]`.
+"""Run the Molecule scenarios: `python3 -m lab.scenarios [--extended | NAME ...]`.
 
 Every scenario runs, whatever became of those before it, and its output is printed in one piece. The table at the end
 has a duration for each. LABS is how many run at the same time, each in a lab of its own: a migration waits so often
@@ -26,6 +26,8 @@ from lab.shell import end_on_sigterm
 
 # They need what `make geth` builds.
 _EVM = ("adopt", "evm", "images")
+# Left out unless they are named or --extended is given, to keep `make test-all` under an hour on two cores.
+_EXTENDED = ("addresses", "adopted", "chaos", "images", "ports", "setups")
 # Longest first, so that the last one to end is not one that was begun last.
 _LONGEST = (
     "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "older_debian", "copy",
@@ -46,6 +48,13 @@ def find(folder: Path) -> list[str]:
     """Names of the scenarios in a `molecule` folder, the longest first."""
     names = {path.parent.name for path in folder.glob("*/molecule.yml")}
     return [name for name in _LONGEST if name in names] + sorted(names - set(_LONGEST))
+
+
+def select(known: Sequence[str], argv: Sequence[str]) -> list[str]:
+    """The scenarios to run: the named ones, all with `--extended`, or else the regular ones."""
+    if "--extended" in argv:
+        return list(known)
+    return [name for name in known if (name in argv if argv else name not in _EXTENDED)]
 
 
 def _run(name: str, lab: Settings) -> Result:
@@ -101,13 +110,15 @@ def _all(names: Sequence[str], labs: Sequence[Settings]) -> list[Result]:
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run the named scenarios, or all; 0 when every one passed."""
+    """Run the selected scenarios; 0 when every one passed."""
     known = find(CHECKOUT / "molecule")
-    unknown = sorted(set(argv) - set(known))
+    unknown = sorted(set(argv) - {*known, "--extended"})
     if unknown:
         print(f"no such scenario: {', '.join(unknown)}; there are: {', '.join(known)}", file=sys.stderr)
         return 2
-    names = [name for name in known if name in argv or not argv]
+    names = select(known, argv)
+    if "--extended" in argv:
+        os.environ["LAB_EXTENDED"] = "1"
     skipped = [name for name in names if name in _EVM and execution.program(CHECKOUT) is None]
     if skipped and argv:
         print(f"{', '.join(skipped)}: no execution client here; run `make geth` first", file=sys.stderr)
@@ -122,6 +133,8 @@ def main(argv: Sequence[str]) -> int:
         for lab in labs:
             fleet.down(lab)
         print(f"\n{table(results)}", flush=True)
+        if not argv:
+            print(f"not run: {', '.join(_EXTENDED)}; `make test-extended` runs them", flush=True)
         for name in skipped:
             print(f"{name}: SKIPPED, NOT TESTED: no execution client here; `make geth` builds one", flush=True)
     return 1 if any(result.code != 0 for result in results) else 0

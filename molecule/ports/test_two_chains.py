@@ -9,7 +9,6 @@ import dataclasses
 import re
 from pathlib import Path
 
-import pytest
 import yaml
 
 from lab import chain, fleet, machine
@@ -53,7 +52,6 @@ def test_a_handover_is_called_off_before_it_ends_another_program(lab: Settings, 
     assert history.single_problems(lab, made) == []
 
 
-@pytest.mark.extended
 def test_each_chain_gets_ports_of_its_own(lab: Settings, controller: Controller, folder: Path) -> None:
     second = second_chain(lab)
     outcome = controller.run("first")

@@ -24,7 +24,7 @@ HOSTS = 3
 # No released commit can migrate a host with systemd 255 or later, so their clusters run on Debian 12.
 DEBIAN = "12"
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
-OLDEST_AND_NEWEST = ("cc0d223", "0b49b61")
+NEWEST = "0b49b61"
 
 
 class Cluster(NamedTuple):
@@ -53,7 +53,7 @@ def units(lab: Settings) -> dict[str, str]:
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(name, marks=() if name in OLDEST_AND_NEWEST else pytest.mark.extended) for name in RELEASES],
+    params=[pytest.param(name, marks=() if name == NEWEST else pytest.mark.extended) for name in RELEASES],
 )
 def cluster(request: pytest.FixtureRequest, lab: Settings, folder: Path) -> Cluster:
     release = request.param
