@@ -11,6 +11,7 @@ from pathlib import Path
 
 CHECKOUT = Path(__file__).parents[3]
 ALLOWED = {
+    "/bin/false",  # valid with a merged or a split /usr
     "/bin/sh",  # on every Linux system
     "/bin/systemctl",  # only the fallback of a lookup, and valid with a merged or a split /usr
     "/usr/bin/python3",  # used only after checking that it is the running interpreter
