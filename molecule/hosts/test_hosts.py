@@ -87,7 +87,6 @@ def changed(lab: Settings, change: Change, victim: str) -> Host:
     return host
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("change", [change for change in changes.ALL if change.keeps_running], ids=str)
 def test_each_member_is_changed_in_turn_and_stays_a_member(
     cluster: Settings, controller: Controller, change: Change
@@ -98,7 +97,6 @@ def test_each_member_is_changed_in_turn_and_stays_a_member(
     mended(cluster, controller, f"mend {change}")
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("change", [change for change in changes.ALL if not change.keeps_running], ids=str)
 @pytest.mark.parametrize("victim", VICTIMS)
 def test_one_member_is_stopped_by_a_change_and_the_others_go_on(
