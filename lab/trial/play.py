@@ -25,7 +25,8 @@ from lab import processes
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings
 
-LIMIT_S = 420.0
+# A migration takes under a minute on an idle machine, and seven next to other labs and the unit tests.
+LIMIT_S = 1200.0
 
 _RECAP = re.compile(r"^(?P<host>\S+)\s*: (?P<counts>(?:\w+=\d+\s*)+)$", re.MULTILINE)
 

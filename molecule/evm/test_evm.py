@@ -115,8 +115,8 @@ def moved(lab: Settings, controller: Controller, prepared: int) -> Moved:
 
 
 def test_clients_that_do_not_fit_are_refused(refused: str) -> None:
-    for finding in ("node-2 execution-silent", "node-3 execution-ahead", "node-3 jwt-differs"):
-        assert f"{finding}: " in refused
+    for finding in ("node-2 [execution-silent]", "node-3 [execution-ahead]", "node-3 [jwt-differs]"):
+        assert f"ERROR {finding}" in refused
 
 
 def test_a_pause_ends_by_itself(lab: Settings, paused: int) -> None:

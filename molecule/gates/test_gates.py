@@ -50,7 +50,7 @@ def when(lab: Settings, host: Host, event: str, run: Running, known: int) -> Non
         assert not run.ended(), f"the run ended before {event}: {run.wait().errors()}"
         return f"{host.name}: {told()}"
 
-    wait_for(f"{event} on {host.name}", missing, timeout=180, interval=0.005)
+    wait_for(f"{event} on {host.name}", missing, timeout=600, interval=0.005)
 
 
 @contextlib.contextmanager

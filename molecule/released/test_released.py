@@ -73,7 +73,7 @@ def cluster(request: pytest.FixtureRequest, lab: Settings, folder: Path) -> Clus
     for name in ("migrate", "migrate-again", "migrate-once-more"):
         # Without what changes nothing, because this takes minutes on a busy machine. There the old code may also take a
         # member for a lagging one, and then asks for the same command again.
-        outcome = old.run(name, "--skip-tags", "preflight,plan,verify", limit=900)
+        outcome = old.run(name, "--skip-tags", "preflight,plan,verify")
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()

@@ -102,7 +102,7 @@ def test_hosts_boot_one_after_the_other(
 
     begin, before = history.height(lab, lab.hosts[0]) or 0, list(map(booted, lab.hosts))
     with fleet.starting_again(lab):
-        outcome = controller.run("boot", "--tags", "restart", "-e", "evnode_reboot=true", limit=900)
+        outcome = controller.run("boot", "--tags", "restart", "-e", "evnode_reboot=true")
     assert outcome.code == 0, outcome.errors()
     assert not set(before) & set(map(booted, lab.hosts))
     assert history.cluster_problems(lab, *start) == []
