@@ -139,5 +139,5 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
 )
 def test_a_refused_one_is_not_in_the_message(tmp_path: Path, setting: dict[str, t.Any], message: str) -> None:
     shown = play(tmp_path, [decide("chain")], "-vvv", **setting)
-    assert message in shown.replace("\\", "")
+    assert message in " ".join(shown.replace("\\", "").split())
     assert "S3CR3T" not in shown

@@ -241,11 +241,11 @@ def test_ipv6_members_are_written_with_brackets() -> None:
     ("change", "match"),
     [
         (("block_time: 1s", "block_time: 1s\n  catchup_timeout: 5s"), r"node\.catchup_timeout is 5s"),
-        (("block_time: 1s", "block_time: 1s\n  promotable: true"), r"node\.promotable is on"),
-        (("block_time: 1s", "block_time: 1s\n  based_sequencer: true"), r"node\.based_sequencer is on"),
+        (("block_time: 1s", "block_time: 1s\n  promotable: true"), r"node\.promotable is enabled"),
+        (("block_time: 1s", "block_time: 1s\n  based_sequencer: true"), r"node\.based_sequencer is enabled"),
         (("  namespace: lab\n", ""), r"da\.namespace is not set"),
         (("  address: http://da:7980\n", ""), r"da\.address is not set"),
-        (("block_time: 1s", "block_time: 60s\n  lazy_mode: true"), "lazy_block_interval is not above"),
+        (("block_time: 1s", "block_time: 60s\n  lazy_mode: true"), "lazy_block_interval must be longer"),
         (("block_time: 1s", "block_time: 1s\n  block_time: 2s"), "block_time appears twice"),
         (("/ip4/0.0.0.0/tcp/7676", "/dns4/x/tcp/7676"), "must be an address such as"),
     ],
@@ -290,7 +290,9 @@ def test_an_override_that_would_change_nothing_is_refused(overrides: dict[str, t
 
 
 def test_a_namespace_that_is_not_the_running_one_is_refused() -> None:
-    with pytest.raises(files.MemberConfigError, match=r"uses DA namespace 0x00ff, and da\.namespace 'lab' stands for"):
+    with pytest.raises(
+        files.MemberConfigError, match=r"uses DA namespace 0x00ff, but da\.namespace 'lab' corresponds to"
+    ):
         files.build(request(profile={**PROFILE, "namespaces": {"header": "0x00ff"}}))
 
 
