@@ -119,9 +119,9 @@ def inventory(lab: Settings, planted: Sequence[Fault], placeholders: dict[str, s
 
 
 def on_screen(verdict: Mapping[str, str], text: str) -> bool:
-    """Whether a run has shown a verdict and its remedy, whatever line breaks and quotes the terminal has added."""
+    """Whether a run has shown a verdict and its remedy, ignoring line breaks, quotes and case."""
     shown, *parts = (
-        "".join(filter(str.isalnum, part))
+        "".join(filter(str.isalnum, part)).casefold()
         for part in (text, f"{verdict['member']} [{verdict['id']}]", verdict["message"], verdict["remedy"])
     )
     return all(part and part in shown for part in parts)
