@@ -87,7 +87,8 @@ def probe_flags(node: Node) -> list[str]:
         "--evnode.node.aggregator=false",
         "--evnode.raft.enable=false",
         "--evnode.p2p.peers=",
-        "--evnode.da.address=",
+        # A closed port, as the collection uses: ev-node 1.1.1 does not start with an empty address.
+        "--evnode.da.address=http://127.0.0.1:1",
         f"--evnode.rpc.address=127.0.0.1:{node.ports.rpc}",
     ]
 

@@ -50,7 +50,7 @@ def test_an_empty_flag_beats_the_file(bench: Bench) -> None:
     leader.wait_height(3)
     node = bench.joiner("node-2", leader)
     # Nor from a DA node, which has the blocks after a while.
-    node.start("--evnode.p2p.peers=", "--evnode.da.address=")
+    node.start("--evnode.p2p.peers=", "--evnode.da.address=http://127.0.0.1:1")
     node.wait_rpc()
     # Three block times: the same node with its peers is at the tip after a fraction of one.
     reached = leader.height() + 3
