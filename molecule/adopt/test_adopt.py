@@ -20,7 +20,7 @@ PACKAGES = container.PACKAGES
 EXECUTION = adoption.EXECUTION
 
 
-@pytest.fixture(scope="module", params=["compose", "tmux"])
+@pytest.fixture(scope="module", params=[pytest.param("compose", marks=pytest.mark.extended), "tmux"])
 def sequencer(request: pytest.FixtureRequest, lab: Settings, controller: Controller) -> Sequencer:
     """A new chain that is started in one of the ways."""
     if request.param_index:
