@@ -33,6 +33,7 @@ from . import files
 from .errors import HaError
 from .process import reap
 from .trust import exposure, user_name
+from .trusted_path import TrustedPath
 
 _T = t.TypeVar("_T")
 # Directories of hier(7): trees with the system's own files, and directories that several services share.
@@ -130,6 +131,16 @@ def rights_for(path: str, account: Account) -> Account:
 def rights_in(folder: str, account: Account) -> Account:
     """Return the rights for work on the files in a directory."""
     return rights_for(os.path.join(folder, "file"), account)
+
+
+def with_account(account: Account, path: str, work: t.Callable[[TrustedPath], _T], *, limit: float = 60) -> _T:
+    """Run ``work(path)`` with the account's privileges. This is safe for any path, whoever chose it."""
+    return as_account(account, lambda: work(TrustedPath(path)), limit=limit)
+
+
+def with_rights_for(path: str, account: Account, work: t.Callable[[TrustedPath], _T], *, limit: float = 60) -> _T:
+    """Run ``work(path)`` with ``rights_for(path, account)``. Use it only for a path that root configured."""
+    return with_account(rights_for(path, account), path, work, limit=limit)
 
 
 def read_file(account: Account, path: str, *, most: int = files.LARGEST) -> bytes | None:

@@ -9,16 +9,17 @@ from __future__ import annotations
 import os
 
 from .files import read_bytes
+from .trusted_path import TrustedPath
 
-UNITS = "/etc/systemd/system"
+UNITS = TrustedPath("/etc/systemd/system")
 DROP_IN = "zz-evnode-ha.conf"
 """The name of the drop-in that decides how a member's node starts. It sorts last."""
 FIRST_DROP_IN = "00-evnode-ha.conf"
 """The name of a joiner's drop-in that repeats its unit. It sorts first."""
-CONFIG_DIR = "/etc/evnode-ha"
-STATE_DIR = "/var/lib/evnode-ha"
+CONFIG_DIR = TrustedPath("/etc/evnode-ha")
+STATE_DIR = TrustedPath("/var/lib/evnode-ha")
 MARK = "# Written by evnode.sequencer_ha"
-RUNTIME_DIR = "/run/evnode-ha"
+RUNTIME_DIR = TrustedPath("/run/evnode-ha")
 MODE_FILES = ("args.env", "evnode.yaml")
 """What a member has for each mode in which its node can start."""
 PATIENCE_S = 5
