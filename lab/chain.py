@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import secrets
 import shlex
@@ -16,7 +17,7 @@ from typing import Any
 
 import yaml
 
-from lab import execution, fleet, machine, processes
+from lab import da_standin, execution, fleet, machine, processes
 from lab.errors import LabError
 from lab.layout import merge_settings, render
 from lab.rpc import Node, RpcError
@@ -24,8 +25,9 @@ from lab.settings import Host, Settings
 from lab.shell import wait_for
 
 DA_PORT = 7980
-# The stand-in publishes nothing; something has to accept connections where a DA node would.
-NO_DA = f"{shlex.quote(sys.executable)} -m http.server --bind {{address}} --directory da {{port}}"
+STANDIN_DA_COMMAND = shlex.join([sys.executable, "-P", da_standin.__file__, "da", "{address}", "{port}"])
+# `init` writes 0, which Celestia refuses.
+DA_START_HEIGHT = 1
 BLOCKS_TIMEOUT_S = 60.0
 
 
@@ -44,6 +46,11 @@ def da_address(lab: Settings, environ: Mapping[str, str] = os.environ) -> str:
     return environ.get("DA_ADDRESS") or f"http://{lab.gateway}:{DA_PORT}"
 
 
+def standin_da(lab: Settings) -> da_standin.StandinDa:
+    """The controls of the DA stand-in, which runs if DA_COMMAND is not set."""
+    return da_standin.StandinDa(lab.state / "da", lab.gateway, DA_PORT)
+
+
 def _da_record(lab: Settings) -> Path:
     return lab.run_dir / "da.pid.json"
 
@@ -53,7 +60,7 @@ def start_da(lab: Settings, environ: Mapping[str, str] = os.environ) -> None:
 
     `{address}` and `{port}` in the command stand for where the hosts will look for it.
     """
-    command = environ.get("DA_COMMAND") or NO_DA
+    command = environ.get("DA_COMMAND") or STANDIN_DA_COMMAND
     if processes.recorded(_da_record(lab)) is not None:
         return
     (lab.state / "da").mkdir(exist_ok=True)
@@ -134,17 +141,19 @@ def _set_line(lines: list[str], section: str, leaf: str, shown: str) -> None:
     lines.insert(last, f"{indent}{leaf}: {shown}")
 
 
-def up(lab: Settings) -> int:
+def up(lab: Settings, settings: Mapping[str, Any] | None = None) -> int:
     """Install and start the chain on the first host and return the height it has reached.
+
+    `settings` are dotted evnode.yaml keys for a new chain, which override those of the layout.
 
     A chain that already produces stays as it is. LabError, with the unit's last words, when no blocks appear.
     """
     binary(lab)  # fail before the hosts are booted
     fleet.up(lab)
-    return start(lab)
+    return start(lab, settings)
 
 
-def start(lab: Settings) -> int:
+def start(lab: Settings, settings: Mapping[str, Any] | None = None) -> int:
     """Do what `up` does on hosts that are already up."""
     program = binary(lab)
     start_da(lab)
@@ -154,14 +163,16 @@ def start(lab: Settings) -> int:
         address = fleet.member_address(lab, host)
         application = execution.flags(execution.up(lab), address) if execution.wanted() else ""
         names = lab.layout.names(address=address, da_address=da_address(lab), application=application)
-        install(lab, host, program, names)
+        install(lab, host, program, names, settings)
         machine.execute(host, ["systemctl", "daemon-reload"])
         machine.execute(host, ["systemctl", "enable", "--quiet", f"{lab.layout.unit}.service"])
     machine.execute(host, ["systemctl", "start", f"{lab.layout.unit}.service"])
     return wait_for_blocks(lab, host, above=1)
 
 
-def install(lab: Settings, host: Host, program: Path, names: dict[str, str]) -> None:
+def install(
+    lab: Settings, host: Host, program: Path, names: dict[str, str], overrides: Mapping[str, Any] | None = None
+) -> None:
     """Set up a sequencer with a new chain on a host, whose unit is not started."""
     layout, root = lab.layout, machine.root(host)
 
@@ -192,8 +203,12 @@ def install(lab: Settings, host: Host, program: Path, names: dict[str, str]) -> 
     settings = {
         key: render(value, names) if isinstance(value, str) else value for key, value in layout.settings.items()
     }
+    settings.update(overrides or {})
     config = root / layout.home.lstrip("/") / "config" / "evnode.yaml"
     config.write_text(edit_yaml(config.read_text(encoding="utf-8"), settings), encoding="utf-8")
+    genesis = config.with_name("genesis.json")
+    document = {**json.loads(genesis.read_text(encoding="utf-8")), "da_start_height": DA_START_HEIGHT}
+    genesis.write_text(json.dumps(document, indent=2), encoding="utf-8")
     unit = f"/etc/systemd/system/{layout.unit}.service"
     if execution.wanted():
         execution.give_secret(host, lab)

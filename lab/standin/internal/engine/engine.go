@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"evnode.dev/standin/internal/chainstore"
+	"evnode.dev/standin/internal/da"
 	"evnode.dev/standin/internal/genesis"
 	"evnode.dev/standin/internal/ledger"
 	"evnode.dev/standin/internal/p2p"
@@ -248,4 +249,16 @@ func (r *Role) Recover(agreed *raftnode.BlockState) error {
 		return r.compare(agreed)
 	}
 	return nil
+}
+
+func (e *Env) daClient() *da.Client {
+	return da.New(e.Config.DA.Address, e.Config.DA.AuthToken, e.Config.DA.Namespace)
+}
+
+// daStartHeight is the first DA height that a node without an included block reads.
+func (e *Env) daStartHeight() uint64 {
+	if e.Config.DA.StartHeight > 0 {
+		return e.Config.DA.StartHeight
+	}
+	return e.Genesis.DAStartHeight
 }

@@ -65,6 +65,9 @@ func (f *follower) run(ctx context.Context) error {
 		group.Go(func() error { return f.fromRaft(ctx, blocks) })
 	}
 	group.Go(func() error { return f.fromPeers(ctx) })
+	if f.env.Config.DA.Address != "" {
+		group.Go(func() error { return f.followIncluded(ctx) })
+	}
 	group.Go(func() error {
 		select {
 		case err := <-f.failed:
@@ -104,16 +107,36 @@ func (f *follower) fromRaft(ctx context.Context, blocks <-chan *raftnode.BlockSt
 func (f *follower) fromPeers(ctx context.Context) error {
 	for {
 		next := f.env.Store.Height() + 1
-		best, da := f.env.Host.Best()
-		if f.env.Config.DA.Address != "" {
-			f.env.Store.Raise(chainstore.DAIncluded, min(da, next-1))
-		}
+		best, _ := f.env.Host.Best()
 		if best >= next {
 			if block, err := f.env.Host.Fetch(ctx, next); err == nil {
 				f.handle(block, "p2p")
 			}
 		}
 		if f.env.Store.Height() < next && !sleep(ctx, fetchPause) {
+			return nil
+		}
+	}
+}
+
+// followIncluded takes the DA-included height from the peers, but only while this node could read it from the DA layer:
+// it needs access, and the start height until it has seen its first included block.
+func (f *follower) followIncluded(ctx context.Context) error {
+	store, client := f.env.Store, f.env.daClient()
+	for {
+		var err error
+		if _, hasIncluded := store.Counter(chainstore.DAIncluded); hasIncluded {
+			err = client.Ping(ctx)
+		} else {
+			err = client.Read(ctx, f.env.daStartHeight())
+		}
+		if err == nil {
+			_, included := f.env.Host.Best()
+			store.Raise(chainstore.DAIncluded, min(included, store.Height()))
+		} else if ctx.Err() == nil {
+			f.log.Warn().Err(err).Msg("failed to read from the DA layer")
+		}
+		if !sleep(ctx, f.env.Config.DA.BlockTime) {
 			return nil
 		}
 	}

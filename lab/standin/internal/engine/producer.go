@@ -11,8 +11,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
-	"net/url"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -245,32 +243,31 @@ func (p *producer) takeTxs(ctx context.Context) error {
 	return nil
 }
 
-// submit keeps the books of a DA layer that accepts everything while it can be reached: what was handed over at one DA
-// block is included at the next.
+// submit sends one blob per DA block time in place of the new blocks. What was accepted at one DA block counts as
+// included at the next.
 func (p *producer) submit(ctx context.Context) error {
-	store := p.env.Store
+	store, client := p.env.Store, p.env.daClient()
+	// The included height advances one block at a time, so a leader cannot skip the blocks that it never read as a follower.
+	_, hasIncluded := store.Counter(chainstore.DAIncluded)
+	_, hasSubmitted := store.Counter(chainstore.LastSubmittedHeader)
+	frozen := hasSubmitted && !hasIncluded && p.env.Raft != nil && client.Read(ctx, p.env.daStartHeight()) != nil
 	for sleep(ctx, p.env.Config.DA.BlockTime) {
-		if err := reach(p.env.Config.DA.Address); err != nil {
-			p.log.Error().Err(err).Msg("DA layer submission failed")
+		submitted, _ := store.Counter(chainstore.LastSubmittedHeader)
+		if !frozen {
+			store.Raise(chainstore.DAIncluded, submitted)
+		}
+		height := store.Height()
+		if height <= submitted {
 			continue
 		}
-		submitted, _ := store.Counter(chainstore.LastSubmittedHeader)
-		store.Raise(chainstore.DAIncluded, submitted)
-		store.Raise(chainstore.LastSubmittedHeader, store.Height())
-		store.Raise(chainstore.LastSubmittedData, store.Height())
+		if err := client.Submit(ctx, fmt.Appendf(nil, "blocks %d to %d", submitted+1, height)); err != nil {
+			if ctx.Err() == nil {
+				p.log.Error().Err(err).Msg("DA layer submission failed")
+			}
+			continue
+		}
+		store.Raise(chainstore.LastSubmittedHeader, height)
+		store.Raise(chainstore.LastSubmittedData, height)
 	}
 	return nil
-}
-
-// reach dials the DA layer, of which nothing else is asked.
-func reach(address string) error {
-	parsed, err := url.Parse(address)
-	if err != nil {
-		return err
-	}
-	connection, err := net.DialTimeout("tcp", parsed.Host, time.Second)
-	if err != nil {
-		return err
-	}
-	return connection.Close()
 }

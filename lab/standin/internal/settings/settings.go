@@ -26,6 +26,8 @@ const (
 	oldPrefix = "rollkit."
 	// FlagPassphraseFile names the only way to hand over the signer's passphrase; it has no key in the file.
 	FlagPassphraseFile = prefix + "signer.passphrase_file"
+	// As in ev-node, this setting is read from the file but never written to it.
+	flagDAStartHeight = prefix + "da.start_height"
 )
 
 // Config is the effective configuration of one process.
@@ -39,8 +41,9 @@ type Config struct {
 		MaxPending                                                   uint64
 	}
 	DA struct {
-		Address, Namespace, DataNamespace string
-		BlockTime                         time.Duration
+		Address, AuthToken, Namespace, DataNamespace string
+		StartHeight                                  uint64
+		BlockTime                                    time.Duration
 	}
 	RPC    struct{ Address string }
 	Log    struct{ Level, Format string }
@@ -89,6 +92,8 @@ func New(cmd *cobra.Command) *Config {
 	f.DurationVar(&n.CatchupTimeout, "evnode.node.catchup_timeout", 0, "accepted, and not waited for")
 
 	f.StringVar(&c.DA.Address, "evnode.da.address", "", "address of the DA layer")
+	f.StringVar(&c.DA.AuthToken, "evnode.da.auth_token", "", "bearer token for the DA node")
+	f.Uint64Var(&c.DA.StartHeight, flagDAStartHeight, 0, "first DA height to read, in place of the genesis value")
 	f.StringVar(&c.DA.Namespace, "evnode.da.namespace", randomNamespace(), "namespace of headers")
 	f.StringVar(&c.DA.DataNamespace, "evnode.da.data_namespace", "", "namespace of data, the same unless set")
 	f.DurationVar(&c.DA.BlockTime, "evnode.da.block_time", 6*time.Second, "block time of the DA layer")
@@ -111,7 +116,6 @@ func New(cmd *cobra.Command) *Config {
 	f.DurationVar(&r.ElectionTimeout, "evnode.raft.election_timeout", time.Second, "limit of one election")
 
 	// Units, faults and released versions of the collection name these.
-	f.String("evnode.da.auth_token", "", "without effect")
 	f.String("evnode.signer.kms.provider", "", "without effect")
 	f.String("evnode.signer.kms.aws.key_id", "", "without effect")
 	f.Bool("evnode.raft.bootstrap", false, "without effect")
@@ -210,6 +214,9 @@ func setFrom(file map[string]any, key string, flag *pflag.Flag) error {
 func (c *Config) Save() error {
 	file := map[string]any{}
 	c.eachKey(func(key string, flag *pflag.Flag) {
+		if flag.Name == flagDAStartHeight {
+			return
+		}
 		path := strings.Split(key, ".")
 		section := file
 		for _, name := range path[:len(path)-1] {

@@ -1,0 +1,92 @@
+// Copyright (c) 2026, the evnode.sequencer_ha authors
+// GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+// SPDX-License-Identifier: GPL-3.0-or-later
+
+// Package da is a client for the calls to a Celestia node that decide whether a chain can publish and read its blocks.
+package da
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+)
+
+// A submission to Celestia returns only after the next DA block.
+const requestTimeout = 30 * time.Second
+
+// Client sends every call as an HTTP POST, also to a WebSocket address.
+type Client struct {
+	url, token string
+	namespace  []byte
+	http       *http.Client
+}
+
+// New returns a client for one namespace. An empty token sends no Authorization header.
+func New(address, token, namespace string) *Client {
+	if rest, isWebSocket := strings.CutPrefix(address, "ws"); isWebSocket {
+		address = "http" + rest
+	}
+	sum := sha256.Sum256([]byte(namespace))
+	return &Client{
+		url: address, token: token, namespace: append(make([]byte, 19), sum[:10]...),
+		// Without keep-alives, a connection that a network fault has broken is not used again.
+		http: &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}},
+	}
+}
+
+// Submit publishes one blob.
+func (c *Client) Submit(ctx context.Context, data []byte) error {
+	blob := map[string]any{"namespace": c.namespace, "data": data, "share_version": 0}
+	return c.call(ctx, "blob.Submit", []any{blob}, struct{}{})
+}
+
+// Read fails if the node does not serve the blobs at a DA height.
+func (c *Client) Read(ctx context.Context, height uint64) error {
+	err := c.call(ctx, "blob.GetAll", height, [][]byte{c.namespace})
+	if err != nil && strings.Contains(err.Error(), "blob: not found") {
+		return nil
+	}
+	return err
+}
+
+// Ping fails if the node is unreachable or rejects the token.
+func (c *Client) Ping(ctx context.Context) error {
+	return c.call(ctx, "header.LocalHead")
+}
+
+func (c *Client) call(ctx context.Context, method string, params ...any) error {
+	body, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": 1, "method": method, "params": append([]any{}, params...)})
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	if c.token != "" {
+		request.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	response, err := c.http.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("http status %s", response.Status)
+	}
+	var answer struct{ Error *struct{ Message string } }
+	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
+		return err
+	}
+	if answer.Error != nil {
+		return errors.New(answer.Error.Message)
+	}
+	return nil
+}
