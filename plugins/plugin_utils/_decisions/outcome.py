@@ -188,13 +188,8 @@ def heights_to_compare(statuses: Mapping[str, Status], last_block: LastBlock, co
     return sorted(heights)
 
 
-PARTS = (
-    ("wait_block_s", "waited for a block"),
-    ("stop_s", "stop"),
-    ("agree_s", "same last block everywhere"),
-    ("commit_s", "commit"),
-    ("first_block_s", "first block"),
-)
+_DOWNTIME_STEPS = {"stop_s": "stop the old producer", "agree_s": "agree on the last block", "commit_s": "commit"}
+_LAST_DOWNTIME_STEP = "start, election and first block"
 
 
 def pause_s(receipt: Receipt) -> float | None:
@@ -202,6 +197,22 @@ def pause_s(receipt: Receipt) -> float | None:
     times, number = receipt.get("block_time_ns") or {}, receipt.get("n")
     last, first = times.get(str(number)), times.get(str(_next(number)))
     return None if last is None or first is None else (int(first) - int(last)) / 1e9
+
+
+def split_downtime(downtime: float | None, parts: Mapping[str, float]) -> dict[str, float]:
+    """Split the downtime into consecutive steps that add up to it, in hundredths of a second.
+
+    The downtime comes from block timestamps, and a block is seen later than its timestamp. So the last step is the
+    remainder, and not its own measurement.
+    """
+    if downtime is None or not parts:
+        return {}
+    steps, remaining = {}, round(downtime, 2)
+    for key, label in _DOWNTIME_STEPS.items():
+        if key in parts:
+            steps[label] = min(round(parts[key], 2), remaining)
+            remaining = round(remaining - steps[label], 2)
+    return {**steps, _LAST_DOWNTIME_STEP: remaining}
 
 
 def describe_downtime(receipt: Receipt) -> str | None:
@@ -224,10 +235,8 @@ def handover_summary(receipt: Receipt) -> str:
     lines = [f"Block production stopped after block {number} ({receipt.get('hash')}) and resumed at {_next(number)}."]
     if pause is not None:
         lines.append(f"Downtime: {pause:.1f} s.")
-    parts = receipt.get("parts") or {}
-    durations = [f"{label} {parts[key]:.2f} s" for key, label in PARTS if isinstance(parts.get(key), (int, float))]
-    if durations:
-        lines.append("Phases: " + ", ".join(durations) + ".")
+    if phases := split_downtime(pause, receipt.get("parts") or {}):
+        lines.append(f"Phases: {'; '.join(f'{label} {seconds:.2f} s' for label, seconds in phases.items())}.")
     return " ".join(lines)
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from jinja2 import Environment, FileSystemLoader
 
+from .._decisions.outcome import split_downtime
 from .._model.chain import StatusRow
 from .._model.verdicts import sentence
 from .visible import visible_data
@@ -31,8 +32,6 @@ _PARTS = {
     "commit_s": "commit",
     "first_block_s": "first block",
 }
-_DOWNTIME_STEPS = {"stop_s": "stop the old producer", "agree_s": "agree on the last block", "commit_s": "commit"}
-_LAST_DOWNTIME_STEP = "start, election and first block"
 
 
 class HandoverReport(t.TypedDict):
@@ -204,25 +203,9 @@ def _handover(way: str, ended: HandoverEnd) -> HandoverReport:
         "pause_s": ended["pause_s"],
         "clients_refused_s": parts.get("clients_refused_s"),
         "parts": {text: parts[key] for key, text in _PARTS.items() if key in parts},
-        "downtime_parts": _split_downtime(ended["pause_s"], parts),
+        "downtime_parts": split_downtime(ended["pause_s"], parts),
         "blocks": dict(receipt.get("block_time_ns") or {}),
     }
-
-
-def _split_downtime(downtime: float | None, parts: Mapping[str, float]) -> dict[str, float]:
-    """Split the downtime into consecutive steps that add up to it, in hundredths of a second.
-
-    The downtime comes from block timestamps, and a block is seen later than its timestamp. So the last step is the
-    remainder, and not its own measurement.
-    """
-    if downtime is None or not parts:
-        return {}
-    steps, remaining = {}, round(downtime, 2)
-    for key, label in _DOWNTIME_STEPS.items():
-        if key in parts:
-            steps[label] = min(round(parts[key], 2), remaining)
-            remaining = round(remaining - steps[label], 2)
-    return {**steps, _LAST_DOWNTIME_STEP: remaining}
 
 
 def _headline(handovers: Sequence[HandoverReport], *, failed: bool, changed: bool, check_mode: bool) -> str:

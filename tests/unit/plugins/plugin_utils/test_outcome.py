@@ -143,8 +143,9 @@ def test_the_last_sentence_says_who_produces():
 
 def test_the_summary_tells_how_long_no_block_was_made():
     told = {"outcome": "committed", "n": 10, "hash": "aa", "block_time_ns": {"10": 10**9, "11": 33 * 10**8}}
-    shown = _outcome.handover_summary({**told, "parts": {"stop_s": 0.25}})
-    assert shown.endswith("and resumed at 11. Downtime: 2.3 s. Phases: stop 0.25 s.")
+    shown = _outcome.handover_summary({**told, "parts": {"wait_block_s": 0.9, "stop_s": 0.25, "first_block_s": 3.1}})
+    phases = "stop the old producer 0.25 s; start, election and first block 2.05 s"
+    assert shown.endswith(f"and resumed at 11. Downtime: 2.3 s. Phases: {phases}.")
     assert "node-3 lags" in _outcome.handover_summary({"outcome": "aborted", "reason": "node-3 lags"})
 
 
