@@ -10,6 +10,7 @@ The stages depend on each other only through what is on the hosts: no run knows 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -44,9 +45,8 @@ def approved(controller: Controller, fresh: Untouched) -> tuple[str, ...]:
     assert any("Copy the block store" in step for step in plan["steps"]), "what the inventory's group sets"
     pause = plan["pauses"]["to the cluster"]
     assert 0 < pause["low"] < pause["high"]
-    shown = "".join(outcome.text.split())
-    assert f"evnode_approved_plan={plan['fingerprint']}" in shown
-    return ("-e", f"evnode_approved_plan={plan['fingerprint']}")
+    (approval,) = set(re.findall(r"evnode_approved_plan=\w+", outcome.text))
+    return ("-e", approval)
 
 
 @pytest.fixture(scope="module")

@@ -162,7 +162,7 @@ def plan(inventory: Inventory) -> Planned:
     if room := _free_room(inventory):
         options["free_disk"], options["free_memory"] = room
     migration_plan = _plan.plan(sequencer, members, options)
-    approved = str(inventory.setting("evnode_approved_plan") or "")
+    approved = _plan.expand(str(inventory.setting("evnode_approved_plan") or ""), migration_plan.fingerprint)
     changed_parts = _plan.moved(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
     if changed_parts:
         raise DecisionError(
@@ -201,7 +201,7 @@ def _format_plan(inventory: Inventory, migration_plan: _plan.Plan, settings: str
         return text, _plan_text.wrap_sentences(headline)
     return text, text + _plan_text.format_next_command(
         inventory.values["commands"]["migrate"],
-        migration_plan.fingerprint if migration_plan.pauses else None,
+        _plan.shorten(migration_plan.fingerprint) if migration_plan.pauses else None,
         has_extra_vars=inventory.values["has_extra_vars"],
     )
 

@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import json
+import re
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import mask_arguments, mask_settings
@@ -213,6 +215,22 @@ def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: Optio
 
 def _digest(value: object) -> str:
     return hashlib.sha256(json.dumps(value, sort_keys=True, default=str).encode()).hexdigest()[:10]
+
+
+def shorten(long_form: str) -> str:
+    """Return a fingerprint in a form that fits on a line of the plan: its digests in Base32, without their names."""
+    digests = "".join(part.rpartition("-")[2] for part in long_form.split(_SEPARATOR))
+    return base64.b32encode(bytes.fromhex(digests)).decode().lower()
+
+
+def expand(approved: str, current: str) -> str:
+    """Return the long form of an approved fingerprint, which may be in either form. ``current`` names its parts."""
+    names = [part.rpartition("-")[0] for part in current.split(_SEPARATOR)]
+    digests = re.findall("[a-z2-7]{8}", approved)
+    if "".join(digests) != approved or len(digests) != len(names):
+        return approved
+    parts = zip(names, digests, strict=True)
+    return _SEPARATOR.join(f"{name}-{base64.b32decode(digest.upper()).hex()}" for name, digest in parts)
 
 
 def moved(approved: str, now: str) -> list[str]:

@@ -36,11 +36,19 @@ def test_a_plan_begins_with_the_downtime_and_ends_with_the_next_command(run: dic
     plan = decided("plan", HOSTS, **chain_of(HOSTS), **run)
     assert plan["shown"][: len(plan["text"])] == plan["text"]
     assert (plan["shown"][0], plan["shown"][-1]) == (HEADLINE, f"  {typed_command()}")
-    assert f"  evnode_approved_plan={plan['fingerprint']}" in plan["shown"]
+
+
+def test_the_printed_fingerprint_and_that_of_the_report_approve_the_same_plan() -> None:
+    plan = decided("plan", HOSTS, **chain_of(HOSTS), ansible_run_tags=["plan"])
+    (printed,) = [line.partition("=")[2] for line in plan["shown"] if "evnode_approved_plan=" in line]
+    for fingerprint in (printed, plan["fingerprint"]):
+        hosts = {name: {**variables, "evnode_approved_plan": fingerprint} for name, variables in HOSTS.items()}
+        assert decided("plan", hosts, **chain_of(hosts))["approved"] is True
+        hosts = {name: {**variables, "evnode_raft_port": 6001} for name, variables in hosts.items()}
+        assert "differs from the approved one in: choices." in decided("plan", hosts, **chain_of(hosts))["msg"]
 
 
 def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:
-    """Except for the fingerprint, which is longer than that and has to be copied in one piece."""
     names = [f"sequencer-{number}.mainnet.eu-central-1.rollup.example" for number in range(1, 6)]
     hosts = {name: {"ansible_connection": "local", "evnode_address": f"127.0.0.{name[10]}"} for name in names}
     groups = {
@@ -62,7 +70,7 @@ def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     lines = done.stdout.partition("Done after")[0].splitlines()
     assert all(name in done.stdout for name in names)
-    assert [line.strip().partition("=")[0] for line in lines if len(line) >= 100] == ["evnode_approved_plan"]
+    assert "evnode_approved_plan=" in done.stdout and [line for line in lines if len(line) >= 100] == []
     assert [line.strip() for line in lines[-2:]] == [
         "To apply the plan, run (add the -e options of this run):",
         "ansible-playbook run.yml -i hosts",
