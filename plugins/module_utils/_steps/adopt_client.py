@@ -71,7 +71,9 @@ def prepare(plan: ClientPlan, folder: str, *, run: Runner) -> OldClient:
     old, owner, written = adopt_install.install(origin, old, plan, (), question="--version", run=run)
     helpers = tuple(_prepare_helper(helper, folder, run) for helper in plan.helpers)
     adopt_install.write_unit(plan, run=run)
-    return OldClient(plan.unit, old, adopt_install.home_of(plan), owner.uid, owner.gid, plan.url, written, helpers)
+    return OldClient(
+        plan.unit, old, adopt_install.home_of(origin, plan), owner.uid, owner.gid, plan.url, written, helpers
+    )
 
 
 def _prepare_helper(plan: adopt_install.Moving, folder: str, run: Runner) -> OldHelper:

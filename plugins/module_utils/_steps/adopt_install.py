@@ -27,6 +27,7 @@ from .._system.paths import UNITS
 from .._system.procfs import below, children_of
 from .._system.unit_writer import environment_file
 from . import adopt_files, adopt_home, adopt_old
+from .adopt_data import require_own_data
 from .adopt_read import old_file, rights_of
 from .adopt_record import AdoptError, Home, OldProcess, ProcessId, load
 from .member import create_account
@@ -104,6 +105,8 @@ def check(moving: Moving, folder: str, *, run: Runner) -> tuple[Origin, OldProce
         pass  # it will be created
     else:
         _refuse_owner(moving, owner, origin)
+    if moving.home:
+        require_own_data(origin, moving.home_before)
     obstacle = adopt_home.obstacle(moving.home_before, moving.home) if moving.home != moving.home_before else ""
     if obstacle:
         raise AdoptError(f"Cannot rename {moving.home_before} to {moving.home}: {obstacle}")
@@ -163,10 +166,10 @@ def write_unit(moving: Moving, *, run: Runner) -> None:
     systemd.daemon_reload(run=run)
 
 
-def home_of(moving: Moving) -> Home:
+def home_of(origin: Origin, moving: Moving) -> Home:
     """Describe the directory that changes hands, so that it is found again after the move."""
     status = os.lstat(moving.home_before)
-    return Home(moving.home_before, moving.home, status.st_ino, status.st_uid, status.st_gid)
+    return Home(require_own_data(origin, moving.home_before), moving.home, status.st_ino, status.st_uid, status.st_gid)
 
 
 def _refuse_owner(moving: Moving, owner: Account, origin: Origin) -> None:
@@ -343,6 +346,8 @@ def assignments(origin: Origin, moving: Moving, secrets: Sequence[str], *, run: 
     contents.update(_needed_file(origin, path, run) for path in moving.files)
     texts = {content.decode("utf-8", "replace").strip() for content in contents}
     old_variables = node_variables(origin.process.pid)
+    # The store is where the plan has verified it. In a file of root, this variable would count as root's choice.
+    old_variables.pop("DB_PATH", None)
     kept = {name: value for name, value in old_variables.items() if value.strip() not in texts}
     unreadable = [name for name, value in kept.items() if not _is_utf8(value)]
     if unreadable:

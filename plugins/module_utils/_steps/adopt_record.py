@@ -24,6 +24,9 @@ ADOPTED = "adopted"
 RETURNING = "returning"
 RETURNED = "returned"
 
+OwnData = t.NewType("OwnData", str)
+"""A directory that the old process can write, as ``adopt_data.require_own_data`` has verified."""
+
 
 class AdoptError(HaError):
     """A sequencer cannot be moved into a unit, or back, or has not made a block there."""
@@ -82,7 +85,7 @@ class Home:
     before.
     """
 
-    before: str
+    before: OwnData
     after: str
     inode: int
     uid: int

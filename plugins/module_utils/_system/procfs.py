@@ -11,12 +11,30 @@ import os
 import sys
 import typing as t
 
-from .files import read_bytes, read_link
+from .files import FileError, read_bytes, read_link
+from .trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Collection, Iterator, Mapping, Sequence
 
+PROC = TrustedPath("/proc")
 ESTABLISHED, LISTEN = "01", "0A"
+_DELETED = " (deleted)"
+
+
+class Credentials(t.NamedTuple):
+    """The real user and group IDs of a process, as this host sees them."""
+
+    uid: int
+    gid: int
+    groups: tuple[int, ...]
+
+
+class Executable(t.NamedTuple):
+    """The binary of a process. The process chooses ``reported_path``: use it for comparisons and messages only."""
+
+    reported_path: str
+    is_deleted: bool
 
 
 class TcpSocket(t.NamedTuple):
@@ -92,9 +110,37 @@ def listening_at(pid: int | str, proc: str = "/proc") -> list[TcpSocket]:
     ]
 
 
+def executable(pid: int | str, proc: str = "/proc") -> Executable:
+    """Return the binary of a process; its path is empty if the process has exited."""
+    link = read_link(f"{proc}/{pid}/exe") or ""
+    # Only at the end: elsewhere it is part of a name, and removing it would turn ".. (deleted)" into "..".
+    return Executable(link.removesuffix(_DELETED), link.endswith(_DELETED))
+
+
 def is_replaced(pid: int | str, proc: str = "/proc") -> bool:
     """Tell whether the file of a running program has been replaced since its start."""
-    return (read_link(f"{proc}/{pid}/exe") or "").endswith(" (deleted)")
+    return executable(pid, proc).is_deleted
+
+
+def status(pid: int | str, proc: str = "/proc") -> dict[str, str]:
+    """Return the fields of ``/proc/PID/status``; none if the process has exited."""
+    try:
+        content = read_bytes(join(proc, str(pid), "status")) or b""
+    except FileError:
+        return {}
+    # A process chooses its name, which comes first. The kernel escapes a newline in it, but no other line separator.
+    lines = (line.partition(":") for line in content.decode("utf-8", "replace").split("\n"))
+    return {name: value.strip() for name, colon, value in lines if colon}
+
+
+def credentials(pid: int | str, proc: str = "/proc") -> Credentials | None:
+    """Return the IDs of a process, None if it has exited. The owner of its files in /proc may be root instead."""
+    fields = status(pid, proc)
+    try:
+        uid, gid = (int(fields[name].split()[0]) for name in ("Uid", "Gid"))
+        return Credentials(uid, gid, tuple(map(int, fields["Groups"].split())))
+    except (KeyError, IndexError, ValueError):
+        return None
 
 
 def stat_fields(path: str) -> list[str]:

@@ -324,3 +324,22 @@ def test_docker_is_not_asked_about_a_container_of_crio(commands: Commands, monke
     facts = adopt_read.read("chain", run=commands)
     assert facts["origin"]["container"]["engine"] == "crio"
     assert commands.starting_with("docker") == []
+
+
+def test_db_path_of_the_old_process_is_not_written_to_a_file_of_root(
+    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    running, _old = adopt_install.check(plan, folder, run=commands)
+    monkeypatch.setattr(adopt_install, "node_variables", lambda _pid: {"DB_PATH": "/srv/chosen", "REGION": "eu"})
+    assert sorted(adopt_install.assignments(running, plan, (), run=commands)) == ["REGION", "TOKEN"]
+
+
+def test_a_home_that_is_mounted_read_only_is_refused(
+    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    running, _old = adopt_install.check(plan, folder, run=commands)
+    volume = origin.Mount(plan.home_before, "/data", None, writable=False)
+    running = dataclasses.replace(running, container=origin.Container("beef", "docker", None, mounts=(volume,)))
+    monkeypatch.setattr(adopt_install, "read_origin", lambda *_arguments, **_options: running)
+    with pytest.raises(AdoptError, match="mounted read-only"):
+        adopt_install.check(plan, folder, run=commands)
