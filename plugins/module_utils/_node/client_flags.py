@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 
 if t.TYPE_CHECKING:
@@ -14,6 +15,7 @@ if t.TYPE_CHECKING:
 JWT_FLAG = "authrpc.jwtsecret"
 COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")
 """Files that a new machine gets too; a value of ``--chain`` may also be the name of a network."""
+_NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")
 
 
 class Listener(t.NamedTuple):
@@ -41,6 +43,16 @@ class Flag(t.NamedTuple):
     name: str
     value: str | None
     arguments: list[str]
+
+    @property
+    def names_copied_file(self) -> bool:
+        """Whether the value is the path of a file that new members get.
+
+        ``adopt`` and the migration must agree: a path that ``adopt`` leaves in the unit is a container's choice.
+        """
+        if self.name == "chain":  # also the name of a network, or the genesis itself
+            return not _NETWORK_OR_JSON.match(self.value or "")
+        return self.name in COPIED_FLAGS and bool(self.value)
 
 
 def flags_of(arguments: Iterable[str]) -> list[Flag]:

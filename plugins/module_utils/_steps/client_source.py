@@ -27,7 +27,7 @@ from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, Flag, flags_of
 from .._node.execution import ExecutionClient, make_jwt
 from .._node.own_address import holds_address
 from .._system import program_root, systemd, unit_file
-from .._system.as_account import Account, as_account, is_system_dir
+from .._system.as_account import Account, as_account, is_system_dir, read_file
 from .._system.errors import HaError, printable
 from .._system.files import open_plain, read_bytes
 from .._system.procfs import listening_at, listening_sockets
@@ -45,6 +45,8 @@ _NETWORK_FLAGS = ("dev", "holesky", "hoodi", "mainnet", "sepolia")
 SETTINGS = "reth.toml"
 """The settings that reth reads and writes in its data directory, what it prunes among them."""
 _TABLE = re.compile(rb"\s*\[+\s*([\w-]+)")
+# Such as "x/../y". Earlier versions of adopt did not recognize these as paths, and copied them into the unit.
+_LEAVES_SUBDIRECTORY = re.compile(r"[^./].*/\.\./", re.DOTALL)
 _BY_HAND = "or install an execution client on every new host manually."
 
 
@@ -241,8 +243,7 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
             )
         # "/etc/NAME.env (ignore_errors=no)"
         environment_file = str(properties.get("EnvironmentFiles") or "").partition(" (")[0]
-        content = _content(environment_file, account) if environment_file else None
-        variables = unit_file.parse_environment_file((content or b"").decode("utf-8", "replace"))
+        variables = _read_environment_file(environment_file, account) if environment_file else {}
         yield Helper(
             unit=unit,
             text=(read_bytes(path) or b"").decode(),
@@ -325,9 +326,7 @@ def _environment(unit: str, raw: t.Mapping[str, t.Any], account: Account) -> lis
     """Return the variables of the unit, those in its environment files too."""
     variables = dict(assignment.partition("=")[::2] for assignment in raw["unit_settings"]["environment"])
     for name in raw["unit_settings"]["environment_files"]:
-        path = name.lstrip("-")
-        content = _content(path, account) or b""
-        variables.update(unit_file.parse_environment_file(content.decode("utf-8", "replace")))
+        variables.update(_read_environment_file(name.lstrip("-"), account))
     flags = sorted(name for name in variables if name.startswith("GETH_"))
     if flags:
         raise SourceError(
@@ -361,7 +360,13 @@ def _paths(
     """
     files, directories, absolute = {}, [data_dir], []
     for flag in flags:
-        is_copied = flag.name in COPIED_FLAGS
+        # The name of a network may also be that of a file in the working directory.
+        is_copied = flag.names_copied_file or (flag.name in COPIED_FLAGS and "/" not in (flag.value or "/"))
+        if is_copied and _LEAVES_SUBDIRECTORY.match(flag.value or ""):
+            raise SourceError(
+                f"{unit}.service uses --{flag.name} with a relative path that contains '..', which a container may "
+                f"have chosen before it was adopted. Replace it with an absolute path, {_BY_HAND}"
+            )
         path = os.path.normpath(os.path.join(folder, flag.value or "")) if is_copied else flag.value or ""
         if flag.name == "log.file":
             path = os.path.dirname(path)
@@ -398,8 +403,15 @@ def _is_owned_directory(path: str, account: Account) -> bool:
     return not is_system_dir(path) and _kind_and_owner(path, account) == [stat.S_IFDIR, account.uid]
 
 
+def _read_environment_file(path: str, account: Account) -> dict[str, str]:
+    """Return the variables of an ``EnvironmentFile=``, which systemd reads as root."""
+    content = at(path, account, lambda: read_bytes(path, most=LARGEST))
+    return unit_file.parse_environment_file((content or b"").decode("utf-8", "replace"))
+
+
 def _content(path: str, account: Account) -> bytes | None:
-    return at(path, account, lambda: read_bytes(path, most=LARGEST))
+    """Read a file that the command line names, as the client: ``adopt`` takes the command line from a container."""
+    return read_file(account, path, most=LARGEST)
 
 
 def _own_settings(

@@ -12,7 +12,6 @@ import types
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import (
-    COPIED_FLAGS,
     JWT_FLAG,
     LISTENERS,
     PEERS_PORT,
@@ -266,7 +265,7 @@ class _Planner:
     def _with_host_path(self, flag: Flag) -> Flag:
         """Return a flag with the path that is valid for the unit."""
         value, data = flag.value or "", self._facts["data"]
-        is_file = flag.name in COPIED_FLAGS and (value.startswith((".", "/")) or value.endswith(".json"))
+        is_file = flag.names_copied_file
         if not is_file and not value.startswith("/"):
             return flag
         path = os.path.normpath(os.path.join(self._origin["working_directory"], value))

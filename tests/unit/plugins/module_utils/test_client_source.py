@@ -235,3 +235,25 @@ def test_a_file_is_read_with_the_rights_of_the_client(folder: Path, as_chain: t.
     as_chain(["sh", "-c", f"echo 00 > {folder}/data/jwt.hex; ln -s {folder}/secret {folder}/home/spec"])
     with pytest.raises(HaError, match=r"home/spec cannot be read: Permission denied"):
         read(folder, "node --datadir ~/data --chain ~/home/spec", "ev-reth", User=CHAIN_USER)
+
+
+@pytest.mark.parametrize("flag", ["--chain", "--authrpc.jwtsecret"])
+def test_a_file_on_the_command_line_is_read_with_the_rights_of_the_client(folder: Path, flag: str) -> None:
+    (folder / "data" / "jwt.hex").write_text("00ff")
+    (folder / "private").write_text("00ff")
+    (folder / "private").chmod(0o600)
+    with pytest.raises(HaError, match="private cannot be read: Permission denied"):
+        read(folder, f"node --datadir ~/data {flag}=~/private", "ev-reth", User=CHAIN_USER)
+
+
+@pytest.mark.parametrize("start", ["x", "x://a@b"])
+def test_a_path_that_an_earlier_adopt_took_from_a_container_is_refused(folder: Path, start: str) -> None:
+    """Even a public file would belong to the client's account on the new members."""
+    with pytest.raises(client_source.SourceError, match=r"--chain with a relative path that contains '\.\.'"):
+        read(folder, f"node --datadir ~/data --chain={start}{'/..' * 8}~/jwt.hex", "ev-reth")
+
+
+def test_an_inline_genesis_is_never_resolved_as_a_path(folder: Path) -> None:
+    (folder / "data" / "jwt.hex").write_text("00ff")
+    source = read(folder, "node --datadir ~/data --chain={/..~/jwt.hex", "ev-reth")
+    assert [file.path for file in source.files] == [f"{folder}/data/jwt.hex"]

@@ -301,3 +301,15 @@ def test_beside_a_node_in_a_terminal_what_stays_reaches_the_client() -> None:
     plan = _adopt.plan({**node, "client": facts(network=network)}, TARGET, "adopted")
     assert plan.request["forwards"] == {"172.17.0.1:8545": "127.0.0.1:18545", "172.17.0.1:8551": "127.0.0.1:8551"}
     assert "    extra_hosts: [reth:host-gateway]" in plan.compose
+
+
+@pytest.mark.parametrize("flag", ["chain", "authrpc.jwtsecret", "override.genesis"])
+@pytest.mark.parametrize("start", ["x", "x://a@b"])
+def test_a_relative_path_is_read_in_the_container(flag: str, start: str) -> None:
+    client = adopt_client.planned(facts(f"--{flag}={start}/../../../../root/key"), "ev-node")
+    assert client.files["/root/key"] == "/var/lib/ev-node-client/files/key"
+    assert ".." not in client.unit_text and not client.variables
+
+
+def test_the_name_of_a_network_is_not_a_file() -> None:
+    assert " --chain=dev" in start_line(adopt_client.planned(facts("--chain=dev"), "ev-node"))
