@@ -17,7 +17,6 @@ import contextlib
 import grp
 import hashlib
 import os
-import pwd
 import re
 import secrets
 import time
@@ -42,11 +41,11 @@ from .._system.as_account import (
 )
 from .._system.as_user import AsUserError, passing_home, run_as
 from .._system.errors import HaError
-from .._system.files import read_bytes, read_link, sha256_file
+from .._system.files import read_bytes, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import DROP_IN, FIRST_DROP_IN, RECEIPT, RETURNS_LATE, STATE_DIR, variables_path, written_by_us
 from .._system.process import run as _run
-from .._system.procfs import listening_at, stat_fields
+from .._system.procfs import credentials, executable, listening_at, stat_fields
 from .._system.service_account import service_account, with_groups
 from .._system.systemd import everything
 from .._system.wait import SYSTEM_CLOCK, wait_until
@@ -131,7 +130,9 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
             rights_of(account),
             proc=host.proc,
         )
-        argv, by_root = [node.program, *node.arguments], [node.program, *node.arguments_by_root]
+        # A path that only the process reports is refused, unless the inventory confirms it.
+        program = node.program or executable(node_pid, host.proc).reported_path
+        argv, by_root = [program, *node.arguments], [program, *node.arguments_by_root]
         working_directory = node.working_directory
     binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
     arguments = argv[1:]
@@ -149,7 +150,7 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:
         is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(node_pid or line.flags)
-        chosen_by_root = not node or node.program_by_root or "binary" in overrides
+        chosen_by_root = not node or node.program is not None or "binary" in overrides
         home, home_error = _default_home(
             binary if is_node else "", chosen_by_root, command, _account(properties), process, host
         )
@@ -460,7 +461,7 @@ def _starts_itself(argv: Sequence[str], node_pid: int, main_pid: int, proc: str)
     program = _which(argv[0])
     if node_pid != main_pid or wrapper.is_script(program):
         return False
-    running = (read_link(f"{proc}/{node_pid}/exe") or "").replace(" (deleted)", "")
+    running = executable(node_pid, proc).reported_path
     names_node = _node_flags.parse(argv[1:]).subcommand in _node_flags.SUBCOMMANDS
     return names_node or os.path.basename(running) == os.path.basename(program)
 
@@ -480,7 +481,7 @@ def _wrapper(
     return {
         "command": argv[0],
         "stays": node.pid != properties["MainPID"],
-        "program_by_root": node.program_by_root,
+        "program_by_root": node.program is not None,
         "variables": sorted(node.variables),
         "obstacle": obstacle,
     }
@@ -502,35 +503,18 @@ def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
     raw = read_bytes(f"{base}/cmdline")
     if not raw:
         return None
-    exe = read_link(f"{base}/exe") or ""
-    uid = _uid(_text(f"{base}/status"))
+    exe, owner = executable(pid, host.proc), credentials(pid, host.proc)
     return {
         "pid": pid,
         "open_ports": sorted({sock.port for sock in listening_at(pid, host.proc) if not sock.ip.is_loopback}),
         "argv": [word.decode("utf-8", "surrogateescape") for word in raw[:-1].split(b"\0")],
-        "exe": exe.replace(" (deleted)", ""),
-        "exe_deleted": exe.endswith(" (deleted)"),
-        "uid": uid,
-        "user": _user_of(uid),
+        "exe": exe.reported_path,
+        "exe_deleted": exe.is_deleted,
+        "uid": owner.uid if owner else None,
         "db_path": _variable(pid, "DB_PATH", host),
         "confined": _confined(f"{base}/attr/current"),
         "started": _started(base),
     }
-
-
-def _uid(status: str) -> int | None:
-    # Not splitlines(): a process chooses its name, which comes first, and the kernel escapes no carriage return in it.
-    for line in status.split("\n"):
-        if line.startswith("Uid:"):
-            return int(line.split()[1])
-    return None
-
-
-def _user_of(uid: int | None) -> str | None:
-    try:
-        return None if uid is None else pwd.getpwuid(uid).pw_name
-    except KeyError:
-        return None
 
 
 def _confined(path: str) -> str | None:

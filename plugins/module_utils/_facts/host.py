@@ -34,7 +34,7 @@ from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, written_by_us
 from .._system.process import run as _run
-from .._system.procfs import having_open, listening_sockets
+from .._system.procfs import having_open, listening_sockets, status
 from .._system.selinux import missing_rules
 from .._system.service_account import service_account
 from .._system.systemd import show
@@ -248,11 +248,9 @@ def clock_synchronized() -> bool | None:
 
 def memory(proc: str = "/proc", node_pid: int | None = None) -> dict[str, int | None]:
     """Return total and available memory, how much of it is swapped out, and how much the node uses, in bytes."""
-    values = {}
-    for line in (*_lines(f"{proc}/meminfo"), *(_lines(f"{proc}/{node_pid}/status") if node_pid else ())):
-        name, _colon, rest = line.partition(":")
-        if rest.endswith(" kB"):
-            values[name] = int(rest.split()[0]) * 1024
+    fields = dict(line.partition(":")[::2] for line in _lines(f"{proc}/meminfo"))
+    fields["RssAnon"] = status(node_pid, proc).get("RssAnon", "") if node_pid else ""
+    values = {name: int(text.split()[0]) * 1024 for name, text in fields.items() if text.endswith(" kB")}
     swap, unused = values.get("SwapTotal"), values.get("SwapFree")
     return {
         "total": values.get("MemTotal"),

@@ -22,7 +22,7 @@ from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
 from .._system.json_text import parse_json
 from .._system.process import run as _run
-from .._system.procfs import stat_fields
+from .._system.procfs import credentials, executable, stat_fields
 from .._system.systemd import show
 
 if t.TYPE_CHECKING:
@@ -177,7 +177,7 @@ def read(pid: int, *, run: Runner = _run, run_as: UserRunner = ask_engine, proc:
     return Origin(
         process=process,
         kind=kind,
-        program=(read_link(f"{proc}/{pid}/exe") or "").replace(" (deleted)", ""),
+        program=executable(pid, proc).reported_path,
         working_directory=read_link(f"{proc}/{pid}/cwd") or "/",
         home=home,
         home_on_host=_on_host(home, home_mount) if home and home_mount else None if container else home,
@@ -247,7 +247,8 @@ class Cgroup(t.NamedTuple):
 
 def read_cgroup(path: str) -> Cgroup:
     """Parse ``/proc/PID/cgroup`` of either hierarchy. Lines without a unit or container are passed over."""
-    for line in _text(path).splitlines():
+    # Not splitlines(): an account names the cgroups below its own, and may put a carriage return into a name.
+    for line in _text(path).split("\n"):
         parts = line.split(":", 2)[-1].split("/")
         managers = [match for match in map(_USER_MANAGER.match, parts) if match]
         units = [part for part in parts if part.endswith((".service", ".scope")) and not _CONTAINER.match(part)]
@@ -274,16 +275,15 @@ def _text(path: str) -> str:
 
 def _process(pid: int, proc: str) -> Process | None:
     base = f"{proc}/{pid}"
-    fields, status = stat_fields(f"{base}/stat"), _text(f"{base}/status")
-    uid = re.search(r"^Uid:\s+(\d+)", status, re.MULTILINE)
-    if len(fields) < 20 or uid is None:
+    fields, owner = stat_fields(f"{base}/stat"), credentials(pid, proc)
+    if len(fields) < 20 or owner is None:
         return None
     command_line = _text(f"{base}/cmdline")
     return Process(
         pid=pid,
         started=int(fields[19]),
-        uid=int(uid[1]),
-        user=_user_name(int(uid[1])),
+        uid=owner.uid,
+        user=_user_name(owner.uid),
         name=_text(f"{base}/comm").strip(),
         arguments=tuple(command_line.rstrip("\0").split("\0")) if command_line else (),
     )
@@ -440,9 +440,13 @@ def _client_unit(container: Container, proc: str) -> str | None:
         if os.path.basename(command[0]) in ENGINE_CLIENTS and _starts(
             command, read_link(f"{proc}/{name}/cwd") or "", container
         ):
-            unit = read_cgroup(f"{proc}/{name}/cgroup").unit
-            if unit and unit.endswith(".service"):
-                return unit
+            cgroup, owner = read_cgroup(f"{proc}/{name}/cgroup"), credentials(name, proc)
+            if not cgroup.unit or not cgroup.unit.endswith(".service") or cgroup.container_id or owner is None:
+                continue
+            # Any account can start a process of that name, and root masks a system unit that runs a Podman container.
+            if container.engine == "podman" and not container.engine_user and (owner.uid or cgroup.user_id is not None):
+                continue
+            return cgroup.unit
     return None
 
 

@@ -16,6 +16,7 @@ import typing as t
 
 from .._member.mode import link_path
 from .._node import flags
+from .._system import procfs
 from .._system.as_account import NOBODY, Account, read_inside
 from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
@@ -94,7 +95,7 @@ def find(
             continue
         cgroup = read_cgroup(f"{proc}/{pid}/cgroup")
         if cgroup.container_id or cgroup.user_id is not None or cgroup.name not in own_unit.names:
-            owner = _account_of(f"{proc}/{pid}/status")
+            owner = Account(*(procfs.credentials(pid, proc) or NOBODY))
             can_read = owner.uid in (0, reader.uid) or reader.gid in (owner.gid, *owner.groups)
             may_sign = can_read or not signer_is_file
             candidates.append((not may_sign, pid, argv, cgroup, owner))
@@ -181,16 +182,6 @@ def _inode(path: str) -> tuple[int, int] | None:
     return status.st_dev, status.st_ino
 
 
-def _account_of(status: str) -> Account:
-    """Return the account of a process, which also chose its home. Its files in /proc may belong to root."""
-    fields = dict(line.partition(":")[::2] for line in _text(status).splitlines())
-    try:
-        uid, gid = int(fields["Uid"].split()[0]), int(fields["Gid"].split()[0])
-        return Account(uid, gid, tuple(map(int, fields["Groups"].split())))
-    except (KeyError, IndexError, ValueError):
-        return NOBODY  # it has ended since
-
-
 def _runs_as(pid: int, cgroup: Cgroup, run: Runner) -> str:
     """Tell how a process is supervised; a unit of a user's own systemd is unknown to the system's."""
     if cgroup.container_id:
@@ -220,7 +211,7 @@ def _describe(
 
     return Stray(
         pid=pid,
-        program=printable((read_link(f"{proc}/{pid}/exe") or argv[0]).replace(" (deleted)", "")),
+        program=printable(procfs.executable(pid, proc).reported_path or argv[0]),
         # A unit of a user's own systemd may have the name of one of the system's.
         started_by=printable(cgroup.name if cgroup.user_id is None else f"{cgroup.name} of systemd --user"),
         home=printable(home) if home else home,

@@ -10,6 +10,7 @@ them is root's choice only if root wrote it: in the unit, or in a script that th
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import secrets
@@ -19,7 +20,7 @@ from .._node import flags
 from .._system import trust
 from .._system.errors import HaError, printable
 from .._system.files import open_plain, read_bytes, read_link
-from .._system.procfs import below, children_of
+from .._system.procfs import below, children_of, credentials, executable
 from .._system.unit_file import VARIABLE_NAME
 from .origin import ENGINE_CLIENTS, read_cgroup
 
@@ -28,6 +29,7 @@ if t.TYPE_CHECKING:
 
     from .._system.as_account import Account
 
+_SEARCH_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
 _LARGEST_SCRIPT = 64 << 10
 _LARGEST_PROCESS_FILE = 2 << 20
 _ASSIGNMENT = re.compile(
@@ -61,18 +63,21 @@ _NOT_THE_NODES = re.compile(
 )
 
 
+ConfiguredBinary = t.NewType("ConfiguredBinary", str)
+"""The path of a binary as root wrote it. New members get the binary at this path, so a process must not choose it."""
+
+
 class Node(t.NamedTuple):
-    """The node below a unit's main process. ``program_by_root``: whether root chose the program that runs.
+    """The node below a unit's main process. ``program`` is None if root has not named the binary that runs.
 
     ``variables`` are those that the node has and its unit does not set; they may be secrets. ``obstacle`` says why the
     node cannot be started without the wrapper, and what to do about that; None where it can.
     """
 
     pid: int
-    program: str
+    program: ConfiguredBinary | None
     arguments: list[str]
     arguments_by_root: list[str]
-    program_by_root: bool
     working_directory: str
     variables: dict[str, str]
     obstacle: tuple[str, str] | None
@@ -106,15 +111,16 @@ def read(
     """
     base = f"{proc}/{pid}"
     arguments = _text(f"{base}/cmdline").rstrip("\0").split("\0")[1:]
-    program = (read_link(f"{base}/exe") or "").replace(" (deleted)", "")
+    running, owner = executable(pid, proc).reported_path, credentials(pid, proc)
     words_by_root = _words(written, environment_by_root, account)
+    # The script of a unit without User= may switch to another account.
+    is_root = account.uid == 0 and owner is not None and owner.uid == 0
+    candidates = [*([running] if is_root else []), *words_by_root, _of_cosmovisor(environment_by_root)]
     return Node(
         pid=pid,
-        program=program,
+        program=_configured_binary(candidates, running, account),
         arguments=arguments,
-        arguments_by_root=arguments if account.uid == 0 else _by_root(arguments, words_by_root),
-        program_by_root=account.uid == 0
-        or any(_is_program(word, program) for word in {*words_by_root, _of_cosmovisor(environment_by_root)}),
+        arguments_by_root=arguments if is_root else _by_root(arguments, words_by_root),
         working_directory=read_link(f"{base}/cwd") or "/",
         variables={name: value for name, value in node_variables(pid, proc).items() if environment.get(name) != value},
         obstacle=_obstacle(pid, main_pid, proc),
@@ -190,15 +196,17 @@ def _by_root(arguments: Sequence[str], words_by_root: Sequence[str]) -> list[str
     return by_root
 
 
-def _is_program(word: str, program: str) -> bool:
-    folders = [""] if os.path.isabs(word) else ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
-    try:
-        return os.path.basename(word) != "" and any(
-            os.path.exists(path) and os.path.samefile(path, program)
-            for path in (os.path.join(folder, word) for folder in folders)
-        )
-    except (OSError, ValueError):
-        return False
+def _configured_binary(words_by_root: Sequence[str], running: str, account: Account) -> ConfiguredBinary | None:
+    """Return the path that root wrote for the running binary. ``running`` only selects one of root's words."""
+    for word in words_by_root:
+        for directory in [""] if os.path.isabs(word) else _SEARCH_PATH:
+            path = os.path.normpath(os.path.join(directory, word))
+            with contextlib.suppress(OSError, ValueError):
+                if os.path.samefile(path, running):
+                    # The target of a link that the account can change would be the account's choice.
+                    is_exposed = trust.exposure(path, account, content=False)
+                    return ConfiguredBinary(path if is_exposed else os.path.realpath(path))
+    return None
 
 
 def _of_cosmovisor(variables: Mapping[str, str]) -> str:

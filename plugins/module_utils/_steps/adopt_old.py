@@ -21,9 +21,8 @@ from .._handover.node import holders
 from .._node.rpc import NodeClient
 from .._system import systemd
 from .._system.as_account import NOBODY, Account, as_account, named
-from .._system.files import read_link
 from .._system.json_text import parse_json
-from .._system.procfs import listening_sockets, stat_fields
+from .._system.procfs import executable, listening_sockets, stat_fields
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from .adopt_record import AdoptError, ProcessId
 
@@ -54,7 +53,7 @@ def running(old: OldProcess) -> OldProcess:
     if not old.container or is_running(old.node):
         return old
     for name in filter(str.isdigit, os.listdir("/proc")):
-        program = read_link(f"/proc/{name}/exe") or ""
+        program = executable(name).reported_path
         if os.path.basename(program) == os.path.basename(old.program) and (
             read_cgroup(f"/proc/{name}/cgroup").container_id == old.container
         ):

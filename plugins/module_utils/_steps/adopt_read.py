@@ -16,7 +16,7 @@ import typing as t
 from .._facts import origin as _origin
 from .._facts import strays
 from .._facts.wrapper import node_variables
-from .._system import systemd
+from .._system import procfs, systemd
 from .._system.as_account import Account, as_account, read_inside
 from .._system.files import read_bytes
 from .._system.paths import STATE_DIR
@@ -111,12 +111,10 @@ def old_file(origin: Origin, path: str, *, run: Runner = _run) -> bytes | None:
 
 def rights_of(pid: int) -> Account:
     """Return the account of a process with all of its groups, which may be others than those of a login."""
-    status = (read_bytes(f"/proc/{pid}/status") or b"").decode("utf-8", "replace")
-    fields = dict(line.partition(":")[::2] for line in status.splitlines())
-    if "Uid" not in fields:
+    credentials = procfs.credentials(pid)
+    if credentials is None:
         raise AdoptError(f"The node's process {pid} has exited. Run the playbook again")
-    uid, gid = int(fields["Uid"].split()[0]), int(fields["Gid"].split()[0])
-    return Account(uid, gid, tuple(map(int, fields["Groups"].split())))
+    return Account(*credentials)
 
 
 def _read_as(pid: int, path: str) -> bytes | None:

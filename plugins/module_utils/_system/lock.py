@@ -18,7 +18,7 @@ import typing as t
 
 from .errors import HaError
 from .files import make_dirs, read_bytes, remove_files, write_atomic
-from .procfs import ESTABLISHED, stat_fields, tcp_sockets
+from .procfs import ESTABLISHED, stat_fields, status, tcp_sockets
 from .wait import SYSTEM_CLOCK, Clock, wait_until
 
 if t.TYPE_CHECKING:
@@ -104,11 +104,10 @@ def runs_controller(controller: str, proc: str = "/proc") -> bool:
     if len(fields) != 4 or fields[1] != boot_id:
         return False
     for pid in filter(str.isdigit, os.listdir(proc)):
-        if stat_fields(f"{proc}/{pid}/stat")[19:20] == fields[3:]:
-            status = (read_bytes(f"{proc}/{pid}/status") or b"").decode("utf-8", "replace")
-            # The last number is the process id in the innermost container.
-            if status.partition("NSpid:")[2].partition("\n")[0].split()[-1:] == fields[2:3]:
-                return True
+        has_start_time = stat_fields(f"{proc}/{pid}/stat")[19:20] == fields[3:]
+        # The last number is the process id in the innermost container.
+        if has_start_time and status(pid, proc).get("NSpid", "").split()[-1:] == fields[2:3]:
+            return True
     return False
 
 

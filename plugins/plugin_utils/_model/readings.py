@@ -14,11 +14,14 @@ import typing as t
 from .profile import NodeFacts
 from .status import Namespaces
 
+UnitUser = t.NewType("UnitUser", str)
+"""The user that a unit or the inventory names. The node's binary is never run as a user that a process reports."""
+
 
 class AccountFacts(t.TypedDict, total=False):
     """The account of a unit; the numbers are None where it does not exist."""
 
-    user: str
+    user: UnitUser
     group: str | None
     uid: int | None
     gid: int | None
@@ -87,7 +90,6 @@ class ProcessFacts(t.TypedDict, total=False):
     exe: str
     exe_deleted: bool
     uid: int | None
-    user: str | None
     db_path: str | None
     confined: str | None
     started: float | None
@@ -148,6 +150,24 @@ class Raw(t.TypedDict, total=False):
     restart: str
     cluster: int
     handed_over: bool
+
+
+class ProbeRequest(t.TypedDict):
+    """The input of the second run; see ``discovery.probe``. The binary is run as ``user`` if ``settings`` is set."""
+
+    binary: str
+    signer_file: str | None
+    paths: t.Mapping[str, str | None]
+    rpc_address: str
+    patience_s: float
+    stale_s: float
+    is_member: bool
+    unit: str
+    settings: bool
+    user: UnitUser
+    uid: int | None
+    gid: int | None
+    groups: t.Sequence[int]
 
 
 class Access(t.TypedDict, total=False):

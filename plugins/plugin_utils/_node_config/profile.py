@@ -29,7 +29,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
     from .._model.profile import Problem, Profile, SettingFacts
-    from .._model.readings import Probed, Raw
+    from .._model.readings import Probed, ProbeRequest, Raw
     from .._model.verdicts import Rule
 
 # Time that a node gets to answer and to make a block, because preflight may run right after its start.
@@ -125,7 +125,7 @@ class Reading:
         folder = self._path("signer_path")
         return os.path.join(folder.removesuffix("/signer.json"), "signer.json") if folder else None
 
-    def request(self) -> dict[str, object]:
+    def request(self) -> ProbeRequest:
         process, account = self.raw.get("process") or {}, self.raw["account"]
         return {
             "binary": self.raw["binary"],
@@ -145,10 +145,9 @@ class Reading:
             "is_member": self.raw["mode"] == "raft",
             # A joiner does the same work for each block, which takes long with an execution client.
             "unit": self.raw["unit"] if self.is_alone and self.execution and self.logs_blocks() else "",
-            "settings": bool(process) and self.is_alone and self.is_node,
-            # Probe the program as the account that runs it. That account may have replaced the file, so no other may
-            # run it.
-            "user": process["user"] if process else account["user"],
+            # If the node runs as another account, that one may have replaced the binary, so the unit's must not run it.
+            "settings": bool(process) and process["uid"] == account["uid"] and self.is_alone and self.is_node,
+            "user": account["user"],
             "uid": account["uid"],
             "gid": account["gid"],
             "groups": account["groups"],

@@ -72,14 +72,14 @@ def test_what_the_unit_says_counts_and_what_runs_is_told_beside_it(fake: FakeHos
     assert (raw["binary"], raw["home"]) == ("/opt/node", str(fake.home))
     process = raw["process"]
     assert (process["exe"], process["argv"][3], process["db_path"]) == ("/elsewhere/node", "/elsewhere", "d")
-    assert (process["uid"], process["user"], process["exe_deleted"]) == (os.getuid(), USER, False)
+    assert (process["uid"], process["exe_deleted"]) == (os.getuid(), False)
     assert process["started"] == 1000000 + 1000 / os.sysconf("SC_CLK_TCK")
     assert "hush" not in json.dumps(raw)
 
 
 def test_a_replaced_program_and_an_account_without_a_name_are_told(fake: FakeHost) -> None:
     fake.process("/opt/node", "start", exe="/opt/node (deleted)", uid=54321)
-    expected = {"exe": "/opt/node", "exe_deleted": True, "uid": 54321, "user": None}
+    expected = {"exe": "/opt/node", "exe_deleted": True, "uid": 54321}
     assert expected.items() <= fake.read()["process"].items()
 
 

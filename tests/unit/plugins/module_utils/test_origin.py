@@ -27,8 +27,8 @@ class Host:
         self.proc.mkdir()
         self.main_pid = 0
 
-    def start(self, pid, *command, cgroup=SESSION, **more):
-        write_process(self.proc, pid, *command, cgroup=cgroup, uid=0, exe="/usr/bin/evm", cwd="/srv", **more)
+    def start(self, pid, *command, cgroup=SESSION, uid=0, **more):
+        write_process(self.proc, pid, *command, cgroup=cgroup, uid=uid, exe="/usr/bin/evm", cwd="/srv", **more)
         return pid
 
     def run(self, argv, *, timeout=60, stdin=None):
@@ -156,6 +156,23 @@ def test_the_unit_that_starts_a_container_is_named(host, client, unit):
     facts = origin.as_facts(host.read(host.start(100, *NODE, cgroup=f"0::/system.slice/docker-{ID}.scope\n")))
     assert facts["container"]["started_by_unit"] == unit
     assert ("which seq.service starts" in origin.described(facts)) is bool(unit)
+
+
+@pytest.mark.parametrize(
+    ("uid", "cgroup", "unit"),
+    [
+        (0, "system.slice/seq.service", "seq.service"),
+        (1000, "system.slice/database.service", None),
+        (1000, "user.slice/user-1000.slice/user@1000.service/app.slice/database.service", None),
+        (0, f"system.slice/database.service/libpod-payload-{'ab' * 32}", None),
+    ],
+)
+def test_only_root_names_the_unit_of_a_podman_container(host, uid, cgroup, unit):
+    """adopt masks that unit, and any account can start a process that is called podman."""
+    host.containers[ID] = container()
+    host.start(50, "podman", "start", "--attach", ID, cgroup=f"0::/{cgroup}\n", uid=uid)
+    found = host.read(host.start(100, *NODE, cgroup=f"0::/machine.slice/libpod-{ID}.scope\n"))
+    assert found.container.started_by_unit == unit
 
 
 def test_a_container_whose_engine_does_not_answer_is_still_one(host):

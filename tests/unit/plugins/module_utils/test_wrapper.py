@@ -184,3 +184,31 @@ def test_two_nodes_in_one_unit_are_none_that_could_be_chosen(host: Host) -> None
     script = host.runs_below_script("both")
     host.runs(NODE + 1, str(host.node), "start", "--home", str(host.home), parent=MAIN)
     assert not host.read(script)["runs_node"]
+
+
+def test_a_binary_is_installed_at_the_path_that_root_wrote(host: Host) -> None:
+    """The process reports another path to the same file, through a link that its account can change at any time."""
+    (host.home / "link").symlink_to(host.node)
+    script = host.runs_below_script(exe=f"{host.home}/link")
+    raw = host.read(script)
+    assert (raw["binary"], raw["wrapper"]["program_by_root"]) == (str(host.node), True)
+
+
+def test_deleted_in_a_directory_name_does_not_become_a_parent_reference(host: Host) -> None:
+    reported = f"{host.home}/config (deleted)/.. (deleted)/.. (deleted)/evm"
+    raw = host.read(host.runs_below_script(exe=reported))
+    assert (raw["binary"], raw["wrapper"]["program_by_root"]) == (reported, False)
+
+
+def test_a_link_of_the_account_that_root_names_is_not_resolved(host: Host) -> None:
+    os.chown(host.home, pwd.getpwnam(CHAIN_USER).pw_uid, 0)
+    (host.home / "evm").symlink_to(host.node)
+    raw = host.read(host.runs_below_script(f"{host.home}/evm start --home {host.home}"))
+    assert (raw["binary"], raw["wrapper"]["program_by_root"]) == (f"{host.home}/evm", True)
+
+
+def test_a_process_of_another_account_below_a_script_of_root_is_not_trusted(host: Host) -> None:
+    host.unit["User"] = ""
+    raw = host.read(host.runs_below_script(f"runuser -u {CHAIN_USER} /opt/evm start"))
+    assert not raw["wrapper"]["program_by_root"]
+    assert str(host.home) not in raw["arguments_by_root"]

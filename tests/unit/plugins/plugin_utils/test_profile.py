@@ -220,13 +220,15 @@ def test_the_profile_says_what_was_found(case: Case) -> None:
     assert profile["effective"]["node.block_time"] == {"value": "500ms", "origin": "yaml"}
 
 
-@pytest.mark.parametrize("owner", ["other", None])
-def test_no_account_is_made_to_run_the_program_of_another(case: Case, owner: str | None) -> None:
-    case.raw["account"]["user"] = "root"
-    case.raw["process"]["user"] = owner
-    assert case.reading().request()["user"] == owner
+@pytest.mark.parametrize("uid", [0, 61001, None])
+def test_the_binary_is_not_run_if_the_node_has_another_account_than_its_unit(case: Case, uid: int | None) -> None:
+    assert case.reading().request()["settings"]
+    case.raw["account"].update(user="chain", uid=61000)
+    case.raw["process"]["uid"] = uid
+    request = case.reading().request()
+    assert (request["user"], request["settings"]) == ("chain", False)
     case.raw["process"] = None
-    assert case.reading().request()["user"] == "root"
+    assert case.reading().request()["user"] == "chain"
 
 
 def test_what_a_url_lets_in_with_is_only_in_the_material(case: Case) -> None:
