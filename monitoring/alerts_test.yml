@@ -24,6 +24,9 @@ tests:
       - {series: 'evnode_ha_client_up{chain_id="c", instance="node-1"}', values: 1x40}
       - {series: 'evnode_ha_client_height{chain_id="c", instance="node-1"}', values: 29+15x40}
       - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-1"}', values: 10+15x40}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-1"}', values: 20+15x40}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-2"}', values: 20+15x40}
+      - {series: 'evnode_ha_da_can_publish{chain_id="c", instance="node-1"}', values: 1x40}
       - {series: 'evnode_ha_checkpoint{chain_id="c", height="100", instance="node-1"}', values: 77x40}
       - {series: 'evnode_ha_checkpoint{chain_id="c", height="100", instance="node-2"}', values: 77x40}
       - {series: 'evnode_ha_checkpoint{chain_id="c", height="200", instance="node-3"}', values: 88x40}
@@ -48,6 +51,9 @@ tests:
       - {eval_time: 9m, alertname: EvnodeClientDown}
       - {eval_time: 9m, alertname: EvnodeClientLags}
       - {eval_time: 9m, alertname: EvnodeDaBacklog}
+      - {eval_time: 9m, alertname: EvnodeDaNotPublishing}
+      - {eval_time: 9m, alertname: EvnodeDaCannotPublish}
+      - {eval_time: 10m, alertname: EvnodeDaIncludedFrozen}
   - name: one guard is stopped, and another had to let its member lead
     interval: 15s
     input_series:
@@ -248,6 +254,7 @@ tests:
     input_series:
       - {series: 'evnode_ha_raft_term{chain_id="c", instance="node-1"}', values: 2+1x40}
       - {series: 'evnode_ha_height{chain_id="c", instance="node-1"}', values: 1000x40}
+      - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x40}
       - {series: 'evnode_ha_client_up{chain_id="c", instance="node-1"}', values: 0x40}
       - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-1"}', values: 100x40}
     alert_rule_test:
@@ -272,3 +279,84 @@ tests:
             exp_annotations:
               summary: "900 blocks of c are not confirmed on the DA layer"
               runbook_url: docs/troubleshoot/alerts.md#evnodedabacklog
+  - name: the leader's token is revoked, so nothing is published
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x80}
+      - {series: 'evnode_ha_leader{chain_id="c", instance="node-2"}', values: 0x80}
+      - {series: 'evnode_ha_height{chain_id="c", instance="node-1"}', values: 110+15x80}
+      - {series: 'evnode_ha_height{chain_id="c", instance="node-2"}', values: 110+15x80}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-1"}', values: 100x80}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-2"}', values: 100x80}
+      - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-1"}', values: 100x80}
+      - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-2"}', values: 100x80}
+      - {series: 'evnode_ha_da_can_publish{chain_id="c", instance="node-1"}', values: 0x80}
+      - {series: 'evnode_ha_da_can_publish{chain_id="c", instance="node-2"}', values: 1x80}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: EvnodeDaCannotPublish
+        exp_alerts:
+          - exp_labels: {severity: ticket, chain_id: c, instance: node-1}
+            exp_annotations:
+              summary: "node-1 could not publish to the DA layer as the leader"
+              runbook_url: docs/troubleshoot/alerts.md#evnodedacannotpublish
+      - eval_time: 4m
+        alertname: EvnodeDaNotPublishing
+        exp_alerts:
+          - exp_labels: {severity: page, chain_id: c, instance: node-1}
+            exp_annotations:
+              summary: "The leader node-1 has stopped publishing to the DA layer (blocks waiting: 250)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodedanotpublishing
+      - eval_time: 16m
+        alertname: EvnodeDaBacklog
+        exp_alerts:
+          - exp_labels: {severity: ticket, chain_id: c}
+            exp_annotations:
+              summary: "970 blocks of c are not confirmed on the DA layer"
+              runbook_url: docs/troubleshoot/alerts.md#evnodedabacklog
+      - {eval_time: 19m, alertname: EvnodeDaIncludedFrozen}
+  - name: blocks are published, but the leader's included height is frozen
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x80}
+      - {series: 'evnode_ha_height{chain_id="c", instance="node-1"}', values: 110+15x80}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-1"}', values: 100+15x80}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-2"}', values: 100+15x80}
+      - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-1"}', values: 90x80}
+      - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-2"}', values: 90+15x80}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: EvnodeDaIncludedFrozen
+        exp_alerts:
+          - exp_labels: {severity: ticket, chain_id: c, instance: node-1}
+            exp_annotations:
+              summary: "The DA-included height of node-1 is frozen at 90"
+              runbook_url: docs/troubleshoot/alerts.md#evnodedaincludedfrozen
+      - {eval_time: 19m, alertname: EvnodeDaNotPublishing}
+      - {eval_time: 19m, alertname: EvnodeDaBacklog}
+  - name: an idle lazy chain, and a new member that is still reading the DA layer
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x80}
+      - {series: 'evnode_ha_height{chain_id="c", instance="node-1"}', values: 5000x40 5001x39}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-1"}', values: 5000x41 5001x38}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-2"}', values: 5000x80}
+      - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-2"}', values: 0+10x80}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: EvnodeDaNotPublishing}
+      - {eval_time: 10m15s, alertname: EvnodeDaNotPublishing}
+      - {eval_time: 19m, alertname: EvnodeDaIncludedFrozen}
+  - name: one DA account runs low, and another lasts for months
+    interval: 1m
+    input_series:
+      - {series: 'evnode_ha_da_balance_utia{chain_id="c", instance="node-1"}', values: 1000000-1000x120}
+      - {series: 'evnode_ha_da_balance_utia{chain_id="c", instance="node-2"}', values: 900000000-1000x120}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: EvnodeDaFundsLow}
+      - eval_time: 90m
+        alertname: EvnodeDaFundsLow
+        exp_alerts:
+          - exp_labels: {severity: ticket, chain_id: c, instance: node-1}
+            exp_annotations:
+              summary: "The DA account of node-1 will be empty within three days"
+              runbook_url: docs/troubleshoot/alerts.md#evnodedafundslow

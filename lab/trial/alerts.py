@@ -47,7 +47,7 @@ def configure(lab: Settings, folder: Path) -> Path:
     """Write configuration and alerts for a lab, as given but for what would take minutes: two seconds, ten blocks."""
     given = lab.checkout / "monitoring"
     rules = (given / "alerts.yml").read_text(encoding="utf-8")
-    rules = re.sub(r"for: \w+", "for: 2s", rules).replace("> 600", "> 10")
+    rules = re.sub(r"for: \w+", "for: 2s", rules).replace("> 600", "> 10").replace("[2m]", "[15s]")
     (folder / "alerts.yml").write_text(rules, encoding="utf-8")
     text = (given / "prometheus.yml").read_text(encoding="utf-8").replace("interval: 5s", "interval: 1s")
     for host in lab.hosts:

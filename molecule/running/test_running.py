@@ -153,12 +153,14 @@ def test_alerts_fire_for_what_happens(
         assert outcome.code == 0, outcome.errors()
         prometheus.wait(set(), RESTLESS)
         chain.stop_da(lab)
-        prometheus.wait({"EvnodeDaBacklog"}, RESTLESS)
+        # The DA monitor probes only twice a minute, so its alert may come and go later than the others.
+        maybe = [*RESTLESS, "EvnodeDaCannotPublish"]
+        prometheus.wait({"EvnodeDaBacklog", "EvnodeDaNotPublishing"}, maybe)
         chain.start_da(lab)
-        prometheus.wait(set(), RESTLESS)
+        prometheus.wait(set(), maybe)
         alone = next(host for host in lab.hosts if host.name not in history.leaders(lab))
         network.partition(lab, alone, [host for host in lab.hosts if host != alone])
-        prometheus.wait({"EvnodeMemberLags"}, [*RESTLESS, "EvnodeNoMargin"])
+        prometheus.wait({"EvnodeMemberLags"}, [*maybe, "EvnodeNoMargin"])
         network.set_cuts(lab, set())
         prometheus.wait(set(), RESTLESS)
     assert history.cluster_problems(lab, *start) == []

@@ -23,13 +23,14 @@ from functools import partial
 
 from .._member.history import History, HistoryRecord
 from .._member.raft_record import RaftLogs, RaftRecord
+from .._node.da_progress import included_height, submitted_height
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import ask
 from .._node.rpc import NodeClient
 from .._system.errors import HaError, printable
 from .._system.files import read_bytes, read_link
 from .._system.paths import LOGGED, UNGUARDED, guard_directory
-from . import gone_peer, succession
+from . import da_monitor, gone_peer, succession
 from .kill_check import CANNOT_KILL
 from .standstill import LOOK_S, Cluster, Standstill
 
@@ -51,6 +52,9 @@ HELP = {
     "height": "Height of the latest block in the member's block store.",
     "last_block_seconds": "Unix time of the latest block, in seconds.",
     "da_included_height": "Latest height included in the data availability layer.",
+    "da_submitted_height": "Height up to which the leader has submitted headers and data to the DA layer.",
+    "da_can_publish": "1 if the member's DA node accepts its token for submissions, and the account has funds.",
+    "da_balance_utia": "Balance of the account that pays for the member's submissions, in utia.",
     "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
     "client_up": "1 if the execution client responds.",
@@ -117,7 +121,11 @@ def metrics(settings: Watched, history: History | None = None) -> str:
         }
 
     def da() -> dict[str, t.Any]:
-        return {"da_included_height": NodeClient(settings.rpc_address, timeout=_PATIENCE_S).metadata("d")}
+        client = NodeClient(settings.rpc_address, timeout=_PATIENCE_S, total=_NODE_S)
+        return {"da_included_height": included_height(client), "da_submitted_height": submitted_height(client)}
+
+    def da_access() -> dict[str, t.Any]:
+        return da_monitor.read_metrics(da_monitor.runtime_directory(_unit(settings)))
 
     def raft() -> dict[str, t.Any]:
         member = ask(settings.raft_address)
@@ -139,7 +147,7 @@ def metrics(settings: Watched, history: History | None = None) -> str:
         except (HaError, OSError, ValueError, KeyError, TypeError, AttributeError):
             return {}
 
-    parts = [lambda: {"leader": int(leads(settings))}, node, da, raft, guard]
+    parts = [lambda: {"leader": int(leads(settings))}, node, da, da_access, raft, guard]
     if settings.execution_rpc:
         values["client_up"] = 0
         parts.append(client)
@@ -167,7 +175,11 @@ def published_height(settings: Watched, name: str) -> int:
 
 
 def _guard_directory(settings: Watched) -> str:
-    return guard_directory(os.path.basename(os.path.dirname(settings.switch)))
+    return guard_directory(_unit(settings))
+
+
+def _unit(settings: Watched) -> str:
+    return os.path.basename(os.path.dirname(settings.switch))
 
 
 def _label(text: str) -> str:

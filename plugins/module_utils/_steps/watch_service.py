@@ -25,7 +25,7 @@ from .._system.process import run as _run
 from .._system.procfs import listening_sockets
 from .._system.unit_writer import Command
 from .._system.wait import SYSTEM_CLOCK, wait_until
-from . import gone_peer, guard_service, host_service
+from . import da_monitor_service, gone_peer, guard_service, host_service
 from .host_service import Wanted
 
 if t.TYPE_CHECKING:
@@ -37,6 +37,7 @@ if t.TYPE_CHECKING:
     from . import watch  # noqa: F401 - Ansible sends along what it sees imported
 
 _OTHERS = (gone_peer, guard_service)
+_FOR_METRICS = (da_monitor_service,)
 _START_S = 30
 """A busy host may need some time to start a program."""
 
@@ -60,11 +61,12 @@ def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = S
         },
     }
     watching = Wanted(service, pack("_steps.watch"), unit_text(member.unit, service.program, settings))
-    services = [watching, *(other.wanted(member) for other in _OTHERS)]
-    installed = host_service.install(services, check=check, run=run)
+    others, unused = ((*_OTHERS, *_FOR_METRICS), ()) if member.watch_port else (_OTHERS, _FOR_METRICS)
+    installed = host_service.install([watching, *(other.wanted(member) for other in others)], check=check, run=run)
+    removed = host_service.remove([other.service(member) for other in unused], check=check, run=run)
     if service.name in installed.running and member.watch_port:
         _await_answer(member, service.name, run, clock)
-    return installed.changes
+    return [*installed.changes, *removed]
 
 
 def unit_text(watched_unit: str, program: str, settings: Mapping[str, t.Any]) -> str:
@@ -128,7 +130,7 @@ def _await_answer(member: Member, service: str, run: Runner, clock: Clock) -> No
 
 
 def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
-    services = [_service(member), *(other.service(member) for other in _OTHERS)]
+    services = [_service(member), *(other.service(member) for other in (*_OTHERS, *_FOR_METRICS))]
     records = (record_path(member.unit), history_path(member.unit))
     return host_service.remove(services, records=records, check=check, run=run)
 

@@ -44,6 +44,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, commands: Commands, fa
     service = host_service.Service(f"{tmp_path}/w.pyz", f"{tmp_path}/w.service")
     monkeypatch.setattr(watch_service, "_service", lambda _member: service)
     monkeypatch.setattr(watch_service, "_OTHERS", ())
+    monkeypatch.setattr(watch_service, "_FOR_METRICS", ())
     commands.answer(["systemctl"])
     profile = {"unit": "chain", "rpc_address": "127.0.0.1:1", "execution": {"eth_url": NASTY[1]}, "block_time_s": 1.0}
     me = {"name": "node-1", "node_id": "node-1", "address": "127.0.0.1", "raft_address": "127.0.0.1:2"}

@@ -1,0 +1,54 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The DA part of a node's status."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._member.da_config import read_da_settings
+from .._node import da_client
+from .._node.da_progress import read_progress, submitted_height
+from .._node.rpc import NodeClient, RpcError
+from .._system.errors import HaError
+from .._system.wait import SYSTEM_CLOCK, wait_until
+
+if t.TYPE_CHECKING:
+    from .._system.wait import Clock
+
+_NODE_TIMEOUT_S = 10.0
+_POLL_INTERVAL_S = 0.5
+
+
+def read_da_status(rpc_address: str, member_unit: str | None) -> dict[str, t.Any]:
+    """Return the node's DA progress and, for the unit of a cluster member, its ``access`` to its DA node."""
+    status = read_progress(NodeClient(rpc_address, total=_NODE_TIMEOUT_S))
+    if member_unit:
+        status["access"] = probe_member(member_unit)
+    return status
+
+
+def probe_member(unit: str) -> dict[str, t.Any]:
+    """Probe the DA node with the address and token in the configuration of this cluster member."""
+    try:
+        return da_client.probe(read_da_settings(unit))
+    except HaError as exc:
+        return {"node": "", "result": da_client.UNCHECKED, "reason": exc.message}
+
+
+def wait_for_submission(rpc_address: str, timeout: float, clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:
+    """Wait until the node's latest block has been submitted. Returns that ``height``, and what was ``submitted``."""
+    node = NodeClient(rpc_address)
+    seen: dict[str, t.Any] = {"height": None, "submitted": None}
+
+    def poll() -> bool:
+        try:
+            seen["height"] = seen["height"] or node.state()["height"]
+            seen["submitted"] = submitted_height(node)
+        except RpcError:
+            return False
+        return bool(seen["submitted"] >= seen["height"])
+
+    return {"done": wait_until(poll, bool, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock).ok, **seen}
