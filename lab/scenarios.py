@@ -27,7 +27,19 @@ from lab.shell import end_on_sigterm
 # They need what `make geth` builds.
 _EVM = ("adopt", "evm", "images")
 # Left out unless they are named or --extended is given, to keep `make test-all` under an hour on two cores.
-_EXTENDED = ("addresses", "adopted", "alternative", "chaos", "copy", "evm", "hosts", "images", "ports", "setups")
+_EXTENDED = (
+    "addresses",
+    "adopted",
+    "alternative",
+    "chaos",
+    "copy",
+    "evm",
+    "hosts",
+    "images",
+    "member_down",
+    "ports",
+    "setups",
+)
 # Longest first, so that the last one to end is not one that was begun last.
 _LONGEST = (
     "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "older_debian", "copy",

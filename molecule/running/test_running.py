@@ -11,6 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+import yaml
 
 from lab import chain, fleet, machine, network, traffic
 from lab.settings import Host, Settings
@@ -76,6 +77,29 @@ def test_every_member_gets_a_new_program(
     assert f"All members run with the binary {program}. Longest gap between blocks:" in outcome.text
     again = controller.run("upgraded", "--tags", "restart", "-e", f"evnode_program={program}")
     assert (again.code, again.count("changed")) == (0, 0), again.tail()
+    assert "Nothing to apply" in again.text
+
+
+def test_one_member_is_restarted_on_request(lab: Settings, controller: Controller, start: tuple[int, str]) -> None:
+    def processes() -> dict[str, set[int]]:
+        return {host.name: machine.pids(host, f"{lab.layout.unit}.service") for host in lab.hosts}
+
+    follower = next(host.name for host in lab.hosts if host.name not in history.leaders(lab))
+    before = processes()
+    outcome = controller.run("requested", "--tags", "restart", "-e", f"evnode_restart={follower}")
+    assert outcome.code == 0, outcome.errors()
+    assert [name for name, pids in processes().items() if pids != before[name]] == [follower]
+    assert f"Restarted {follower}: requested with evnode_restart." in outcome.text
+
+
+def test_a_member_removed_from_the_inventory_still_counts(
+    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path
+) -> None:
+    inventory = folder / "two-members.yml"
+    inventory.write_text(yaml.safe_dump(fleet.inventory(lab, lab.hosts[:2])), encoding="utf-8")
+    outcome = controller.run("two-members", "--tags", "restart", inventory=inventory)
+    assert outcome.code != 0 and outcome.count("changed") == 0, outcome.tail()
+    assert "The cluster has 3 members and needs 2 for a quorum" in outcome.text
 
 
 def test_the_member_that_is_named_leads(

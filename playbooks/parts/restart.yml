@@ -5,6 +5,9 @@
   gather_facts: false
   become: true
   tasks:
+    - name: "Skip: this member is down, and the others have a quorum"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in discovery_chain.down
     - name: Acquire the run lock
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml

@@ -54,7 +54,7 @@ class ActionModule(ActionBase):
         result["changed"] = False
         # Messages print the next command as it has to be typed where this run was started.
         values = {
-            "commands": {"migrate": typed_command(), "remove": typed_command("remove")},
+            "commands": {"migrate": typed_command(), **{tag: typed_command(tag) for tag in ("remove", "restart")}},
             "has_extra_vars": bool(context.CLIARGS.get("extra_vars")),
             **options["values"],
         }

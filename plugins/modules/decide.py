@@ -33,6 +33,8 @@ options:
         whether leadership may be transferred to a member.
       - V(restart_steps) and V(rollback_steps) list the steps and the expected downtime of a rolling restart and of a
         rollback, respectively.
+      - V(restart_scope) determines which members may be restarted, and checks that a quorum remains.
+      - V(rebuild) checks whether a member's data may be moved aside.
       - V(restarted) summarizes a rolling restart, including the longest observed gap between blocks.
       - V(raft_ports) determines the source addresses that the Raft firewall of each member has to accept.
       - V(verify) checks that all members continue the same chain.
@@ -59,8 +61,10 @@ options:
       - producer
       - protections
       - raft_ports
+      - rebuild
       - replace
       - request
+      - restart_scope
       - restart_steps
       - restarted
       - rollback

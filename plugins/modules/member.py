@@ -36,6 +36,9 @@ options:
         network namespace, without affecting the running node.
       - V(restored) recreates a missing mode symlink. It does not start the node.
       - V(inspected) changes nothing. It warns if the ev-node version of O(program) is outside the tested range.
+      - V(examined) changes nothing. It returns why V(joined) would restart the node.
+      - V(emptied) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
+        aside. It refuses if this member is the leader.
       - V(joined) ensures that the node is a cluster member, is in sync and receives new blocks. The node is restarted
         if it is down or its running configuration is outdated, but not while another member is down or lagging.
       - V(watched) installs the watch service, which transfers leadership if this member is the leader but produces no
@@ -66,6 +69,8 @@ options:
       - sealed
       - restored
       - inspected
+      - examined
+      - emptied
       - joined
       - watched
       - failing
@@ -106,6 +111,16 @@ options:
     description: Whether to restart the member even if it is the leader. This causes a downtime of two block times.
     type: bool
     default: false
+  restart_reason:
+    description: If not empty, O(state=joined) restarts the node even if nothing has changed, and records this reason.
+    type: str
+    default: ""
+  members_down:
+    description:
+      - Names of members that need not be in sync before this one is restarted. The others must still form a quorum.
+    type: list
+    elements: str
+    default: []
   program:
     description:
       - Path of a new node binary, in a directory that only root can modify. If the member runs a different binary, it
@@ -166,6 +181,26 @@ changes:
   returned: success
   type: list
   elements: str
+restart_reason:
+  description: Why the node was restarted, or needs a restart. Empty if it does not.
+  returned: if O(state=joined) or O(state=examined)
+  type: str
+start_error:
+  description: Why the node would fail to start, if it needs a restart. Otherwise V(null).
+  returned: if O(state=examined)
+  type: str
+is_incomplete:
+  description: Whether V(joined) would enable the unit or complete an interrupted upgrade.
+  returned: if O(state=examined)
+  type: bool
+moved:
+  description: The new path of each directory that was moved aside, keyed by its old path.
+  returned: if O(state=emptied)
+  type: dict
+is_empty:
+  description: Whether the block store is empty or an incomplete copy.
+  returned: if O(state=emptied)
+  type: bool
 has_program:
   description: Whether the sequencer's binary is already installed on this host.
   returned: if O(state=prepared)

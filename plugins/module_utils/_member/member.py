@@ -65,6 +65,8 @@ class Member(t.NamedTuple):
     environment: t.Sequence[str] = ()
     client: Client | None = None
     leader_too: bool = False
+    restart_reason: str = ""
+    members_down: t.Sequence[str] = ()
     program: str | None = None
     program_sha256: str = ""
     intake_ports: t.Sequence[int] = ()

@@ -24,6 +24,8 @@ def main() -> None:
             "environment": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
             "leader_too": {"type": "bool", "default": False},
+            "restart_reason": {"type": "str", "default": ""},
+            "members_down": {"type": "list", "elements": "str", "default": []},
             "program": {"type": "path"},
             "program_sha256": {"type": "str", "default": ""},
             "intake_ports": {"type": "list", "elements": "int", "default": []},

@@ -121,7 +121,9 @@ def sealed(member: Member, check: bool) -> Done:
 
     changed, _state = seal(member, check=check)
     changes = [f"write the Raft membership to {member.raft_dir}"] if changed else []
-    changes += opened(member, check).changes
+    # A member that is being rebuilt already has the Raft firewall of this cluster.
+    if _mode.cluster_number(member.unit, state_dir=member.state_dir) != member.cluster["number"]:
+        changes += opened(member, check).changes
     # On the sequencer this has to wait for its drop-in, which ``installed`` writes.
     linked = link_store(member, check=check) if member.role == "joiner" else Linked([], [])
     return Done([*changes, *linked.changes], warnings=linked.warnings)
@@ -169,6 +171,34 @@ def inspected(member: Member, check: bool) -> Done:
     return Done([], warnings=[warning])
 
 
+def examined(member: Member, _check: bool) -> Done:
+    """Return why ``joined`` would restart the node, and whether the node could start."""
+    from .._member.readiness import NotReadyError, require_ready
+    from .settle import find_pending_restart
+
+    reason, upgrade = find_pending_restart(member)
+    start_error = None
+    if reason:
+        try:
+            require_ready(member)
+        except NotReadyError as exc:
+            start_error = exc.message
+    is_incomplete = upgrade is not None or not _is_enabled(member)
+    return Done([], returned={"restart_reason": reason, "start_error": start_error, "is_incomplete": is_incomplete})
+
+
+def emptied(member: Member, check: bool) -> Done:
+    """Stop the node, and move its block store and Raft directory aside."""
+    from .rebuild import move_data_aside
+
+    result = move_data_aside(member, check=check)
+    return Done([f"move {old} to {new}" for old, new in result.moved.items()], returned=result._asdict())
+
+
+def _is_enabled(member: Member) -> bool:
+    return systemd.show(member.service, ["UnitFileState"]).get("UnitFileState") == "enabled"
+
+
 def joined(member: Member, check: bool) -> Done:
     """Run the node as a member, now and after a reboot, and wait until it is level with the others."""
     from .._member.readiness import require_ready
@@ -180,16 +210,19 @@ def joined(member: Member, check: bool) -> Done:
     if not check or not change.changed:
         # A healthy member is not stopped for a start that would fail.
         require_ready(member)
-    if systemd.show(member.service, ["UnitFileState"]).get("UnitFileState") != "enabled":
+    if not _is_enabled(member):
         changes.append(f"enable {member.service}")
         if not check:
             systemd.enable(member.service)
     if check and change.changed:
         return Done(changes)
+    if member.restart_reason:
+        # The operator may ask for the restart because a drop-in has changed.
+        changes += _reload(member, check, changed=False)
     settled = settle(member, check=check)
     changes += [f"restart {member.service}: {settled.reason}"] if settled.changed else []
     linked = link_store(member, check=check)
-    return Done([*changes, *linked.changes], warnings=linked.warnings)
+    return Done([*changes, *linked.changes], returned={"restart_reason": settled.reason}, warnings=linked.warnings)
 
 
 def watched(member: Member, check: bool) -> Done:
@@ -312,7 +345,7 @@ def absent(member: Member, check: bool) -> Done:
 STATES: dict[str, t.Callable[[Member, bool], Done]] = {
     step.__name__: step
     for step in (
-        *(prepared, installed, following, sealed, restored, inspected, joined, watched),
+        *(prepared, installed, following, sealed, restored, inspected, examined, emptied, joined, watched),
         *(failing, relieved, reached, calling, closed, admitting, opened, left, unmanaged, absent),
     )
 }

@@ -46,10 +46,14 @@ class Settled(t.NamedTuple):
     seconds: float
 
 
+def _expected_peers(member: Member) -> list[t.Mapping[str, t.Any]]:
+    return [peer for peer in member.others if peer["name"] not in member.members_down]
+
+
 def peer_indexes(member: Member) -> list[int]:
     """Return the last Raft index of each other member that answers."""
     indexes = []
-    for peer in member.others:
+    for peer in _expected_peers(member):
         try:
             indexes.append(ask(peer["raft_address"], timeout=2.0).last_index)
         except RaftProbeError:
@@ -61,9 +65,15 @@ def guard(member: Member, clock: Clock) -> list[int]:
     """Wait until all other members are level, and return their Raft indexes: a failed restart then costs one member.
 
     The members are asked one after the other while the chain grows. So each index is compared with the highest one of
-    the round before.
+    the round before. Those in ``members_down`` are left out, if the rest are a quorum.
     """
-    peer_count, reference = len(member.others), max(peer_indexes(member), default=0)
+    peer_count, size = len(_expected_peers(member)), len(member.others) + 1
+    if peer_count <= size // 2:
+        raise SettleError(
+            f"{member.name} was not restarted: without it, only {peer_count} of {size} members would be up, which is "
+            "no quorum. Repair the other members first."
+        )
+    reference = max(peer_indexes(member), default=0)
 
     def level() -> list[int]:
         nonlocal reference
@@ -77,6 +87,17 @@ def guard(member: Member, clock: Clock) -> list[int]:
         up = f"only {len(waited.last)} of the {peer_count} other members are up and in sync"
         raise SettleError(f"{member.name} was not restarted: {up}. Repair the other members first.")
     return t.cast("list[int]", waited.last)
+
+
+def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, program.Upgrade | None]:
+    """Return why the member needs a restart, empty if it needs none, and an upgrade that is due or unfinished."""
+    upgrade = program.upgrade(member) if member.program_sha256 else None
+    if upgrade and upgrade.is_due:
+        return "a new binary is staged", upgrade
+    reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
+    if not reason and member.client and pause.is_outdated(member.client, run=run):
+        reason = "its execution client's binary was replaced while it was running"
+    return reason, upgrade
 
 
 def settle(
@@ -94,12 +115,7 @@ def settle(
             f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
         )
     node = client or NodeClient(member.profile["rpc_address"])
-    reason = restart_reason(member.config_dir, member.unit, mode, run=run)
-    upgrade = program.upgrade(member) if member.program_sha256 else None
-    if upgrade and upgrade.is_due:
-        reason = "a new binary is staged"
-    if not reason and member.client and pause.is_outdated(member.client, run=run):
-        reason = "its execution client's binary was replaced while it was running"
+    reason, upgrade = find_pending_restart(member, run=run)
     role = _role(node)
     level: list[int] = []
     active = False
@@ -252,5 +268,5 @@ def _obstacle(member: Member, run: Runner) -> str:
     """Return what the node's log says of a member that does not come back, with the remedy where it is known."""
     lines = systemd.unit_log(member.service, lines=100, run=run)
     if reason := dead_end.of_log(lines):
-        return f"{reason}. Replace the host, and run the playbook again with -e evnode_wiped={member.name}"
+        return f"{reason}. Rebuild the member with --tags rebuild -e evnode_rebuild={member.name}"
     return f"last log lines: {systemd.essence(lines)}"

@@ -23,6 +23,7 @@ from .._node_config.secret_files import secret_files, sources
 from .._settings.inventory import cluster_suffix, unreadable
 from .._settings.request import PREPARE, STAGES
 from .._settings.rules import RULES
+from . import availability as _availability
 from . import status_table as _status_table
 from .plan import chosen_seed
 
@@ -52,13 +53,21 @@ def describe(inventory: Inventory) -> ChainFacts:
     profiles = inventory.profiles
     hosts, sequencer = hosts_from(profiles), inventory.sequencer
     modes = {name: host.mode for name, host in hosts.items()}
+    stages = _stages(inventory)
     outdated = _members.living_cluster(hosts, sequencer)
     state = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
     if state == "unknown" and _members.follows_its_cluster(hosts, sequencer):
         state = "committed"
+        if "rebuild" in stages:
+            outdated = ""  # an interrupted rebuild of this host leaves it as a full node
+        elif outdated:
+            outdated = f"If a rebuild of {sequencer} was interrupted, run it again. Otherwise: {outdated}"
     unread = unreadable(inventory.readings, "sequencer")
-    stages = _stages(inventory)
-    _refuse_unread_members(inventory, stages, unread)
+    down = _availability.tolerated_members(inventory, stages, hosts, unread)
+    if not down:
+        _refuse_unread_members(inventory, stages, unread, hosts)
+    elif state == "committed" and all(mode == "raft" for name, mode in modes.items() if name not in down):
+        state = "cluster"
     _refuse_without_cluster(inventory, stages, state)
     changes = bool(CHANGING & stages)
     newest = max((host.cluster for host in hosts.values()), default=0)
@@ -74,6 +83,7 @@ def describe(inventory: Inventory) -> ChainFacts:
         "taken_out": {},
         "peer_ids": {name: (profiles.get(name) or {}).get("peer_id") or "" for name in inventory.names},
         "unread": unread,
+        "down": down,
         "outdated": outdated,
         # A member that cannot be reached: stopped ones may have to start before anything else.
         "outage": bool(unread) and any(mode == "raft" for mode in modes.values()),
@@ -95,6 +105,7 @@ def describe(inventory: Inventory) -> ChainFacts:
         roles = _members.cluster_parts(hosts, sequencer, running["members"])
         chain.update({"acting": roles.acting, "waiting": roles.waiting, "away": roles.away})
         chain.update({"apart": gaps.apart, "missing": gaps.left_out})
+        _availability.require_membership(inventory, stages, hosts, gaps.left_out, " ".join(gaps.apart))
         # A plan alone shows what the plain command would do.
         prepares = changes or (bool(stages) and stages <= {"preflight", "plan"})
         if prepares and not inventory.chain:
@@ -111,9 +122,14 @@ def describe(inventory: Inventory) -> ChainFacts:
             if prepares and hosts.get(wiped, Host()).mode in ("absent", "follower"):
                 chain.update({"state": "replace", "joining": [wiped]})
     _refuse_member_count(inventory, stages, chain["state"])
+    _refuse_finalizing_other_members(inventory, stages, chain)
+    if "rebuild" in stages:
+        chain.update(_rebuild(inventory, chain["state"], hosts))
     # Chosen once in a run: the chain may grow beyond the limit meanwhile.
-    chain["seed_from"] = inventory.chain.get("seed_from") or _seed_source(inventory, chain, hosts)
-    chain["seed"] = inventory.chain.get("seed") or _seed(inventory, chain)
+    chain["seed_from"] = (
+        chain.get("seed_from") or inventory.chain.get("seed_from") or _seed_source(inventory, chain, hosts)
+    )
+    chain["seed"] = chain.get("seed") or inventory.chain.get("seed") or _seed(inventory, chain)
     _refuse_a_stop(inventory, stages, chain)
     members = chain["cluster"]["members"]
     chain["execution_rpc"] = {
@@ -123,10 +139,36 @@ def describe(inventory: Inventory) -> ChainFacts:
     chain["secrets"] = secret_files(chain["sequencer"])
     chain["secret_sources"] = sources(chain["sequencer"])
     chain["endpoints"] = _da_node(inventory, chain["sequencer"])
-    chain["starting"] = _starting(chain["state"], profiles)
+    chain["starting"] = _starting(chain["state"], {name: profiles[name] for name in profiles if name not in down})
+    recorded = {name: _availability.recorded_peer_id(inventory.addresses[name], profiles) for name in down}
+    chain["peer_ids"] = {**chain["peer_ids"], **recorded}
     if chain["state"] in ("single", "regroup"):
         chain["joining"] = [name for name in inventory.joiners if name not in chain["acting"]]
     return chain
+
+
+def _rebuild(inventory: Inventory, state: str, hosts: Mapping[str, Host]) -> ChainFacts:
+    """Describe the rebuild of a member as its replacement. A copy stops its source, so it has to be asked for."""
+    member = str(inventory.setting("evnode_rebuild"))
+    # An interrupted rebuild has left the member in the mode of a full node.
+    outside = [
+        f"{name} is in mode {host.mode}"
+        for name, host in hosts.items()
+        if host.mode != "raft" and (name, host.mode) != (member, "follower")
+    ]
+    if state == "unknown":
+        outside.append(f"{inventory.sequencer} is not known to be one of its members")
+    if outside:
+        raise ChainError(
+            f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "
+            "Finish an interrupted rebuild first, or run the playbook without tags."
+        )
+    chosen = str(inventory.setting("evnode_seed_from") or "")
+    others = [name for name in hosts if name != member]
+    source = max(others, key=lambda name: (hosts[name].is_running, hosts[name].leads is False))
+    copies = inventory.setting("evnode_seed") == "copy" if inventory.is_chosen("evnode_seed") else bool(chosen)
+    seed = "copy" if copies else "follow"
+    return {"state": "replace", "joining": [member], "seed": seed, "seed_from": chosen or source}
 
 
 def _starting(state: str, profiles: Mapping[str, Profile]) -> list[str]:
@@ -226,16 +268,28 @@ def _refuse_member_count(inventory: Inventory, stages: AbstractSet[str], state: 
         )
 
 
-def _refuse_unread_members(inventory: Inventory, stages: AbstractSet[str], unread: Mapping[str, str]) -> None:
+def _refuse_finalizing_other_members(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts) -> None:
+    """Refuse to restart members with the peers of a cluster that this run does not create."""
+    if chain["state"] == "regroup" and "finalize" in stages and "cutover" not in stages:
+        raise ChainError(
+            f"The stage finalize needs an inventory that matches the Raft membership. {' '.join(chain['apart'])} "
+            f"Nothing was changed. To change the members, run {inventory.values['commands']['migrate']}"
+        )
+
+
+def _refuse_unread_members(
+    inventory: Inventory, stages: AbstractSet[str], unread: Mapping[str, str], hosts: Mapping[str, Host]
+) -> None:
     # Preflight has a verdict for each such member, and status and rollback work without it. If the chain is read again
     # within a run, the run goes on with the members that could be read.
     if inventory.chain or stages & {"preflight", "status", "rollback"}:
         return
     if unread:
         reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
+        hint = f" {_availability.REPLACE_HINT}" if any(host.mode == "raft" for host in hosts.values()) else ""
         raise ChainError(
             f"Some members could not be queried: {reasons}. Fix this and run the same command again. Nothing was "
-            "changed."
+            f"changed.{hint}"
         )
 
 
@@ -243,7 +297,7 @@ def _refuse_without_cluster(inventory: Inventory, stages: AbstractSet[str], stat
     """Refuse an action on a cluster where there is none; the plain command, which makes one, is no remedy for that."""
     if state != "single" or inventory.chain:
         return
-    actions = stages & {"lead", "restart", "drill"}
+    actions = stages & {"lead", "restart", "drill", "rebuild"}
     if not actions and stages <= {"verify", "finalize"} and not inventory.variable("ansible_check_mode"):
         actions = stages
     if actions:

@@ -29,10 +29,12 @@ from . import outcome as _outcome
 from . import plan as _plan
 from . import plan_text as _plan_text
 from . import raft_ports as _raft_ports
+from . import rolling_restart as _rolling_restart
 from . import running as _running
 from . import status_table as _status_table
 from .protections import protections
-from .rehearsal import restart_steps, rollback_steps
+from .rebuild import rebuild
+from .rehearsal import rollback_steps
 from .revival import Report, revival
 
 if t.TYPE_CHECKING:
@@ -556,11 +558,13 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "producer": producer,
     "protections": protections,
     "raft_ports": _raft_ports.raft_ports,
+    "rebuild": rebuild,
     "replace": _running.replace,
     "request": _request.request,
     "rollback": rollback,
-    "restarted": _running.restarted,
-    "restart_steps": lambda inventory: {"steps": restart_steps(inventory)},
+    "restart_steps": _rolling_restart.restart_order,
+    "restart_scope": _rolling_restart.restart_scope,
+    "restarted": _rolling_restart.restart_report,
     "rollback_steps": lambda inventory: {"steps": rollback_steps(inventory)},
     "start": start,
     "status": status,

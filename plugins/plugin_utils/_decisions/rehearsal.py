@@ -19,18 +19,9 @@ if t.TYPE_CHECKING:
 _TO_ANOTHER = (0.3, 2.0)
 
 
-def restart_steps(inventory: Inventory) -> list[str]:
-    """Return the steps of ``--tags restart``, with the expected pause."""
-    leaders = [name for name, status in inventory.statuses("before").items() if (status or {}).get("leader")]
-    order = [name for name in inventory.names if name not in leaders] + leaders
-    program = str(inventory.setting("evnode_program") or "")
-    what = f"with the binary {program}" if program else "with the settings from the inventory"
-    boots = ", rebooting each host" if inventory.setting("evnode_reboot") else ""
-    return [
-        f"Restart {', '.join(order)} one at a time, {what}{boots}. Each restart waits until all other members are in "
-        "sync.",
-        f"{order[-1]} is the leader, so its restart transfers leadership. {_pause(inventory, _TO_ANOTHER)}",
-    ]
+def leader_restart_downtime(inventory: Inventory) -> str:
+    """Return a sentence with the downtime to expect when the leader is restarted."""
+    return _pause(inventory, _TO_ANOTHER)
 
 
 def rollback_steps(inventory: Inventory) -> list[str]:

@@ -13,11 +13,12 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 
 from .._model.running_nodes import MAX_LAG, block_times
 from .._node_config.timings import HEARTBEAT, duration_ms, timings
+from .availability import REPLACE_HINT
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from .._model.results import Drilled, Fault, Level, Sentence
+    from .._model.results import Drilled, Fault, Level
     from .._model.status import Status
     from .._settings.inventory import Inventory
 
@@ -33,12 +34,12 @@ def replace(inventory: Inventory) -> Level:
     blocks, and sign them again. So a quorum of the other members has to hold every entry that any of them held before.
     """
     joining, quorum = ", ".join(inventory.chain["joining"]), inventory.chain["cluster"]["quorum"]
-    holders, lagging = _level(inventory)
+    holders, lagging = split_by_sync(inventory)
     if len(holders) < quorum:
         raise RunningError(
             f"{joining} was not started: {quorum} other members must have the complete Raft log first, and the number "
-            f"that do is {len(holders)}. Not in sync: {_named(lagging)}. An empty member could form a quorum with "
-            "lagging ones and double-sign blocks. Wait until they have caught up, or fix them, and run again."
+            f"that do is {len(holders)}. Not in sync: {describe_lag(lagging)}. An empty member could form a quorum "
+            "with lagging ones and double-sign blocks. Wait until they have caught up, or fix them, and run again."
         )
     return {"holders": holders}
 
@@ -49,14 +50,14 @@ def margin(inventory: Inventory) -> Level:
     Exactly one member has to report that it leads. Leadership moves within milliseconds and members are read one after
     the other, so several may report it. If all of these failed, there might be no quorum.
     """
-    holders, lagging = _level(inventory)
+    holders, lagging = split_by_sync(inventory)
     if len(holders) <= inventory.chain["cluster"]["quorum"]:
         raise RunningError(
             f"Stopping the leader would leave no quorum of members in sync (in sync now: {len(holders)} of "
-            f"{len(inventory.names)}). Not in sync: {_named(lagging)}. Nothing was changed. Fix these members, and run "
-            "again."
+            f"{len(inventory.names)}). Not in sync: {describe_lag(lagging)}. Nothing was changed. Fix these members, "
+            "and run again."
         )
-    return {"holders": holders, "leader": _leader(inventory)}
+    return {"holders": holders, "leader": find_leader(inventory)}
 
 
 def lead(inventory: Inventory) -> Level:
@@ -65,18 +66,25 @@ def lead(inventory: Inventory) -> Level:
     The node of the old leader ends, so a quorum of the others has to be level.
     """
     successor, quorum = inventory.successor, inventory.chain["cluster"]["quorum"]
-    (holders, lagging), leader = _level(inventory), _leader(inventory)
+    (holders, lagging), leader = split_by_sync(inventory), find_leader(inventory)
     level_others = [name for name in holders if name != leader]
     if successor != leader and (successor in lagging or len(level_others) < quorum):
         raise RunningError(
             f"Cannot transfer leadership: {successor} must be in sync, and so must a quorum that does not include "
-            f"{leader}. Not in sync: {_named(lagging)}. {leader} still leads. Fix these members, and run again."
+            f"{leader}. Not in sync: {describe_lag(lagging)}. {leader} still leads. Fix these members, and run again. "
+            f"{REPLACE_HINT}"
         )
     return {"leader": leader, "successor": successor}
 
 
-def _leader(inventory: Inventory) -> str:
+def find_leader(inventory: Inventory) -> str:
     leaders = [name for name, status in inventory.statuses("level").items() if status.get("leader")]
+    if not leaders and (down := inventory.chain.get("down")):
+        raise RunningError(
+            f"No reachable member is the leader. Either an election is in progress, or the leader is among the members "
+            f"that could not be queried ({', '.join(down)}). Nothing was changed. Check with --tags status, and run "
+            "again."
+        )
     if len(leaders) != 1:
         raise RunningError(
             f"The cluster does not have exactly one leader (leaders: {', '.join(leaders) or 'none'}). An election may "
@@ -85,20 +93,38 @@ def _leader(inventory: Inventory) -> str:
     return leaders[0]
 
 
-def others(inventory: Inventory) -> None:
-    """Raise RunningError if ``restart_member`` has a role in the cluster, and another member is not level."""
-    member = str(inventory.values["member"])
-    _holders, lagging = _level(inventory)
+def others(inventory: Inventory) -> Level:
+    """Return the other members that are in sync. Raises RunningError if ``member`` must not be restarted now.
+
+    All other members have to be in sync, except those that were ``down`` before the first restart. A member that has
+    failed since then stops the run, because the run itself may be the cause.
+    """
+    member, down = str(inventory.values["member"]), inventory.values.get("down") or []
+    in_sync, lagging = split_by_sync(inventory)
+    in_sync = [name for name in in_sync if name != member]
     lagging.pop(member, None)
-    # A member without a role does not count for the quorum, and its restart may restore it.
-    if lagging and inventory.statuses("level")[member].get("raft"):
+    if not inventory.statuses("level")[member].get("raft"):
+        if inventory.chain.get("down"):
+            raise RunningError(
+                f"{member} has stopped during this run, and was not started while another host is unreachable. To "
+                f"start it, run {inventory.values['commands']['migrate']}"
+            )
+        # A member without a role does not count for the quorum, and its restart may restore it.
+        return {"holders": in_sync}
+    if failed := {name: lag for name, lag in lagging.items() if name not in down}:
         raise RunningError(
             f"{member} was not restarted, because all other members must be in sync first. Not in sync: "
-            f"{_named(lagging)}. Fix these members, and run again."
+            f"{describe_lag(failed)}. Fix these members, and run again."
         )
+    if len(in_sync) < inventory.chain["cluster"]["quorum"]:
+        raise RunningError(
+            f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
+            f"{describe_lag(lagging)}. {REPLACE_HINT}"
+        )
+    return {"holders": in_sync}
 
 
-def _level(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
+def split_by_sync(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
     """Return the members that are level, and what each of the others lacks.
 
     A level member has every Raft log entry, and nearly every block in its node and its execution client, that any had
@@ -116,7 +142,7 @@ def _level(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
     return [name for name, lag in lags.items() if not lag], {name: lag for name, lag in lags.items() if lag}
 
 
-def _named(lagging: Mapping[str, str]) -> str:
+def describe_lag(lagging: Mapping[str, str]) -> str:
     return ", ".join(f"{name} ({lag})" for name, lag in lagging.items())
 
 
@@ -132,17 +158,6 @@ def _lag(status: Status, raft_index: int, height: int) -> str:
     if client is None:
         return "execution client does not respond" if "execution" in (status.get("reasons") or {}) else ""
     return f"execution client at height {client['height']} of {height}" if client["height"] < height - MAX_LAG else ""
-
-
-def restarted(inventory: Inventory) -> Sentence:
-    """Return what a restart has done, and the longest time without a block meanwhile, as far as blocks were read."""
-    begin = max((status.get("height") or 0 for status in inventory.statuses("before").values()), default=0)
-    times = block_times(inventory.statuses("after"))
-    since = [time for height, time in times.items() if int(height) >= begin]
-    longest_s = max((later - earlier for earlier, later in pairwise(since)), default=0) / 1e9
-    program = str(inventory.setting("evnode_program") or "")
-    what = f"the binary {program}" if program else "the settings from the inventory"
-    return {"sentence": f"All members run with {what}. Longest gap between blocks: {longest_s:.1f} s."}
 
 
 def drill(inventory: Inventory) -> Drilled:

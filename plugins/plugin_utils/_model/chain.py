@@ -63,7 +63,7 @@ class ChainFacts(t.TypedDict, total=False):
     whose configuration was removed. ``unread``: hosts that could not be read, with the reason. ``outdated``: why the
     sequencer's host is not believed. ``starting``: the members of a cluster that is already made whose node does not
     run as it should. ``joining``: the machines that become members. ``seed``: ``follow`` or ``copy``, with
-    ``seed_from`` as the source.
+    ``seed_from`` as the source. ``down``: the unread members that this run works without, as a quorum remains.
     """
 
     run: str
@@ -77,6 +77,7 @@ class ChainFacts(t.TypedDict, total=False):
     taken_out: t.Mapping[str, str]
     peer_ids: t.Mapping[str, str]
     unread: t.Mapping[str, str]
+    down: t.Sequence[str]
     outdated: str
     outage: bool
     lacks_quorum: bool

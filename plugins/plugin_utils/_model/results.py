@@ -147,10 +147,6 @@ class Level(t.TypedDict, total=False):
     successor: str
 
 
-class Sentence(t.TypedDict):
-    sentence: str
-
-
 class Fault(t.TypedDict):
     """A fault of a drill: what happened to the member that ``led``, and which one ``leads`` since."""
 

@@ -34,7 +34,7 @@ if t.TYPE_CHECKING:
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
 STAGES = PREPARE | {"config", "cutover", "verify", "finalize"}
-VERBS = frozenset({"adopt", "status", "lead", "restart", "drill", "rollback", "remove"})
+VERBS = frozenset({"adopt", "status", "lead", "restart", "rebuild", "drill", "rollback", "remove"})
 """Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | VERBS | {"prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
@@ -74,6 +74,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     _refuse_wrong_types(inventory)
     if verbs == ["lead"]:
         _refuse_successor(inventory)
+    _refuse_wrong_members(inventory, verbs, given)
     if not verbs:
         _refuse_an_old_ansible()
         _refuse_strangers(inventory)
@@ -111,6 +112,25 @@ def _refuse_successor(inventory: Inventory) -> None:
         raise RequestError(
             f"{name} must name the new leader, one of {', '.join(inventory.names)}, but it is {successor!r}. "
             f"Set it with -e {name}=<member>. Nothing was changed."
+        )
+
+
+def _refuse_wrong_members(inventory: Inventory, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise RequestError unless ``evnode_restart`` and ``evnode_rebuild`` name members, in a run that uses them."""
+    members = ", ".join(inventory.names)
+    for verb, setting in (("restart", "evnode_restart"), ("rebuild", "evnode_rebuild")):
+        if not verbs and setting in given and inventory.setting(setting):
+            raise RequestError(f"{setting} has no effect in this run. Add --tags {verb}. Nothing was changed.")
+    unknown = [name for name in inventory.setting("evnode_restart") if name not in ("all", *inventory.names)]
+    if verbs == ["restart"] and unknown:
+        raise RequestError(
+            f"evnode_restart contains {unknown[0]!r}, which is not a member. Set it to all, or to some of {members}. "
+            "Nothing was changed."
+        )
+    if verbs == ["rebuild"] and (member := inventory.setting("evnode_rebuild")) not in inventory.names:
+        raise RequestError(
+            f"evnode_rebuild must name the member to rebuild, one of {members}, but it is {member!r}. Set it with "
+            "-e evnode_rebuild=<member>. Nothing was changed."
         )
 
 

@@ -50,6 +50,8 @@ RULES = {
     # Raft and the handover use this port and the next one.
     "evnode_raft_port": Rules(alike=True, planned="raft_port", limits=(1, 65534)),
     "evnode_reboot": Rules(once=True),
+    "evnode_rebuild": Rules(alike=True, once=True),
+    "evnode_restart": Rules(alike=True, once=True),
     "evnode_rollback_trust": Rules(alike=True, once=True),
     "evnode_secure_logging": Rules(),
     "evnode_seed": Rules(alike=True, planned="seed"),

@@ -144,6 +144,16 @@ argument_specs:
         description: Whether C(restart) reboots the hosts, one at a time.
         type: bool
         default: false
+      evnode_restart:
+        description: Members that C(restart) restarts even if nothing has changed, or C(all). No other member is
+          restarted. If empty, only members with a pending change are restarted.
+        type: list
+        elements: str
+        default: []
+      evnode_rebuild:
+        description: With C(rebuild), the inventory name of the member whose data is moved aside and synced again.
+        type: str
+        default: ""
       evnode_leader:
         description: With C(lead), the inventory name of the member that should become the leader.
         type: str

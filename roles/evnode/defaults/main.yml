@@ -40,6 +40,8 @@ evnode_drill_budget: 10 # maximum downtime in a failover drill
 evnode_program: "" # the new node binary: a file on the controller, or a URL
 evnode_program_sha256: "" # required for a URL
 evnode_reboot: false # reboot the hosts, one at a time
+evnode_restart: [] # members to restart even if nothing has changed, or all
+evnode_rebuild: "" # with rebuild: the member whose data is moved aside and synced again
 evnode_leader: "" # with lead: the new leader
 evnode_successor: "" # replaces evnode_leader in AWX workflows, in which earlier jobs set that variable
 

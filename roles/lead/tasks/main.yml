@@ -1,11 +1,11 @@
 ---
-- name: Check that all members are up
+- name: Check that the cluster is complete
   ansible.builtin.assert:
     that:
       - discovery_chain.state == 'cluster'
     fail_msg: >-
-      A leadership transfer needs a cluster in which all members of the inventory are up, but the chain's state is '{{
-      discovery_chain.state }}'. Run the playbook without tags first, then try again. Nothing was changed.
+      A leadership transfer needs a cluster in which every reachable host runs as a member, but the chain's state is
+      '{{ discovery_chain.state }}'. Run the playbook without tags first, then try again. Nothing was changed.
     quiet: true
   run_once: true
 

@@ -9,7 +9,9 @@
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
     values:
       member: "{{ restart_member }}"
+      down: "{{ restart_scope.down }}"
   run_once: true
+  register: restart_others
 - name: Restart the member
   ansible.builtin.include_tasks:
     file: one.yml

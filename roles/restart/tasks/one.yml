@@ -27,18 +27,22 @@
 - name: Transfer leadership before the reboot
   evnode.sequencer_ha.member:
     state: relieved
-    successor: "{{ groups['evnode_members'] | reject('eq', restart_member) | first }}"
+    successor: "{{ restart_others.holders | first | default(omit) }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_patience }}"
   when: evnode_reboot | bool
 - name: Restart the member and wait for the sync
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.raft_bootstrap
-    tasks_from: join.yml
-  vars:
-    raft_bootstrap_leader_too: true
-    raft_bootstrap_program: "{{ restart_copy }}"
-    raft_bootstrap_program_sha256: "{{ restart_sha256 if evnode_program | length > 0 else '' }}"
+  evnode.sequencer_ha.member:
+    state: joined
+    restart_reason: "{{ restart_predicted or restart_forced }}"
+    members_down: "{{ restart_scope.down }}"
+    leader_too: true
+    program: "{{ restart_copy }}"
+    program_sha256: "{{ restart_wanted_sha256 }}"
+    client: "{{ evnode_execution_client | default(omit, true) }}"
+    intake_ports: "{{ evnode_intake_ports }}"
+    timeout: "{{ evnode_patience }}"
+  register: restart_joined
   when: restart_upgrades or not evnode_reboot | bool
 - name: Reboot the host and wait for the sync
   ansible.builtin.include_tasks:

@@ -26,12 +26,10 @@
   run_once: true
 - name: Check that the binary can be replaced on every member
   evnode.sequencer_ha.member:
-    state: joined
+    state: examined
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_sha256 }}"
-    leader_too: true
-  check_mode: true
-  changed_when: false
+  timeout: 300
   when: restart_upgrades
 - name: Report that check mode skips the version check
   ansible.builtin.debug:

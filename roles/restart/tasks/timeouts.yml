@@ -15,9 +15,12 @@
   when: inventory_hostname not in restart_leader
 
 - name: Restart the followers with the new timeouts
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.raft_bootstrap
-    tasks_from: join.yml
+  evnode.sequencer_ha.member:
+    state: joined
+    client: "{{ evnode_execution_client | default(omit, true) }}"
+    timeout: "{{ evnode_patience }}"
+  throttle: 1 # never two members down at the same time
+  register: restart_shortened
   when: inventory_hostname not in restart_leader
 
 # Last: if its node ended while the others still had long time-outs, it could be back before they have elected a leader.

@@ -31,3 +31,18 @@ def test_no_member_restarts_while_the_da_node_hangs(tmp_path: Path, action: str)
     run = played(tmp_path, [role(action)], hosts, answers, code=2)
     assert "the DA node hangs" in run.shown
     assert {call.module for call in run.calls} == {"node_status_info"}
+
+
+@pytest.mark.parametrize(("setting", "restarted"), [([], []), (["node-3"], ["node-3"])])
+def test_only_members_that_need_a_restart_are_waited_for(
+    tmp_path: Path, setting: list[str], restarted: list[str]
+) -> None:
+    hosts, answers = level_members(leader="node-2", evnode_restart=setting)
+    reasons = {name: {"restart_reason": "it was requested" if name in restarted else ""} for name in hosts}
+    answers.update(member=reasons)
+    tasks = [role("restart", name) for name in ("check", "rolling", "report")]
+    run = played(tmp_path, tasks, hosts, answers)
+    assert [call.host for call in run.of("member", "examined") if call.arguments["restart_reason"]] == restarted
+    assert [call.host for call in run.of("member", "joined") if call.arguments["restart_reason"]] == restarted
+    assert len(run.of("member", "joined")) == len(restarted)
+    assert ("Restarted node-3: it was requested." if restarted else "Nothing to apply") in run.shown

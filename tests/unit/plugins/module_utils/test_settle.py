@@ -180,6 +180,32 @@ def test_a_second_member_is_not_taken_down(settle, indexes, level):
     assert host.order == []
 
 
+def test_a_requested_restart_needs_no_change(settle):
+    host = started(100)
+    result = settle(Node([8, 9]), host, restart_reason="requested")
+    assert (result.reason, host.order) == ("requested", [f"restart {NODE}"])
+
+
+@pytest.mark.parametrize(
+    ("indexes", "down", "error"),
+    [
+        ((90, 90, 90, None), ["peer-3:5001"], None),
+        ((90, 90, None, None), ["peer-3:5001"], "only 2 of the 3 other members are up"),
+        ((90, 90, None, None), ["peer-2:5001", "peer-3:5001"], "only 2 of 5 members would be up"),
+        ((90, None), ["peer-1:5001"], "only 1 of 3 members would be up"),
+    ],
+    ids=["one of five", "another one has failed", "two of five", "one of three"],
+)
+def test_members_may_be_down_if_the_rest_are_a_quorum(settle, indexes, down, error):
+    host = long_ago()
+    if error:
+        with pytest.raises(SettleError, match=error):
+            settle(Node([8, 9]), host, indexes=indexes, members_down=down)
+    else:
+        settle(Node([8, 9]), host, indexes=indexes, members_down=down)
+    assert host.order == ([] if error else [f"restart {NODE}"])
+
+
 def test_others_that_are_behind_for_a_moment_or_in_a_fast_chain_are_waited_for(settle):
     host = long_ago()
     assert settle(Node([10, 11]), host, indexes=(90, 90, 90, [None, 0, 90])).changed
@@ -204,7 +230,7 @@ def test_a_member_that_stands_still_or_has_no_raft_log_is_not_settled(settle, he
         # As the real node ends, with a restart every few seconds.
         (
             ["INF starting", f"Error: follower worker: validate block: invalid last app hash {'ab' * 3000}", "Usage:"],
-            "it has executed a block that differs from the other members' block .*-e evnode_wiped=node-2",
+            "it has executed a block that differs from the other members' block .*-e evnode_rebuild=node-2",
         ),
         (
             ["Error: listen tcp :7331: address already in use", "Usage:", "  --x"],

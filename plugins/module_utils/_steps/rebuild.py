@@ -1,0 +1,135 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stop a member and move its block store and Raft directory aside, so that it can sync the chain again."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from .._member import half_copy, mode
+from .._member.apart import data_in_home
+from .._member.store import member_path
+from .._node.rpc import NodeClient, RpcError
+from .._system import disk, files, journal, systemd
+from .._system.as_account import with_account
+from .._system.errors import HaError
+from .._system.process import run as _run
+from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, join, parent, with_suffix
+
+if t.TYPE_CHECKING:
+    from .._member.member import Member
+    from .._system.as_account import Account
+    from .._system.process import Runner
+
+# Exists from before the member leaves Raft mode until all of its data has been moved.
+_MARKER = "rebuilding"
+_SIZE_TIMEOUT_S = 600
+
+
+class RebuildError(HaError):
+    """The member's data cannot be moved aside."""
+
+
+class Emptied(t.NamedTuple):
+    """``moved``: the new path of each directory, by its old one. ``is_empty``: whether the sync has yet to begin."""
+
+    moved: dict[str, str]
+    is_empty: bool
+
+
+def move_data_aside(
+    member: Member, *, check: bool = False, run: Runner = _run, client: NodeClient | None = None
+) -> Emptied:
+    """Leave the member stopped, in the mode of a full node, with an empty block store and Raft directory.
+
+    A member whose data was moved by an interrupted run keeps what it has synced since.
+    """
+    owner, marker = service_account(member.profile), join(TrustedPath(member.state), _MARKER)
+    store = member_path(str(member.profile["db_path"]))
+    if mode.current(member.config_dir, member.unit) != "raft" and not os.path.exists(marker):
+        is_empty = bool(half_copy.unfinished(member.state)) or not with_account(owner, store, _has_files)
+        if is_empty and not check:
+            systemd.stop(member.service, run=run)
+        return Emptied({}, is_empty)
+    # The Raft log goes first: without it, no run switches the member back to Raft mode.
+    directories = (member.raft_dir, store)
+    suffix = f".before-rebuild-{member.run}"
+    _refuse_obstacles(member, owner, directories, check)
+    if _is_leader(client or NodeClient(member.profile["rpc_address"])):
+        raise RebuildError(f"{member.name} has just become the leader. Nothing was changed. Run the command again.")
+    if check:
+        return Emptied({path: path + suffix for path in directories}, True)
+    journal.append(member.journal, member.run, "emptying", {"suffix": suffix})
+    files.write_atomic(marker, b"", mode=0o600)
+    # Disabled too: after a reboot, a node without blocks would roll its execution client back to genesis.
+    systemd.disable(member.service, run=run)
+    # Before any data moves: in Raft mode, a node with an empty log would vote for any candidate.
+    mode.switch(member.config_dir, member.unit, "follower")
+    moved: dict[str, str] = {}
+    for directory in directories:
+        moved.update(with_account(owner, directory, lambda path: _replace_with_empty(path, suffix)))
+    files.remove_files([marker])
+    files.fsync_dir(parent(marker))
+    systemd.daemon_reload(run=run)
+    journal.append(member.journal, member.run, "emptied", {"moved": moved})
+    return Emptied(moved, True)
+
+
+def _refuse_obstacles(member: Member, owner: Account, directories: t.Sequence[str], check: bool) -> None:
+    problems = [with_account(owner, path, _find_obstacle, limit=_SIZE_TIMEOUT_S) for path in directories]
+    problems += [
+        f"{path} is missing. Run the playbook without tags to restore it"
+        for name in ("follower", "raft")
+        for path in mode.missing_files(member.config_dir, member.unit, name)
+    ]
+    # Finding this out may run the binary once, in a temporary home.
+    if not check and not any(problems) and (names := data_in_home(member, owner)):
+        problems.append(
+            f"the application keeps data outside the block store ({', '.join(names)} in {member.profile['home']}). "
+            "Wipe the host and replace it with evnode_wiped instead"
+        )
+    if any(problems):
+        raise RebuildError(f"Cannot rebuild {member.name}: {'; '.join(filter(None, problems))}. Nothing was changed.")
+
+
+def _find_obstacle(path: TrustedPath) -> str | None:
+    """Return why a directory cannot be moved aside and filled again, with the remedy."""
+    directory = os.path.realpath(path)
+    above = os.path.dirname(directory)
+    if os.path.ismount(directory):
+        return f"{directory} is a mount point, which cannot be renamed. Replace the host with evnode_wiped instead"
+    if not os.access(above, os.W_OK | os.X_OK):
+        return f"the node's account cannot rename {directory}. Let it write to {above}"
+    needed, free = disk.real_bytes(directory) or 0, disk.free_bytes(above)
+    if free is not None and free < needed:
+        return (
+            f"a second copy of {directory} needs {needed >> 20} MiB, but only {free >> 20} MiB are free. Free up disk "
+            "space"
+        )
+    return None
+
+
+def _replace_with_empty(path: TrustedPath, suffix: str) -> dict[str, str]:
+    """Rename the directory that a path leads to, unless it is empty, and create a new one in its place."""
+    directory = TrustedPath(os.path.realpath(path))
+    moved = {str(directory): str(with_suffix(directory, suffix))} if _has_files(directory) else {}
+    for old, new in moved.items():
+        os.rename(old, new)
+    files.make_dirs(directory, mode=0o700, uid=os.geteuid(), gid=os.getegid())
+    files.fsync_dir(parent(directory))
+    return moved
+
+
+def _has_files(directory: TrustedPath) -> bool:
+    return os.path.isdir(directory) and bool(os.listdir(directory))
+
+
+def _is_leader(node: NodeClient) -> bool:
+    try:
+        return bool((node.raft_node() or {}).get("is_leader"))
+    except RpcError:
+        return False

@@ -1,0 +1,52 @@
+---
+- name: Query the DA node
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: da_node.yml
+
+- name: Read the node's environment variables
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: live.yml
+
+- name: Read the latest blocks
+  evnode.sequencer_ha.node_status_info:
+    unit: "{{ evnode_unit }}"
+    newest: 20
+    compare: 1000
+  timeout: 300
+  register: rebuild_blocks
+- name: Compare the members' blocks
+  evnode.sequencer_ha.decide:
+    about: verify
+    needs: { status: rebuild_blocks }
+  run_once: true
+  register: rebuild_verified
+
+- name: Read the members' heights
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: level.yml
+- name: Check that the cluster does not need the member's data
+  evnode.sequencer_ha.decide:
+    about: rebuild
+    needs: { chain: discovery_chain, blocks: rebuild_blocks, reference: verification_reference, level: verification_level }
+  run_once: true
+  register: rebuild_plan
+
+- name: Stop the member and move its data aside
+  evnode.sequencer_ha.member:
+    state: emptied
+  register: rebuild_emptied
+  when: evnode_joins
+
+- name: Show the steps that check mode skips
+  ansible.builtin.debug:
+    msg: "{{ rebuild_plan.steps }}"
+  run_once: true
+  when: ansible_check_mode
+
+- name: Sync the member and join it to the cluster
+  ansible.builtin.include_tasks:
+    file: sync.yml
+  when: not ansible_check_mode
