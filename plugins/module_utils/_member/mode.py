@@ -113,7 +113,7 @@ def switch(
         if as_account(reader, lambda: last_index(log)) == 0:
             raise ModeError(
                 f"Cannot switch {unit} to mode raft: {raft_dir} has no Raft log with the membership, which sealing "
-                "writes. If a rollback was interrupted, run rollback again to finish it"
+                "writes. If a rollback or a rebuild was interrupted, run it again to finish it"
             )
     if state_dir is not None and mode not in (ABSENT, "single"):
         unit_state_dir = os.path.join(state_dir, unit)
