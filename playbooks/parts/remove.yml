@@ -12,11 +12,15 @@
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
-    - name: Remove the keys, unit and configuration
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.provision
-        tasks_from: remove.yml
-    - name: Release the run lock
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.lock
-        tasks_from: release.yml
+    - name: Remove under the run lock
+      block:
+        - name: Remove the keys, unit and configuration
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.provision
+            tasks_from: remove.yml
+      always:
+        - name: Release the run lock
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.lock
+            tasks_from: release.yml
+            rolespec_validate: false

@@ -10,23 +10,26 @@
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
         tasks_from: check.yml
-    - name: Acquire the run lock
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.lock
-    - name: Require the run lock on every reachable member
-      ansible.builtin.assert:
-        that:
-          - groups['evnode_members'] | reject('in', ansible_play_hosts) | list | length == 0
-        fail_msg: The run lock could not be acquired on every reachable member (see above). Nothing was changed.
-        quiet: true
-      run_once: true
-    - name: Run the rollback
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.rollback
-    - name: Release the run lock
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.lock
-        tasks_from: release.yml
+    - name: Roll back under the run lock
+      block:
+        - name: Acquire the run lock
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.lock
+        - name: Require the run lock on every reachable member
+          ansible.builtin.assert:
+            that:
+              - groups['evnode_members'] | reject('in', ansible_play_hosts) | list | length == 0
+            fail_msg: The run lock could not be acquired on every reachable member (see above). Nothing was changed.
+            quiet: true
+        - name: Run the rollback
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.rollback
+      always:
+        - name: Release the run lock
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.lock
+            tasks_from: release.yml
+            rolespec_validate: false
     - name: Report the result of the rollback
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback

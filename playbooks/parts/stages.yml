@@ -12,11 +12,19 @@
     - name: "Skip: no member has to start before the others"
       ansible.builtin.meta: end_play
       when: not discovery_chain.outage or ansible_check_mode
-    - name: Start the members that cannot double-sign
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.raft_bootstrap
-        tasks_from: outage.yml
+    - name: Start members under a run lock of their own # preflight may refuse the rest of the run
       when: not discovery_self.unreachable | default(false)
+      block:
+        - name: Start the members that cannot double-sign
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.raft_bootstrap
+            tasks_from: outage.yml
+      always:
+        - name: Release the run lock
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.lock
+            tasks_from: release.yml
+            rolespec_validate: false
 
 - name: Run preflight checks
   ansible.builtin.import_playbook: preflight.yml
@@ -47,6 +55,13 @@
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
+    - name: Allow new members in the Raft firewall
+      ansible.builtin.import_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: raft_ports
+        stage_tasks: lift
+      when: discovery_chain.state in ['regroup', 'replace']
 
 - name: Install the node on the new members
   hosts: evnode_members
@@ -121,17 +136,25 @@
   ignore_unreachable: true # a change of members leaves the old cluster here
   tags: [config]
   tasks:
-    - name: Write the configuration without a restart
-      ansible.builtin.include_tasks:
-        file: ../tasks/config.yml
-      when: discovery_chain.state not in ['committed', 'cluster']
-    - name: Restore managed files that were changed or deleted
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: node_config
-        stage_tasks: restore
-      when: discovery_chain.state in ['committed', 'cluster']
+    - name: Write or restore the configuration
+      block:
+        - name: Write the configuration without a restart
+          ansible.builtin.include_tasks:
+            file: ../tasks/config.yml
+          when: discovery_chain.state not in ['committed', 'cluster']
+        - name: Restore managed files that were changed or deleted
+          ansible.builtin.import_tasks:
+            file: ../tasks/stage.yml
+          vars:
+            stage_role: node_config
+            stage_tasks: restore
+          when: discovery_chain.state in ['committed', 'cluster']
+        - name: Keep the run lock for the next stage
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml
 
 - name: Replace a lost member without downtime
   hosts: evnode_members
@@ -143,17 +166,25 @@
     - name: "Skip: no member is being replaced"
       ansible.builtin.meta: end_play
       when: discovery_chain.state != 'replace'
-    - name: Update the new member's configuration
-      ansible.builtin.include_tasks:
-        file: ../tasks/config.yml
-      when: "'raft' not in (node_config_written | default({})).modes | default([])"
-    - name: Join the new member to the cluster
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: raft_bootstrap
-        stage_tasks: replace
-        stage_left: The new host has not joined the cluster yet. Fix the error above and run the same command again.
+    - name: Configure and join the new member
+      block:
+        - name: Update the new member's configuration
+          ansible.builtin.include_tasks:
+            file: ../tasks/config.yml
+          when: "'raft' not in (node_config_written | default({})).modes | default([])"
+        - name: Join the new member to the cluster
+          ansible.builtin.import_tasks:
+            file: ../tasks/stage.yml
+          vars:
+            stage_role: raft_bootstrap
+            stage_tasks: replace
+            stage_left: The new host has not joined the cluster yet. Fix the error above and run the same command again.
+        - name: Keep the run lock for the next stage
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml
 
 - name: Start stopped members
   hosts: evnode_members
@@ -166,16 +197,24 @@
     - name: "Skip: all members are running, or there is no cluster yet"
       ansible.builtin.meta: end_play
       when: discovery_chain.starting | length == 0
-    - name: Start the members together if there is no quorum
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.raft_bootstrap
-        tasks_from: outage.yml
-      when: discovery_chain.lacks_quorum and not ansible_check_mode
-    - name: Start the members one at a time
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.raft_bootstrap
-        tasks_from: join.yml
-      when: inventory_hostname in discovery_chain.starting
+    - name: Start the members
+      block:
+        - name: Start the members together if there is no quorum
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.raft_bootstrap
+            tasks_from: outage.yml
+          when: discovery_chain.lacks_quorum and not ansible_check_mode
+        - name: Start the members one at a time
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.raft_bootstrap
+            tasks_from: join.yml
+          when: inventory_hostname in discovery_chain.starting
+        - name: Keep the run lock for the next stage
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml
 
 - name: Cut over to the cluster
   hosts: evnode_members
@@ -188,19 +227,27 @@
     - name: "Skip: the chain already runs as a cluster"
       ansible.builtin.meta: end_play
       when: discovery_chain.state in ['committed', 'cluster', 'replace']
-    - name: Update the configuration
-      ansible.builtin.include_tasks:
-        file: ../tasks/config.yml
-      when: "'raft' not in (node_config_written | default({})).modes | default([])"
-    - name: Prepare the cutover
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: raft_bootstrap
-        stage_tasks: prepare
-    - name: Run the cutover
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.raft_bootstrap
+    - name: Prepare and run the cutover
+      block:
+        - name: Update the configuration
+          ansible.builtin.include_tasks:
+            file: ../tasks/config.yml
+          when: "'raft' not in (node_config_written | default({})).modes | default([])"
+        - name: Prepare the cutover
+          ansible.builtin.import_tasks:
+            file: ../tasks/stage.yml
+          vars:
+            stage_role: raft_bootstrap
+            stage_tasks: prepare
+        - name: Run the cutover
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.raft_bootstrap
+        - name: Keep the run lock for the next stage
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml
 
 - name: Verify block continuity
   ansible.builtin.import_playbook: verify.yml

@@ -6,6 +6,14 @@
   become: true
   ignore_unreachable: true # a member that does not answer is a finding
   tasks:
-    - name: Compare the members
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.verification
+    - name: Verify the cluster
+      block:
+        - name: Compare the members
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.verification
+        - name: Keep the run lock for the next stage
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml

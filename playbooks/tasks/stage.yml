@@ -10,18 +10,18 @@
         tasks_from: "{{ stage_tasks | default('main') }}"
         rolespec_validate: false # the first play of every run has checked the settings
   rescue:
-    - name: Find the host that is producing blocks
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.verification
-        tasks_from: producer.yml
-        rolespec_validate: false
-    # The next run would warn that it takes the lock over.
+    # First, because the tasks below can fail too.
     - name: Release the run lock
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml
         rolespec_validate: false
       when: (discovery_chain | default({})).run is defined
+    - name: Find the host that is producing blocks
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.verification
+        tasks_from: producer.yml
+        rolespec_validate: false
     - name: Report the state of the chain after the failure
       ansible.builtin.fail:
         msg: "{{ verification_producer.sentence }} {{ stage_left | default(evnode_left_alone) }}"

@@ -119,7 +119,8 @@ PORT_FILTERED = rule("port-filtered", BLOCK)("""
     A firewall drops or rejects connections that the members need. Evidence: a TCP connection from each member to the
     Raft ports and the P2P port of every other member, from a privileged source port as in a handover. With
     `evnode_seed: copy`, new members also test `evnode_copy_port` on the source. If no node uses a port, preflight
-    briefly listens on it. A refused connection to a Raft port on which a member is listening counts as blocked.
+    briefly listens on it. A refused connection to a Raft port on which a member is listening counts as blocked,
+    except from a new member: the run adds it to the Raft firewall after preflight, and then tests that port again.
     Remedy: open evnode_raft_port, the port after it, the P2P port and the copy port between the members in all
     firewalls, also for source ports below 1024""")
 
@@ -132,7 +133,7 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
             target = str(answer.get("peer"))
             if target == DA:
                 yield _data_availability(evidence, name, answer)
-            elif target in targets and _is_reached(evidence, answer):
+            elif target in targets and _is_reached(evidence, name, answer):
                 pair, port = f"{name} -> {target}", answer.get("port")
                 yield PORT_REACHED(pair, f"a connection to port {port}", str(answer["state"]))
     # A firewall often blocks several ports for several hosts. Equal results become one verdict.
@@ -166,7 +167,10 @@ def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
     blocked = [
         name
         for name, answers in evidence.ports.items()
-        if any(_is_random_copy_port(evidence, answer) and not _is_reached(evidence, answer) for answer in answers or [])
+        if any(
+            _is_random_copy_port(evidence, answer) and not _is_reached(evidence, name, answer)
+            for answer in answers or []
+        )
     ]
     if blocked and source in _targets(evidence):
         joiners = ", ".join(blocked)
@@ -203,15 +207,16 @@ def _targets(evidence: Evidence) -> set[str]:
     }
 
 
-def _is_reached(evidence: Evidence, answer: PortAnswer) -> bool:
+def _is_reached(evidence: Evidence, source: str, answer: PortAnswer) -> bool:
     """Tell whether a connection arrived. A refusal shows that too, but not where something listens on the port."""
     if answer.get("state") != "refused":
         return answer.get("state") in ("open", "silent")
     host = evidence.answering.get(str(answer.get("peer")), {})
     by_member = host.get("mode") == "raft" and (host.get("listening") or {}).get(str(answer.get("port")))
-    # In check mode nothing listens for the probe, and the rules that keep other hosts away stay in place.
     is_raft_port = answer.get("port") in (evidence.options.get("raft_port"), evidence.options.get("handover_port"))
-    return not answer.get("opened") and not (by_member and is_raft_port and not answer.get("rehearsal"))
+    # The Raft firewall refuses a new member until the run has acquired the lock. The run tests the port again then.
+    is_admitted = source not in evidence.options.get("joining", ())
+    return not answer.get("opened") and not (by_member and is_raft_port and is_admitted)
 
 
 def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]:
@@ -222,7 +227,7 @@ def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]
         for answer in answers or []:
             if _is_random_copy_port(evidence, answer):
                 continue  # opening that port would not help
-            if answer.get("peer") in targets and not _is_reached(evidence, answer):
+            if answer.get("peer") in targets and not _is_reached(evidence, name, answer):
                 closed.setdefault((name, str(answer["peer"])), []).append(answer)
     return closed
 

@@ -10,12 +10,6 @@
     tasks_from: after_cutover.yml
   when: raft_bootstrap_outcome.verdict == 'unhealthy'
 
-- name: Release the run lock
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.lock
-    tasks_from: release.yml
-  when: raft_bootstrap_outcome.verdict == 'aborted'
-
 - name: Report the failure
   ansible.builtin.fail:
     msg: "{{ raft_bootstrap_outcome.sentence }}"

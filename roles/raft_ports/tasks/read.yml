@@ -3,7 +3,6 @@
   evnode.sequencer_ha.member:
     state: reached
   register: raft_ports_read
-  ignore_errors: "{{ raft_ports_may_fail | default(false) }}"
 
 - name: Find missing or outdated Raft firewall rules
   evnode.sequencer_ha.decide:

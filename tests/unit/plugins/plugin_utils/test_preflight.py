@@ -632,13 +632,12 @@ def test_a_member_has_its_own_raft_port_also_where_the_sequencer_was_not_read(wo
 
 
 @pytest.mark.parametrize(
-    ("rehearsal", "told"), [(False, {("port-filtered", "block", "node-2 -> node-1")}), (True, set())]
+    ("joining", "told"), [([], {("port-filtered", "block", "node-2 -> node-1")}), (["node-2"], set())]
 )
-def test_a_member_that_refuses_a_connection_to_its_raft_port_is_out_of_reach(world, rehearsal, told):
-    change_options(state="cluster")(world)
+def test_a_raft_port_may_refuse_only_new_members(world, joining, told):
+    change_options(state="cluster", joining=joining)(world)
     own_port = {"listening": {"5001": True}, "listeners": {"5001": "evm[105]"}, "mode": "raft"}
     change_host("node-1", **own_port)(world)
-    world["ports"]["node-2"][0].update(rehearsal=rehearsal)
     assert found(world) == told
 
 
