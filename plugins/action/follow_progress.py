@@ -24,6 +24,12 @@ _STALL = 300.0
 # Seconds within which a follower has to get closer to the tip. If it is slower than the chain, it never arrives.
 _GAIN = 1800.0
 _MEMORY = 30.0
+# A healthy follower also gets some blocks from the DA layer first, but not for this long.
+_P2P_TIMEOUT_S = 60.0
+# With fewer new blocks in that time, the chain is too idle to show where they come from.
+_MIN_DA_BLOCKS = 3
+_MAX_COMPARED_BLOCKS = 5000
+_MAX_UNLINKED_BLOCKS = 5
 
 
 class Sight(t.NamedTuple):
@@ -108,6 +114,47 @@ class Follow:
         )
 
 
+class NewMemberChecks:
+    """Detects what the height does not show: a follower that is fed only by the DA layer, or has blocks of a fork.
+
+    The cutover waits only seconds for the last block, which reaches the DA layer later or never. And ev-node accepts
+    one wrong parent hash after each start, so a follower can reach the tip on top of a different history.
+    """
+
+    def __init__(self) -> None:
+        self.unlinked_heights: set[int] = set()
+        self._first_height: int | None = None
+        self._height = 0
+        self._source: str | None = None
+        self._da_only_since: tuple[float, int] | None = None
+
+    def questions(self) -> dict[str, t.Any]:
+        """Return the arguments for the next poll. A fork ends where the follower began to sync, so compare there."""
+        is_past_start = self._first_height is not None and self._height > self._first_height
+        return {"block_source": True, "compare": 0 if is_past_start else _MAX_COMPARED_BLOCKS}
+
+    def record(self, status: t.Mapping[str, t.Any], *, at_tip: bool, now: float) -> None:
+        if status.get("height") is None:
+            return
+        self._height, self._source = status["height"], status.get("block_source")
+        if self._first_height is None:
+            self._first_height = self._height
+        self.unlinked_heights.update(fork["height"] for fork in (status.get("history") or {}).get("forks") or [])
+        has_newer_headers = ((status.get("p2p_head") or {}).get("height") or 0) > self._height + TIP
+        if (self._source == "da" and at_tip) or (self._source == "p2p_failed" and not has_newer_headers):
+            self._da_only_since = self._da_only_since or (now, self._height)
+        else:
+            self._da_only_since = None
+
+    def block_source(self, now: float) -> t.Literal["peers", "pending", "da", "unknown"]:
+        if self._da_only_since is None:
+            return "peers"
+        since, height = self._da_only_since
+        if now - since < _P2P_TIMEOUT_S:
+            return "pending"
+        return "da" if self._source == "p2p_failed" or self._height - height >= _MIN_DA_BLOCKS else "unknown"
+
+
 def sight_of(answer: t.Mapping[str, t.Any]) -> Sight:
     status = answer.get("status")
     if answer.get("failed") or not isinstance(status, dict):
@@ -130,14 +177,17 @@ class ActionModule(ActionBase):
                 "target_height": {"type": "int", "required": True},
                 "target_hash": {"type": "str", "default": ""},
                 "timeout": {"type": "int", "required": True},
+                "new_member": {"type": "bool", "default": False},
             },
         )
         started = self._clock.monotonic()
         name = str(variables.get("inventory_hostname", "the follower"))
         follow = Follow(name, args["target_height"], started)
         last_printed = started
+        checks = NewMemberChecks() if args.get("new_member") else None
+        target_heights = [args["target_height"]] if args["target_height"] else []
         while True:
-            answer = self._ask(args["unit"], args["target_height"], variables)
+            answer = self._ask(args["unit"], target_heights, variables, **(checks.questions() if checks else {}))
             line = follow.look(sight_of(answer), self._clock.monotonic())
             now = self._clock.monotonic()
             if _live.on:
@@ -153,7 +203,20 @@ class ActionModule(ActionBase):
                     f"{args['target_hash']}. Stop its node and find out where it got its blocks from.",
                 )
                 break
-            if (follow.reached and (block_hash or not args["target_hash"])) or self._task.check_mode:
+            is_compared, source = bool(block_hash or not args["target_hash"]), "peers"
+            if checks:
+                checks.record(answer.get("status") or {}, at_tip=follow.reached, now=now)
+                source = checks.block_source(now)
+                is_compared = is_compared or _is_pruned(answer, args["target_height"])
+            if source == "da":
+                result.update(failed=True, msg=_da_only_message(name, args["unit"]))
+                break
+            if (follow.reached and is_compared and source != "pending") or self._task.check_mode:
+                if source == "unknown":
+                    self._display.warning(
+                        f"{name} got its latest block from the DA layer, and the chain is too idle to check that it "
+                        "also receives blocks from its peers. Send a transaction and run --tags sync again."
+                    )
                 break
             stuck = follow.stuck(now)
             if stuck:
@@ -168,13 +231,37 @@ class ActionModule(ActionBase):
                 break
             remaining_s = started + args["timeout"] - now if args["timeout"] else _INTERVAL
             self._clock.sleep(min(_INTERVAL, max(0.0, remaining_s)))
+        if checks and not result.get("failed"):
+            result.update(self._unlinked_blocks(args["unit"], checks.unlinked_heights, variables))
         result.update(changed=False, height=follow.height, target=follow.target, seconds=round(now - started, 3))
         return result
 
-    def _ask(self, unit: str, height: int, task_vars: dict[str, t.Any]) -> dict[str, t.Any]:
-        heights = [height] if height else []
-        questions = {"unit": unit, "heights": heights, "ask_raft": False}
+    def _unlinked_blocks(self, unit: str, heights: set[int], task_vars: dict[str, t.Any]) -> dict[str, t.Any]:
+        newest = sorted(heights)[-_MAX_UNLINKED_BLOCKS:]
+        headers = (self._ask(unit, newest, task_vars).get("status") or {}).get("headers") or {} if newest else {}
+        # Without a digest, a block counts as different from the sequencer's.
+        digests = {str(height): (headers.get(str(height)) or {}).get("header_digest", "") for height in newest}
+        return {"unlinked_blocks": digests}
+
+    def _ask(self, unit: str, heights: list[int], task_vars: dict[str, t.Any], **more: t.Any) -> dict[str, t.Any]:
+        questions = {"unit": unit, "heights": heights, "ask_raft": False, **more}
         return send(self, module_name="node_status_info", module_args=questions, task_vars=task_vars)
+
+
+def _da_only_message(name: str, unit: str) -> str:
+    return (
+        f"{name} receives blocks only from the DA layer, not from its peers, so it would miss the last block of a "
+        f"cutover. On {name}, run `systemctl stop {unit}.service`. If the sequencer was unreachable when that node "
+        f"started, run the playbook again. If the sequencer has pruned blocks that {name} needs, or the error "
+        "returns, add -e evnode_seed=copy, which replaces the block store of a stopped joiner."
+    )
+
+
+def _is_pruned(answer: dict[str, t.Any], height: int) -> bool:
+    """Return whether the follower is past this height, but its store no longer has the block."""
+    status = answer.get("status") or {}
+    reason = str((status.get("reasons") or {}).get(f"headers.{height}", ""))
+    return (status.get("height") or 0) > height and "not found" in reason
 
 
 def _hash_at(answer: dict[str, t.Any], height: int) -> str:

@@ -45,6 +45,14 @@ options:
     description: Timeout in seconds. With V(0), the module waits as long as the follower keeps catching up.
     type: int
     required: true
+  new_member:
+    description:
+      - Also fail if the follower receives blocks only from the DA layer, and look for blocks in its store that are not
+        the parent of the next block.
+      - If the follower has already pruned the block at O(target_height), O(target_hash) is not compared.
+    type: bool
+    default: false
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -64,6 +72,11 @@ target:
   description: The final target height.
   returned: success
   type: int
+unlinked_blocks:
+  description: Header digests, by height, of the follower's blocks that are not the parent of its next block.
+  returned: success, if O(new_member=true)
+  type: dict
+  version_added: 1.1.0
 seconds:
   description: Elapsed time in seconds.
   returned: success

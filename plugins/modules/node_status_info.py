@@ -57,6 +57,14 @@ options:
     type: bool
     default: true
     version_added: 1.1.0
+  block_source:
+    description:
+      - Whether to return C(status.block_source), which is read from the journal of O(unit). It is V(p2p), V(da) or
+        V(raft) for the source of the latest block, V(p2p_failed) if the node gave up on its peers at startup, and
+        V(null) if the log does not show it.
+    type: bool
+    default: false
+    version_added: 1.1.0
   protections:
     description:
       - Whether to check the Raft firewall, the block store symlink and the cleanup of dead connections on a cluster

@@ -64,6 +64,8 @@ _AFTER = re.compile(r"^After=(.*)$", re.MULTILINE)
 _FREE_TYPES = ("unconfined_service_t", "unconfined_t", "initrc_t")
 # The median of their intervals is compared with the block time; one long gap of a restart does not change it.
 _RECENT_BLOCKS = 8
+# The metadata key under which ev-node records the last block that it has pruned.
+_PRUNED_HEIGHT_KEY = "lst-prnd-b"
 
 # Longest environment file of the service account that root parses. Real ones hold a few variables.
 _LARGEST_ENVIRONMENT = 64 << 10
@@ -700,6 +702,8 @@ def _ask(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str,
         "age_s": None,
         "interval_s": None,
         "work_s": None,
+        "block_bytes": None,
+        "pruned_height": None,
         "leads": None,
         "reason": None,
     }
@@ -733,18 +737,22 @@ def _ask(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str,
         facts["namespaces"] = client.namespaces()
         # A node without Raft writes a stack trace into its log when it is asked this.
         facts["leads"] = (client.raft_node() or {}).get("is_leader") if request.get("is_member") else None
+        facts["pruned_height"] = client.metadata(_PRUNED_HEIGHT_KEY)
         # Members are read in every stage, without patience, and their interval is not used.
-        facts["interval_s"] = _interval(client, reply["height"]) if patience else None
+        oldest = max(reply["height"] - (_RECENT_BLOCKS if patience else 0), (facts["pruned_height"] or 0) + 1)
+        blocks = [client.block(height) for height in range(oldest, reply["height"] + 1)]
+        facts["interval_s"] = _interval(blocks)
+        facts["block_bytes"] = sum(len(tx) for block in blocks for tx in block["txs"]) // max(len(blocks), 1)
         facts["work_s"] = block_log.work_s(request["unit"], client) if request.get("unit") else None
     except RpcError as exc:
         facts["reason"] = exc.message
     return facts
 
 
-def _interval(client: NodeClient, height: int) -> float | None:
+def _interval(blocks: Sequence[Mapping[str, t.Any]]) -> float | None:
     """Return the median time between the newest blocks, in seconds; None if the chain has too few blocks."""
-    if height <= _RECENT_BLOCKS:
+    if len(blocks) <= _RECENT_BLOCKS:
         return None
-    times: list[int] = [client.block(number)["time_ns"] for number in range(height - _RECENT_BLOCKS, height + 1)]
+    times: list[int] = [block["time_ns"] for block in blocks]
     steps = sorted(later - earlier for earlier, later in zip(times, times[1:]))
     return round(steps[len(steps) // 2] / 1e9, 3)

@@ -123,6 +123,11 @@ def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict
         "listening": listening,
         "listeners": owners({port: sockets[port] for port in request.ports if port in sockets}, proc),
         "free_bytes": disk.free_bytes(request.db_path) if request.db_path else None,
+        "raft_free_bytes": (
+            disk.free_bytes_if_separate(request.raft_dir, request.db_path)
+            if request.raft_dir and request.db_path
+            else None
+        ),
         "fstypes": {path: disk.file_system(path, run) for path in on_disk},
         "free_inodes": disk.free_inodes(request.db_path) if request.db_path else None,
         "read_only": [path for path in _written(request) if disk.mounted_with(path, os.ST_RDONLY)],

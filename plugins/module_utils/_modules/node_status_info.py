@@ -11,6 +11,7 @@ import os
 
 from .._facts.port import hanging
 from .._facts.status import Questions, watch
+from .._node.block_log import block_source
 from .._system.errors import HaError
 from .._system.files import read_bytes
 from .._system.paths import RECEIPT, STATE_DIR
@@ -30,6 +31,7 @@ def main() -> None:
             "compare": {"type": "int", "default": 0},
             "ask_raft": {"type": "bool", "default": True},
             "protections": {"type": "bool", "default": False},
+            "block_source": {"type": "bool", "default": False},
             "endpoints": {"type": "list", "elements": "dict", "default": []},
             "grow_by": {"type": "int", "default": 0},
             "grow_timeout": {"type": "float", "default": 60.0},
@@ -54,6 +56,8 @@ def main() -> None:
         )
         silent = hanging(module.params["endpoints"])
         earlier, status = watch(questions, module.params["grow_by"], module.params["grow_timeout"])
+        if unit and module.params["block_source"]:
+            status["block_source"] = block_source(unit)
     except HaError as exc:
         module.fail_json(msg=exc.message)
     module.exit_json(changed=False, status=status, earlier=earlier, receipt=receipt, hanging=silent)

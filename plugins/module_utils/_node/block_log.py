@@ -13,6 +13,7 @@ import typing as t
 
 from .._system.json_text import parse_json
 from .._system.process import run as _run
+from .._system.systemd import show
 from .rpc import RpcError
 
 if t.TYPE_CHECKING:
@@ -27,6 +28,11 @@ _PRODUCED = "produced block"
 # "1766383930.123456 node-1 evnode[812]: 6:12AM INF produced block height=812"
 _TIMED = re.compile(r"(\d+\.\d+) \S+ [^:]*: (.*)")
 _MEASURED_BLOCKS = 8
+# The text format has source=da, the JSON format "source":"da".
+_SOURCE = re.compile(r'\bsource"?[=:]"?([a-z0-9]+)')
+_SYNCED = "syncing block"
+# A warning, so it is also logged where the lines about blocks are not.
+_P2P_FAILED = "deferring to DA sync"
 
 
 def produced(lines: Sequence[str]) -> int:
@@ -63,3 +69,25 @@ def work_s(unit: str, client: NodeClient, *, run: Runner = _run) -> float | None
     except RpcError:
         return None
     return round(statistics.median(spans), 4) if spans and min(spans) > 0 else None
+
+
+def block_source(unit: str, *, run: Runner = _run) -> str | None:
+    """Return where the running follower gets its blocks; None if its log does not show it.
+
+    ``p2p``, ``da`` or ``raft`` is the source of its latest block. ``p2p_failed`` means that it gave up on its peers at
+    startup, and has received no block from them since.
+    """
+    invocation = show(f"{unit}.service", ["InvocationID"], run=run).get("InvocationID")
+    if not invocation:
+        return None
+    options = ["--no-pager", "--quiet", "--all", "--output=cat", "--lines=500"]
+    latest = None
+    for line in reversed(run(["journalctl", *options, f"_SYSTEMD_INVOCATION_ID={invocation}"]).stdout.split("\n")):
+        if _P2P_FAILED in line:
+            return "p2p_failed"
+        match = _SOURCE.search(COLOUR.sub("", line)) if _SYNCED in line else None
+        if match and match[1] in ("p2p", "da", "raft"):
+            latest = latest or match[1]
+            if match[1] != "da":
+                break
+    return latest

@@ -28,6 +28,15 @@ def free_bytes(path: str) -> int | None:
     return None if stats is None else stats.f_bavail * stats.f_frsize
 
 
+def free_bytes_if_separate(path: str, other: str) -> int | None:
+    """Return ``free_bytes`` of ``path`` if it is on a different file system than ``other``, otherwise None."""
+    try:
+        is_separate = os.stat(_existing(path)).st_dev != os.stat(_existing(other)).st_dev
+    except OSError:
+        return None
+    return free_bytes(path) if is_separate else None
+
+
 def free_inodes(path: str) -> int | None:
     """Return the inodes left for unprivileged users at ``path``; None if the file system has no fixed number."""
     stats = _stat_of(path)

@@ -12,6 +12,7 @@ from collections import Counter
 from itertools import combinations
 
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import TimingError, duration_ms
 from .evidence import failure, raft_timings, size
 from .kernel import missing_features
@@ -316,11 +317,12 @@ DISK_FULL = rule("disk-full", BLOCK)("""
     Message: Not enough disk space. The run needs {expected}, but only {found} is available.
     Remedy: free up disk space, or use a larger disk""")
 DISK_SMALL = rule("disk-small", WARN)("""
-    After the migration, the free space would be less than the size of the block store, or less than 1 GiB. Evidence:
-    the same as for `disk-full`.
+    After the migration, the free space would be less than the size of the block store, or less than 1 GiB, once the
+    Raft log has its full size. By default, that log keeps about 7,700 whole blocks on every member. Evidence: the same
+    as for `disk-full`, and the size of the sequencer's latest blocks.
     Message: Disk space is enough for the migration, but leaves little room for growth: {found} is available, and
     {expected} is recommended.
-    Remedy: plan for a larger disk""")
+    Remedy: plan for a larger disk, or lower raft.trailing_logs in evnode_config_overrides""")
 DISK = rule("disk", OK)("The disk has enough space for the block store.")
 
 
@@ -329,6 +331,10 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
     origin = evidence.answering.get(evidence.sequencers[0], {}) if evidence.sequencers else {}
     store = int(origin.get("store_bytes") or 0)
     path = evidence.sequencer.get("db_path")
+    # The log of a running cluster is already on the disk.
+    raft_log = (
+        0 if evidence.complete else estimate_raft_log(evidence.sequencer, evidence.options.get("overrides")).size_bytes
+    )
     for name, host in evidence.answering.items():
         joins = name not in evidence.sequencers and not host.get("home_has_blocks") and not evidence.complete
         # A joiner writes at least the present size of the store. The chain grows meanwhile.
@@ -338,11 +344,17 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
         free = host.get("free_bytes")
         if free is None:
             continue
-        ample = needed + max(store, _GIB)
+        raft_free = host.get("raft_free_bytes")
+        shared_raft_log = raft_log if raft_free is None else 0
+        ample = needed + max(store, _GIB) + shared_raft_log
         if free < needed:
             yield DISK_FULL(name, f"{size(needed)} free at {path}", size(free))
         elif free < ample:
-            yield DISK_SMALL(name, f"{size(ample)} free at {path}", size(free))
+            share = f" (including {size(shared_raft_log)} for the Raft log)" if shared_raft_log else ""
+            yield DISK_SMALL(name, f"{size(ample)} free at {path}{share}", size(free))
+        elif raft_free is not None and raft_free < raft_log + _LEAST_FREE:
+            expected = f"{size(raft_log + _LEAST_FREE)} free at {evidence.options.get('raft_dir')} for the Raft log"
+            yield DISK_SMALL(name, expected, size(raft_free))
         else:
             yield DISK(name, f"{size(needed)} free at {path}", size(free))
 

@@ -61,9 +61,38 @@ def joiners(evidence: Evidence) -> Iterator[Verdict]:
             copy_mark = f"/var/lib/evnode-ha/{profile.get('unit')}/.copying"
             remedy = f"run again with evnode_seed: copy, or empty these directories and remove {copy_mark}"
             yield HALF_COPIED(name, "no interrupted copy", ", ".join(host["half_copies"]), remedy)
-        yield from _home(name, host, profile, foreign=foreign)
+        yield from _home(name, host, profile, foreign=foreign, copies=bool(evidence.seed_source))
         yield _binary(name, host, profile)
         yield from _environment(name, host, origin)
+
+
+SEQUENCER_PRUNED = rule("sequencer-pruned", BLOCK)("""
+    A new member without blocks cannot sync from a peer that has pruned the first block. It would follow only through
+    the DA layer, and be too late for the cutover. Evidence: the last pruned height that the sequencer reports.
+    Message: The sequencer has pruned {found}, so new members cannot fetch the chain from it.
+    Remedy: set evnode_seed: copy. In a running cluster, also set evnode_seed_from to a follower""")
+CLIENT_HISTORY_PRUNED = rule("client-history-pruned", WARN)("""
+    A new execution client executes all blocks from the block store, which is impossible after they were pruned.
+    Evidence: the last pruned height that the sequencer reports, and `evnode_execution_service`.
+    Message: The sequencer has pruned {found}, so an empty execution client on a new member cannot catch up.
+    Remedy: set evnode_execution_service to copy the client's data too, or restore a recent snapshot into each new
+    member's client""")
+
+
+def pruned_history(evidence: Evidence) -> Iterator[Verdict]:
+    """Check that the new members do not need blocks that the sequencer has pruned."""
+    pruned_height = (evidence.sequencer.get("node") or {}).get("pruned_height")
+    if not pruned_height or evidence.complete:
+        return
+    # For a joiner that has blocks, the sync stage checks that it can continue from them.
+    hosts = [evidence.answering.get(name) for name in evidence.options.get("joining") or []]
+    if all(host is None or host.get("home_has_blocks") for host in hosts):
+        return
+    sequencer, found = next(iter(evidence.sequencers), "all"), f"its blocks up to {pruned_height}"
+    if not evidence.seed_source:
+        yield SEQUENCER_PRUNED(sequencer, "all blocks, or evnode_seed: copy", found)
+    elif evidence.sequencer.get("execution") and not evidence.options.get("execution_service"):
+        yield CLIENT_HISTORY_PRUNED(sequencer, "all blocks, or evnode_execution_service", found)
 
 
 DIRECTORY_REFUSED = rule("directory-refused", BLOCK)("""
@@ -113,13 +142,13 @@ UNKNOWN_CHAIN = rule("unknown-chain", BLOCK)("""
     the home.
     Remedy: move the node's home directory away on this host""")
 HOME_IN_USE = rule("home-in-use", WARN)("""
-    The node's home directory already contains blocks of this chain. They are kept, and the new member syncs from there.
-    Evidence: the contents of the home.
+    The node's home directory already contains blocks of this chain. They are kept, and the new member syncs from there,
+    unless the block store is copied. Evidence: the contents of the home.
     Remedy: no action is needed. To sync this host from scratch instead, move the directory away""")
 HOME = rule("home", OK)("The new member's home directory contains no other chain.")
 
 
-def _home(name: str, host: HostFacts, profile: Profile, *, foreign: bool) -> Iterator[Verdict]:
+def _home(name: str, host: HostFacts, profile: Profile, *, foreign: bool, copies: bool) -> Iterator[Verdict]:
     genesis, sequencer_genesis = host.get("home_genesis_sha256"), profile.get("genesis_sha256")
     home = str(profile.get("home") or "the home")
     if genesis and sequencer_genesis and genesis != sequencer_genesis:
@@ -132,7 +161,8 @@ def _home(name: str, host: HostFacts, profile: Profile, *, foreign: bool) -> Ite
         message = f"{home} contains blocks but no genesis file, so it is unknown which chain they belong to"
         yield UNKNOWN_CHAIN(name, f"no other chain in {home}", "blocks without a genesis", remedy, message=message)
     elif host.get("home_has_blocks") and foreign:
-        message = f"{home} already contains blocks of this chain. They are kept, and the sync continues from there"
+        outcome = "The copy replaces them" if copies else "They are kept, and the sync continues from there"
+        message = f"{home} already contains blocks of this chain. {outcome}"
         yield HOME_IN_USE(name, f"an empty {home}", "blocks of this chain", message=message)
     else:
         yield HOME(name, f"no other chain in {home}", "none")

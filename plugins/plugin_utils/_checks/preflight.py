@@ -60,6 +60,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
     hosts.space,
     execution.execution,
     joiners.joiners,
+    joiners.pruned_history,
     joiners.places,
     joiners.beside,
     joiners.raft_dirs,

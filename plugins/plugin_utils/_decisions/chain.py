@@ -25,7 +25,7 @@ from .._settings.request import PREPARE, STAGES
 from .._settings.rules import RULES
 from . import availability as _availability
 from . import status_table as _status_table
-from .plan import chosen_seed
+from .plan import chosen_seed, pruned_height
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
@@ -323,7 +323,8 @@ def _refuse_a_healthy_member(wiped: str, host: Host) -> None:
 def _seed(inventory: Inventory, chain: ChainFacts) -> str:
     """Return whether joiners ``follow`` or ``copy``."""
     setting, has_source = str(inventory.setting("evnode_seed")), bool(inventory.setting("evnode_seed_from"))
-    if has_source and not inventory.is_chosen("evnode_seed"):
+    must_copy = chain["state"] == "single" and pruned_height(chain["sequencer"]) > 0
+    if (has_source or must_copy) and not inventory.is_chosen("evnode_seed"):
         setting = "copy"
     elif chain["state"] == "replace" and chain["seed_from"] != inventory.sequencer and setting != "copy":
         # A follower can stop for a moment, so the quicker way costs no block.
@@ -350,10 +351,16 @@ def _seed_source(inventory: Inventory, chain: ChainFacts, hosts: Mapping[str, Ho
 
 def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts) -> None:
     if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == inventory.sequencer:
+        is_pruned = pruned_height(chain["sequencer"]) > 0
+        choice = (
+            "It has pruned old blocks, so the copy is required. Run"
+            if is_pruned
+            else "Either set evnode_seed: follow, or run"
+        )
         raise ChainError(
             "--tags prepare never stops the sequencer, but copying its block store needs a few seconds of downtime. "
-            "Either set evnode_seed: follow, or run --tags preflight,plan,provision,secrets,peer_ids now and --tags "
-            "sync when downtime is acceptable. Nothing was changed."
+            f"{choice} --tags preflight,plan,provision,secrets,peer_ids now and --tags sync when downtime is "
+            "acceptable. Nothing was changed."
         )
 
 

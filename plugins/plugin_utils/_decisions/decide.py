@@ -19,6 +19,7 @@ from .._checks.verify import producer as _producer
 from .._model import members as _members
 from .._model.running_nodes import MAX_LAG, block_times
 from .._model.verdicts import is_blocked, table, worst_first
+from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import timings
 from .._settings import request as _request
 from .._settings.inventory import cluster_suffix, host_receipts, reason_of, unreadable
@@ -145,6 +146,7 @@ def plan(inventory: Inventory) -> Planned:
         "raft_port": chain["cluster"]["port"],
         "timings": timings(round_trip_ms, overrides),
         "rtt_max_ms": round_trip_ms,
+        "raft_log": estimate_raft_log(sequencer, overrides),
         "store_bytes": host.get("store_bytes"),
         "client_bytes": client.get("bytes"),
         "seed_from": chain["seed_from"],

@@ -24,6 +24,7 @@ if t.TYPE_CHECKING:
 
     from .._model.chain import MemberFacts
     from .._model.profile import Profile
+    from .._node_config.raft_log import RaftLogEstimate
 
 
 class Choices(t.TypedDict, total=False):
@@ -57,6 +58,7 @@ class Options(t.TypedDict, total=False):
     raft_port: int
     timings: Mapping[str, str]
     rtt_max_ms: float
+    raft_log: RaftLogEstimate
     store_bytes: int | None
     client_bytes: int | None
     checkpoint_bytes: int
@@ -144,7 +146,7 @@ def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> 
         pauses["to the single sequencer"] = expected_pause(profile, TO_SINGLE)
     source = next((member["name"] for member in members if member.get("sequencer")), None)
     stops = options.get("seed") == "copy" and options.get("seed_from", source) == source
-    if stops and options.get("state") in ("regroup", "single"):
+    if stops and options.get("state") in ("regroup", "single") and not _is_prepared(members, options):
         low, high = _CHECKPOINT
         slowest = high + float(options.get("changing_bytes") or 0) / _SLOW_DISK
         pauses["to a checkpoint of the store"] = expected_pause(profile, (low, slowest))
@@ -163,6 +165,11 @@ def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> 
     )
 
 
+def pruned_height(profile: Profile) -> int:
+    """Return the last block that the node has pruned, 0 if it has all blocks."""
+    return (profile.get("node") or {}).get("pruned_height") or 0
+
+
 def chosen_seed(setting: str, profile: Profile, client_unit: str) -> str:
     """Return ``follow`` or ``copy``, for ``auto`` the quicker one.
 
@@ -171,6 +178,8 @@ def chosen_seed(setting: str, profile: Profile, client_unit: str) -> str:
     """
     if setting != "auto":
         return setting
+    if pruned_height(profile):
+        return "copy"
     executes_all = bool(profile.get("execution")) and not client_unit
     return "copy" if _following_s(profile) >= _LONG_S and not executes_all else "follow"
 
@@ -336,6 +345,11 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
         )
         rows["Files"] = f"{files}; mode 0600, owner {profile.get('user')}{root_owns}"
         rows |= _sync_rows(profile, source, len(joining), options)
+    if raft_log := options.get("raft_log"):
+        rows["Raft log"] = (
+            f"keeps up to {raft_log.blocks} blocks: about {size(raft_log.size_bytes)} of disk on each member at the "
+            "current block size"
+        )
     if state != "replace":
         timings = "".join(f", {key} {value}" for key, value in (options.get("timings") or {}).items())
         rows["Raft"] = f"port {options.get('raft_port')}{timings} (timeouts apply once a member has restarted)"
@@ -359,6 +373,8 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: Options) ->
             f"{options.get('seed_from') or source}, until all new members have the data",
             "Alternative": f"fetch all blocks, {following} (evnode_seed: follow)",
         }
+        if pruned_height(profile):
+            rows["Alternative"] = f"none, because {source} has pruned its blocks up to {pruned_height(profile)}"
     else:
         setting = "evnode_seed: copy"
         if options.get("state") == "replace":

@@ -104,6 +104,7 @@ class HostFacts(Beside, total=False):
     opened: t.Sequence[int]
     copy_ports: t.Sequence[int]
     free_bytes: int
+    raft_free_bytes: int
     free_inodes: int
     fstypes: t.Mapping[str, str | None]
     read_only: t.Sequence[str]

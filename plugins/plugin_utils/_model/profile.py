@@ -43,6 +43,8 @@ class NodeFacts(t.TypedDict, total=False):
     age_s: float | None
     interval_s: float | None
     work_s: float | None
+    block_bytes: int | None
+    pruned_height: int | None
     leads: bool | None
     reason: str | None
 

@@ -216,6 +216,8 @@ class Reading:
                 "age_s": node.get("age_s"),
                 "interval_s": node.get("interval_s"),
                 "work_s": node.get("work_s"),
+                "block_bytes": node.get("block_bytes"),
+                "pruned_height": node.get("pruned_height"),
                 "leads": node.get("leads"),
                 "reason": node.get("reason"),
             },

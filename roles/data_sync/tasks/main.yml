@@ -33,5 +33,12 @@
     target_height: "{{ evnode_node.node.height | default(0, true) }}"
     target_hash: "{{ evnode_node.node.hash | default('', true) }}"
     timeout: "{{ evnode_follow_timeout }}"
+    new_member: true
+  register: data_sync_progress
   timeout: "{{ evnode_follow_timeout | int + 300 if evnode_follow_timeout | int > 0 else 0 }}"
   when: evnode_joins and not ansible_check_mode
+
+- name: Compare the new members' history with the sequencer's
+  ansible.builtin.include_tasks:
+    file: history.yml
+  when: data_sync_unlinked_heights | length > 0

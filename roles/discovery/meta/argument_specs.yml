@@ -55,7 +55,7 @@ argument_specs:
       evnode_seed:
         description: How joiners get the chain. V(follow) syncs it as a full node. V(copy) copies the block store first,
           which also works if no node serves the old blocks, and stops the source node for some seconds. V(auto) copies
-          if syncing would take two minutes or more.
+          if syncing would take two minutes or more. If the single sequencer has pruned blocks, the default is V(copy).
         type: str
         choices:
           - follow

@@ -378,7 +378,8 @@ def test_who_holds_a_process(tmp_path: Path, text: str, profile: str | None) -> 
 class Node:
     """A node whose newest block is so many seconds old, told anew at each question; an error is raised."""
 
-    def __init__(self, *ages: float | RpcError) -> None:
+    def __init__(self, *ages: float | RpcError, pruned_height: int | None = None) -> None:
+        self.pruned_height = pruned_height
         self.ages = list(ages)
 
     def state(self) -> dict[str, t.Any]:
@@ -389,7 +390,12 @@ class Node:
 
     def block(self, height: int) -> dict[str, t.Any]:
         assert not isinstance(self.age, RpcError)
-        return {"time_ns": (time.time() - self.age - (20 - (height or 20)) * 1.5) * 1e9}
+        if 0 < height <= (self.pruned_height or 0):
+            raise RpcError("not_found", "pruned")
+        return {"time_ns": (time.time() - self.age - (20 - (height or 20)) * 1.5) * 1e9, "txs": [b"x" * height] * 2}
+
+    def metadata(self, key: str) -> int | None:
+        return self.pruned_height if key == "lst-prnd-b" else None
 
     def hash_of(self, height: int) -> str:
         return f"h{height}"
@@ -422,6 +428,15 @@ def test_a_chain_gets_some_time_for_a_new_block(
     assert (found["height"], found["age_s"], found["reason"]) == (height, age_s, reason)
     assert (found["hash"], found["interval_s"]) == (("h20", 1.5) if height else (None, None))
     assert fake_clock.now == pytest.approx(waited_s)
+
+
+@pytest.mark.parametrize(("pruned_height", "block_bytes"), [(None, 32), (17, 38)])
+def test_block_size_is_the_mean_of_the_recent_blocks_that_are_not_pruned(
+    monkeypatch: pytest.MonkeyPatch, fake_clock: t.Any, pruned_height: int | None, block_bytes: int
+) -> None:
+    monkeypatch.setattr(discovery, "NodeClient", lambda *_given, **_named: Node(0.5, pruned_height=pruned_height))
+    found = discovery._ask({"rpc_address": "127.0.0.1:7331", "patience_s": 5}, fake_clock)
+    assert (found["pruned_height"], found["block_bytes"], found["reason"]) == (pruned_height, block_bytes, None)
 
 
 def test_the_name_of_a_process_cannot_choose_the_user_that_runs_its_binary(tmp_path):

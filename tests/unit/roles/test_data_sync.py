@@ -1,0 +1,48 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which joiners get a copy, and the comparison of their history with the sequencer's."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from .played import played
+from .runs import role
+
+NAMES = ["node-1", "node-2", "node-3"]
+
+
+def members(seed: str, *profiles: dict[str, str]) -> dict[str, dict[str, Any]]:
+    chain = {
+        "state": "single", "seed": seed, "seed_from": "node-1", "joining": NAMES[1:], "execution_rpc": {},
+        "sequencer": {"node": {"height": 9, "hash": "h9"}},
+        "cluster": {"members": [{"name": name, "address": f"127.0.0.{name[-1]}"} for name in NAMES]},
+    }  # fmt: skip
+    return {
+        name: {"discovery_chain": chain, "discovery_self": {"sequencer": profile}}
+        for name, profile in zip(NAMES, ({"mode": "unmanaged"}, *profiles), strict=True)
+    }
+
+
+def test_a_stopped_follower_gets_a_new_copy_and_a_running_one_does_not(tmp_path: Path) -> None:
+    hosts = members(
+        "copy", {"mode": "follower", "active_state": "active"}, {"mode": "follower", "active_state": "inactive"}
+    )
+    run = played(tmp_path, [role("data_sync", "copy")], hosts, {"store_copy": {"public_key": "k", "sources": {}}})
+    assert [call.host for call in run.of("store_copy", "completed")] == ["node-3"]
+
+
+@pytest.mark.parametrize(("digest", "code"), [("canonical", 0), ("own", 2)])
+def test_an_unlinked_block_has_to_match_the_sequencers(tmp_path: Path, digest: str, code: int) -> None:
+    hosts = members("follow", {"mode": "absent"}, {"mode": "absent"})
+    hosts["node-2"]["data_sync_progress"] = {"unlinked_blocks": {"7": digest}}
+    hosts["node-3"]["data_sync_progress"] = {"unlinked_blocks": {}}
+    answers = {"node_status_info": {"status": {"headers": {"7": {"header_digest": "canonical"}}}}}
+    run = played(tmp_path, [role("data_sync", "history")], hosts, answers, code=code)
+    assert [(call.host, call.arguments["heights"]) for call in run.calls] == [("node-1", [7])]
+    assert ("node-2 holds a different history: its block 7" in run.shown) is bool(code)
