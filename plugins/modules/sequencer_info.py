@@ -116,7 +116,7 @@ sequencer:
     - C(yaml_path), C(genesis_path), C(genesis_sha256), C(chain_id), C(db_path), C(passphrase_file), C(jwt_file),
       C(peer_id), C(ports), C(rpc_address), C(block_time_s), C(da_block_time_s), C(scrape_interval_s),
       C(longest_interval_s) (the longest interval between two blocks) and C(effective) (every setting with its C(value)
-      and C(origin)) are read from the node's files.
+      and C(origin)), and the C(da_start_height) of the genesis, are read from the node's files.
     - C(start_s) is how long the commands that precede the node took at the last start. C(client_ports) lists the ports
       on which the application accepts transactions.
     - C(wrapper) is the script or supervisor that the unit starts instead of the node, if any. In that case, the profile

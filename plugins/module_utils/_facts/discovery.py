@@ -661,11 +661,14 @@ def _settings(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] |
 def _genesis(data: bytes | None) -> dict[str, t.Any] | None:
     if data is None:
         return None
-    facts = {"sha256": hashlib.sha256(data).hexdigest(), "chain_id": None, "proposer_address": None}
     parsed = _json_object(data)
-    facts["chain_id"] = parsed.get("chain_id")
-    facts["proposer_address"] = parsed.get("proposer_address")
-    return facts
+    da_start_height = parsed.get("da_start_height")
+    return {
+        "sha256": hashlib.sha256(data).hexdigest(),
+        "chain_id": parsed.get("chain_id"),
+        "proposer_address": parsed.get("proposer_address"),
+        "da_start_height": da_start_height if isinstance(da_start_height, int) else 0,
+    }
 
 
 def _signer(path: str | None, account: Account) -> dict[str, t.Any] | None:

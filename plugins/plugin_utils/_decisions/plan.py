@@ -356,6 +356,10 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
         rows["Directories"] = f"{CONFIG_DIR}/{profile.get('unit')}/raft, {options.get('raft_dir')}"
         intake_ports = (options.get("choices") or {}).get("intake_ports") or []
         rows["Clients"] = accepted_transactions(profile, source, intake_ports)
+        rows["DA layer"] = (
+            "a cutover or a failover can freeze a member's DA-included height. Blocks are still published, but that "
+            "member stops pruning and finalizing them. status reports it; see docs/operate/data-availability.md"
+        )
     return [[label, value] for label, value in rows.items() if value]
 
 

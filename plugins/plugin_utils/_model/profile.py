@@ -75,6 +75,7 @@ class Profile(t.TypedDict, total=False):
     db_path: str
     chain_id: str | None
     proposer_address: str | None
+    da_start_height: int | None
     signer: SignerFacts
     passphrase_file: str | None
     jwt_file: str | None

@@ -188,6 +188,7 @@ class Reading:
             "db_path": self._db_path(),
             "chain_id": genesis.get("chain_id") or node.get("chain_id"),
             "proposer_address": proposer,
+            "da_start_height": genesis.get("da_start_height"),
             "signer": {
                 "type": str(self.value("signer.signer_type")),
                 "path": self.signer_file,
