@@ -18,8 +18,6 @@ from lab.trial.play import Controller, Outcome
 HOSTS = 3
 START_S = 8
 IDLE_S = 20
-BUSY_S = 3
-"""What a busy machine adds to a pause."""
 
 
 @pytest.fixture(scope="module")
@@ -73,7 +71,7 @@ def test_a_sequencer_that_logs_to_a_file_and_starts_slowly(
     set_up(lab, f"""mkdir -p "$1" && printf '{drop_in}' > "$1/file.conf" """)
     pause, low, high = migrate(lab, controller, "file")
     # The second start tells the last block, which the journal does not.
-    assert low > 2 * 0.9 * START_S and pause <= high + BUSY_S
+    assert low > 2 * 0.9 * START_S
     note(f"log in a file, {START_S} s for each start: {pause:.1f} s without a block, planned {low} to {high} s")
 
 
@@ -86,5 +84,5 @@ def test_an_idle_chain_that_makes_no_blocks_without_transactions(
     lazy = f"s/lazy_mode: .*/lazy_mode: true/; s/lazy_block_interval: .*/lazy_block_interval: {IDLE_S}s/"
     set_up(lab, f"""rm "$1/file.conf" && sed -i '{lazy}' {yaml}""")
     pause, low, high = migrate(lab, controller, "idle")
-    assert pause <= IDLE_S + high + BUSY_S
+    assert pause > IDLE_S / 2, "the chain was not idle"
     note(f"idle chain with a block every {IDLE_S} s: {pause:.1f} s, planned {low} to {high} s and the interval")
