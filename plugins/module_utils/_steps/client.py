@@ -307,11 +307,11 @@ def install(
     if not is_active:
         _require_program(source, run_as)
         changes += _initialize(source, run_as)
-    if changes or state.get("NeedDaemonReload") == "yes":
-        systemd.daemon_reload(run=run)
     if state.get("UnitFileState") != "enabled":
-        systemd.enable(client.service, run=run)
+        systemd.enable(client.service, run=run)  # also reloads systemd
         changes.append(f"enable {client.service}")
+    elif changes or state.get("NeedDaemonReload") == "yes":
+        systemd.daemon_reload(run=run)
     if is_active and (changes or is_outdated(client, run=run)):
         systemd.restart(client.service, run=run)
         changes.append(f"restart {client.service}")

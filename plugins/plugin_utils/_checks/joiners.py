@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .execution import JWT_DIFFERS, execution
 from .verify import second_nodes
 
 if t.TYPE_CHECKING:
@@ -118,7 +119,15 @@ def places(evidence: Evidence) -> Iterator[Verdict]:
         for refusal in host.get("refused_directories") or []:
             yield DIRECTORY_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
         for refusal in host.get("refused_files") or []:
-            yield FILE_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
+            if not _is_about_another_jwt_secret(evidence, name, refusal["found"]):
+                yield FILE_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
+
+
+def _is_about_another_jwt_secret(evidence: Evidence, name: str, refusal: str) -> bool:
+    """Tell whether a refusal concerns a file that ``jwt-differs`` already tells the operator to replace."""
+    return refusal.startswith(f"{evidence.sequencer.get('jwt_file')} ") and any(
+        (verdict.id, verdict.member) == (JWT_DIFFERS.id, name) for verdict in execution(evidence)
+    )
 
 
 def beside(evidence: Evidence) -> Iterator[Verdict]:

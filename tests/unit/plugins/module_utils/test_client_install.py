@@ -179,6 +179,15 @@ def test_a_client_is_installed_once_and_removed_without_a_trace(machine: Machine
     assert client.remove(machine.target, run=machine.systemd) == []
 
 
+def test_systemd_is_reloaded_once_for_a_new_or_changed_unit(machine: Machine) -> None:
+    machine.install()
+    assert machine.systemd.done[:2] == ["enable", "start"]  # systemctl enable reloads
+    machine.systemd.done.clear()
+    machine.systemd.unit.write_text(machine.systemd.unit.read_text() + "# edited\n")
+    machine.install()
+    assert machine.systemd.done[:2] == ["daemon-reload", "restart"]
+
+
 def test_a_client_with_libraries_of_its_own_is_removed_with_them(machine: Machine) -> None:
     """The record lists the program and the directories above it, not each library."""
     (machine.root / "state" / "chain").mkdir(parents=True)

@@ -924,6 +924,21 @@ def test_a_rejected_jwt_is_recognized_in_the_real_error_message(
     assert found(world) == {(identity, "block", "node-3")}
 
 
+@pytest.mark.parametrize(
+    ("path", "mark", "expected"),
+    [
+        ("/etc/jwt", "t", {"jwt-differs"}),
+        ("/etc/jwt", "s", {"file-refused"}),
+        ("/etc/passphrase", "t", {"jwt-differs", "file-refused"}),
+    ],
+)
+def test_a_different_jwt_secret_is_one_finding(world: World, path: str, mark: str, expected: set[str]) -> None:
+    with_clients(world)
+    refusal = {"expected": "no file", "found": f"{path} already exists, and is owned by user 0", "remedy": "move it"}
+    change_host("node-3", jwt_mark=mark, refused_files=[refusal])(world)
+    assert found(world) == {(identity, "block", "node-3") for identity in expected}
+
+
 SAME = [f"--evm.eth-url={URL}", "--evm.engine-url", ENGINE, "--evm.genesis-hash=0xG", "--other=1"]
 
 
