@@ -23,9 +23,9 @@ STANDIN = Path(__file__).resolve().parents[2] / "build" / "standin" / "evnode-st
 
 
 @contextlib.contextmanager
-def da_node(command: str | None, directory: Path) -> Iterator[str]:
-    """The address of a DA node, which runs meanwhile if there is a command for it."""
-    port = free_port() if command is None or "{port}" in command else 7980
+def da_node(command: str | None, directory: Path, ports: int = 1) -> Iterator[str]:
+    """The address of a DA node, which runs meanwhile if there is a command for it. It may use `ports` in a row."""
+    port = free_port(ports) if command is None or "{port}" in command else 7980
     address = f"http://127.0.0.1:{port}"
     if command is None:
         yield address

@@ -113,18 +113,22 @@ def wait_for(
 _handed_out: set[int] = set()
 
 
-def free_port() -> int:
-    """A TCP port on loopback that nothing uses, below the range from which the kernel takes source ports."""
+def _is_free(port: int) -> bool:
+    with socket.socket() as probe:
+        try:
+            probe.bind(("127.0.0.1", port))
+        except OSError:
+            return False
+    return port not in _handed_out
+
+
+def free_port(count: int = 1) -> int:
+    """The first of `count` unused TCP ports on loopback, below the range from which the kernel takes source ports."""
     for port in random.sample(range(20000, 32000), 500):
-        if port in _handed_out:
-            continue
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        _handed_out.add(port)
-        return port
+        ports = range(port, port + count)
+        if all(map(_is_free, ports)):
+            _handed_out.update(ports)
+            return port
     raise ConformanceError("expected a free port between 20000 and 32000 on loopback, found none in 500 tries")
 
 
