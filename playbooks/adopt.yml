@@ -7,3 +7,6 @@
 
 - name: Move the sequencer into a systemd unit
   ansible.builtin.import_playbook: parts/adopt.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

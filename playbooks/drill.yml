@@ -7,3 +7,6 @@
 
 - name: Run a failover drill
   ansible.builtin.import_playbook: parts/drill.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

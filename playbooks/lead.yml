@@ -7,3 +7,6 @@
 
 - name: Transfer leadership
   ansible.builtin.import_playbook: parts/lead.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

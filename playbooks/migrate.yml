@@ -15,3 +15,7 @@
     parts/{{ (['status', 'adopt', 'lead', 'restart', 'rebuild', 'drill', 'rollback', 'remove']
     | select('in', ansible_run_tags | default([])) | list + ['end']) | first }}.yml
   tags: [always]
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml
+  tags: [always]

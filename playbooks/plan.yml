@@ -10,3 +10,6 @@
 
 - name: Show the plan
   ansible.builtin.import_playbook: parts/plan.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

@@ -7,3 +7,6 @@
 
 - name: Run preflight checks
   ansible.builtin.import_playbook: parts/preflight.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

@@ -7,3 +7,6 @@
 
 - name: Rebuild a member's data
   ansible.builtin.import_playbook: parts/rebuild.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

@@ -7,3 +7,6 @@
 
 - name: Remove keys and units from the joiners
   ansible.builtin.import_playbook: parts/remove.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

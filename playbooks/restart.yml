@@ -7,3 +7,6 @@
 
 - name: Roll out changes with a rolling restart
   ansible.builtin.import_playbook: parts/restart.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

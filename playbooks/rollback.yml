@@ -7,3 +7,6 @@
 
 - name: Roll back to the single sequencer
   ansible.builtin.import_playbook: parts/rollback.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

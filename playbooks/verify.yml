@@ -7,3 +7,6 @@
 
 - name: Verify block continuity
   ansible.builtin.import_playbook: parts/verify.yml
+
+- name: Check the health of the chain
+  ansible.builtin.import_playbook: parts/health.yml

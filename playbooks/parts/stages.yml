@@ -277,21 +277,3 @@
         stage_left: >-
           The Raft firewall is incomplete, so hosts outside the cluster may still reach the Raft ports. Fix the error
           above and run the same command again.
-
-- name: Check the protections of each member
-  hosts: evnode_members
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  become: true
-  tags: [finalize]
-  tasks:
-    - name: "Skip: there is no cluster yet"
-      ansible.builtin.meta: end_play
-      when: discovery_chain.state != 'cluster' and (ansible_check_mode or discovery_chain.state == 'single' and raft_bootstrap_outcome is not defined)
-    - name: Report missing protections
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: verification
-        stage_tasks: protections
-        stage_left: The protections of the members could not be checked. Fix the error above, and run the same command again.

@@ -8,3 +8,12 @@
     tasks_from: release.yml
     rolespec_validate: false
   when: lock_taken is defined
+
+- name: Show the health of the chain after a failure
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: health.yml
+    rolespec_validate: false
+  vars:
+    verification_others_continue: true
+  when: verification_closing is not defined and discovery_chain is defined

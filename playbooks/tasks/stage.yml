@@ -17,14 +17,14 @@
         tasks_from: release.yml
         rolespec_validate: false
       when: (discovery_chain | default({})).run is defined
-    - name: Find the host that is producing blocks
+    - name: Show the health of the chain
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.verification
-        tasks_from: producer.yml
+        tasks_from: health.yml
         rolespec_validate: false
-    - name: Report the state of the chain after the failure
+    - name: Report what the failure has left unfinished
       ansible.builtin.fail:
-        msg: "{{ verification_producer.sentence }} {{ stage_left | default(evnode_left_alone) }}"
+        msg: "{{ stage_left | default(evnode_left_alone) }}"
       vars:
         evnode_left_alone: >-
           The run stopped at this stage, which does not affect block production. Fix the error above and run the same

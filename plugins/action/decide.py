@@ -11,6 +11,7 @@ from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import DECISIONS, decide
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.status_file import write_status_file
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.visible import visible_data
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
@@ -20,13 +21,17 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remo
 _SHOWN = {
     *(
         "expected",
+        "failure",
         "failures",
+        "health",
         "lines",
+        "members",
         "peers",
         "producing",
         "reason",
         "sentence",
         "short",
+        "status_table",
         "steps",
         "summary",
         "table",
@@ -54,7 +59,10 @@ class ActionModule(ActionBase):
         result["changed"] = False
         # Messages print the next command as it has to be typed where this run was started.
         values = {
-            "commands": {"migrate": typed_command(), **{tag: typed_command(tag) for tag in ("remove", "restart")}},
+            "commands": {
+                "migrate": typed_command(),
+                **{tag: typed_command(tag) for tag in ("remove", "restart", "status", "verify")},
+            },
             "has_extra_vars": bool(context.CLIARGS.get("extra_vars")),
             **options["values"],
         }
@@ -66,6 +74,11 @@ class ActionModule(ActionBase):
                 result.update(failed=True, msg=inventory.hide(exc.message))
                 return result
         decision.update({key: inventory.hide(decision[key]) for key in _SHOWN & decision.keys()})
+        if path := decision.pop("status_file", ""):
+            try:
+                write_status_file(path, decision["health"])
+            except HaError as exc:
+                decision["failure"] = f"{decision['failure']} {exc.message}".lstrip()
         if decision.get("warning"):
             self._display.warning(f"Deprecated settings: {decision['warning']}")
         if decision.get("lasting"):

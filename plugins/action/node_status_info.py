@@ -6,10 +6,16 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.running_nodes import has_recent_block
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import send
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import quiet, send
+
+_MAX_LAZY_WAIT_S = 120.0
 
 
 class ActionModule(ActionBase):
@@ -17,6 +23,36 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        alone = not Inventory(task_vars).chain
-        result.update(send(self, module_args=self._task.args, task_vars=task_vars, alone=alone))
-        return result
+        arguments, alone = self._task.args, not Inventory(task_vars).chain
+        if not boolean(arguments.get("health", False)):
+            return {**result, **send(self, module_args=arguments, task_vars=task_vars, alone=alone)}
+        # The module's result is censored below, and so would be the reason for a failed connection.
+        self._low_level_execute_command("true", sudoable=False)
+        first = self._read_health({**arguments, "grow_by": 0}, task_vars, alone=alone)
+        status = first.get("status") or {}
+        interval_s = (status.get("profile") or {}).get("longest_interval_s") or 1.0
+        may_produce = status.get("mode") != "follower" and (status.get("unit_active") or status.get("height"))
+        if not may_produce or has_recent_block(status, interval_s):
+            return {**result, **first}
+        # A new leader of a lazy chain produces its first block after a whole interval.
+        lazy_wait_s = min(interval_s, _MAX_LAZY_WAIT_S) if status.get("height") else 0
+        waiting = {"grow_by": 1, "grow_timeout": float(arguments.get("grow_timeout", 60)) + lazy_wait_s}
+        return {**result, **first, **self._read_health({**arguments, **waiting}, task_vars, alone=alone)}
+
+    def _read_health(
+        self, arguments: dict[str, t.Any], task_vars: dict[str, t.Any] | None, *, alone: bool
+    ) -> dict[str, t.Any]:
+        """Run the module, and replace the unit's configuration, which contains secrets, with its masked profile."""
+        overrides = {name: str(value) for name, value in (arguments.get("overrides") or {}).items() if value}
+        with quiet(self):
+            answer = send(self, module_args={**arguments, "overrides": overrides}, task_vars=task_vars, alone=alone)
+        if "status" not in answer:
+            return {"failed": True, "msg": answer.get("msg") or "node_status_info failed without a message"}
+        status = answer["status"]
+        raw = status.pop("raw", None)
+        answer["earlier"].pop("raw", None)
+        try:
+            status["profile"] = Reading(raw, overrides).profile(None) if raw else None
+        except HaError as exc:
+            status["reasons"]["raw"] = exc.message
+        return {key: value for key, value in answer.items() if key not in ("invocation", "_ansible_no_log")}

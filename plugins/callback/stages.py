@@ -47,6 +47,7 @@ if t.TYPE_CHECKING:
 
 
 _NAME = "evnode.sequencer_ha.stages"
+_HEALTH = "Health: "
 # Part of a warning about every host, which calls for no action. It appears where interpreter_python is not auto_silent.
 _PYTHON_SEARCHED = "using the discovered Python interpreter"
 
@@ -111,7 +112,8 @@ class CallbackModule(CallbackBase):
         for message in stage.messages:
             self._print(message, indent=" " * 10)
         for message in stage.failures:
-            self._print(message, C.COLOR_ERROR, indent=" " * 10)
+            if not (message.startswith(_HEALTH) and message in self._stages.health):
+                self._print(message, C.COLOR_ERROR, indent=" " * 10)
 
     def v2_playbook_on_play_start(self, play: t.Any) -> None:
         self._show(self._stages.play(play.get_name().strip(), play.tags))
@@ -143,23 +145,26 @@ class CallbackModule(CallbackBase):
                 self._display.display(f"{outcome.host}, {outcome.task.get_name().split(' : ')[-1]}:\n{diff}")
 
     def v2_playbook_on_stats(self, stats: t.Any) -> None:
-        """Print how the run has ended and, in the last lines, who makes blocks and the next command."""
+        """Print how the run has ended and, in the last lines, the health of the chain."""
         self._show(self._stages.end())
         self._has_ended = True
         summary = str((stats.custom.get("_run") or {}).get("evnode_summary") or "")
         failures = " ".join(text for stage in self._stages.all for text in stage.failures)
         took = _span(self._stages.all[-1].ended - self._stages.began) if self._stages.all else "0 s"
-        if not failures:
+        if failures:
+            self._print(f"FAILED after {took}. Add -v to see every task.", C.COLOR_ERROR)
+        else:
             rehearsal = " Check mode: nothing was changed." if self._changed != "changed" else ""
             self._print(f"Done after {took}.{rehearsal}", C.COLOR_OK)
-            self._print(self._stages.missing_protections, C.COLOR_WARN)
+        if self._stages.health:
+            reasons, _newline, state = self._stages.health.rpartition("\n")
+            self._print(reasons, C.COLOR_WARN)
+            self._print(state, C.COLOR_HIGHLIGHT)
+        elif not failures:
             self._print(summary or self._stages.producing, C.COLOR_HIGHLIGHT)
-            return
-        self._print(f"FAILED after {took}. Add -v to see every task.", C.COLOR_ERROR)
-        self._print(self._stages.missing_protections, C.COLOR_WARN)
-        if self._stages.producing not in failures:
+        elif self._stages.producing not in failures:
             self._print(self._stages.producing, C.COLOR_HIGHLIGHT)
-        if self._stages.tells_of_chain:
+        if failures and self._stages.tells_of_chain and _HEALTH not in self._stages.health:
             self._print(f"To check the chain's status: {typed_command('status')}", C.COLOR_HIGHLIGHT)
 
     def _say_interrupted(self) -> None:

@@ -38,28 +38,23 @@ options:
       - V(restarted) summarizes a rolling restart, including the longest observed gap between blocks.
       - V(raft_ports) determines the source addresses that the Raft firewall of each member has to accept.
       - V(verify) checks that all members continue the same chain.
-      - V(closing) reports the leader, the height and the responding members at the end of a run.
-      - V(producer) determines which host produces blocks after a failure.
-      - V(protections) lists the protections that are not in effect on each member.
       - V(rollback) checks whether a rollback is possible.
       - V(outage) determines which stopped members may start while another host is down.
-      - V(status) builds the status table, with one row per member.
+      - V(health) computes the health of the chain, and builds the status table.
     type: str
     required: true
     choices:
       - back
       - chain
-      - closing
       - cutover
       - drill
+      - health
       - lead
       - margin
       - others
       - outage
       - plan
       - preflight
-      - producer
-      - protections
       - raft_ports
       - rebuild
       - replace
@@ -70,7 +65,6 @@ options:
       - rollback
       - rollback_steps
       - start
-      - status
       - verify
   needs:
     description:

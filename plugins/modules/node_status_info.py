@@ -72,6 +72,23 @@ options:
     type: bool
     default: false
     version_added: 1.1.0
+  health:
+    description:
+      - Whether to also read the configuration of O(unit), which the health of the chain depends on.
+      - O(grow_by) is then ignored. The module waits for one block, and only if the newest one is overdue.
+    type: bool
+    default: false
+    version_added: 1.1.0
+  details:
+    description: With O(health), whether to also read the version of the running binary.
+    type: bool
+    default: false
+    version_added: 1.1.0
+  overrides:
+    description: With O(health), see O(evnode.sequencer_ha.sequencer_info#module:overrides).
+    type: dict
+    default: {}
+    version_added: 1.1.0
   grow_by:
     description:
       - Number of new blocks to wait for before RV(status) is read, counted from the height at the first poll. A node
@@ -143,6 +160,8 @@ status:
       other keys.
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
       C(protection) (V(raft-firewall), V(store-link) or V(dead-connections)), C(reason) and C(remedy).
+    - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If
+      O(details=true), C(version) is the ev-node version, or the start of the binary's checksum if it reports none.
     - C(execution) has C(height) and C(hash) of the execution client's latest block, C(hashes) for the requested
       heights, and C(syncing) (whether the client is syncing from its peers instead of being driven by the node).
   returned: always

@@ -9,10 +9,12 @@ from __future__ import annotations
 import hashlib
 import json
 import time
+import types
 import typing as t
 
 from .._member.history import extend, history_path, read_history
 from .._member.mode import ABSENT, seen
+from .._node import version
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.flags import execution_url
 from .._node.raft_probe import RaftProbeError, ask
@@ -23,12 +25,12 @@ from .._system.process import run as _run
 from .._system.procfs import listening_at
 from .._system.systemd import show
 from .._system.wait import SYSTEM_CLOCK, wait_until
-from . import dead_end, protections, strays
+from . import dead_end, discovery, protections, strays
 from .discovery import start_arguments
 from .wrapper import node_process
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Mapping, Sequence
 
     from .._system.process import Runner
     from .._system.wait import Clock
@@ -65,6 +67,12 @@ class Questions(t.NamedTuple):
     """Whether to ask for the node's part in a cluster."""
     protections: bool = False
     """Whether to look for missing protections, if the host is a cluster member."""
+    health: bool = False
+    """Whether to read the unit's configuration too, as ``raw``. It has secrets, so the action plugin removes it."""
+    details: bool = False
+    """Whether to read what only the status table shows, and what takes too long for the end of every run."""
+    overrides: Mapping[str, str] = types.MappingProxyType({})
+    """Values of ``evnode_overrides``, for ``health``."""
     only_the_node: bool = False
     timeout: float = 2.0
     """Seconds for one answer of the node."""
@@ -107,10 +115,10 @@ def find(questions: Questions, *, run: Runner = _run) -> Questions:
                 not_its_rpc.add(address)
             return False
 
-    rpc_address = first(addresses, answers) or next(
-        (address for address in addresses if address not in not_its_rpc), ""
-    )
-    return questions._replace(rpc_address=rpc_address, raft_address=first(external, _is_member))
+    rpc_address, raft_address = first(addresses, answers), first(external, _is_member)
+    # A member opens its Raft port at once, and its RPC port only when it knows a leader.
+    rpc_address = rpc_address or next((each for each in addresses if each not in {*not_its_rpc, raft_address}), "")
+    return questions._replace(rpc_address=rpc_address, raft_address=raft_address)
 
 
 def _is_member(address: str) -> bool:
@@ -132,9 +140,9 @@ def collect(
     status["reasons"] = reasons
     silent: list[HaError] = []
     if not questions.rpc_address:
-        silent.append(
-            RpcError("refused", f"{questions.unit}.service listens nowhere: the node is down or has no role yet")
-        )
+        no_port = f"{questions.unit}.service listens nowhere: the node is down or has no role yet"
+        no_leader = "the node is waiting for a leader, and opens its RPC port only then"
+        silent.append(RpcError("refused", no_leader if questions.raft_address else no_port))
     total = _NODE_S + _BLOCK_S * (len(questions.heights) + questions.newest)
     node = NodeClient(questions.rpc_address or "127.0.0.1:0", timeout=questions.timeout, total=total)
 
@@ -156,6 +164,8 @@ def collect(
     part("namespaces", lambda: {"namespaces": node.namespaces()})
     if questions.ask_raft:
         part("raft leader node_id", lambda: _role(node))
+    if questions.health and not questions.only_the_node:
+        part("ready", lambda: {"ready": node.ready()[0]})
     tip = status["height"] or 0
     heights = sorted(
         {*questions.heights, *range(max(1, tip - questions.newest + 1), tip + 1 if questions.newest else 0)}
@@ -178,6 +188,11 @@ def collect(
         part("strays", lambda: {"strays": strays.find(str(questions.unit), run=run or _run)})
         if questions.protections and status["mode"] == "raft":
             part("missing_protections", lambda: _protections(str(questions.unit), run or _run))
+        if questions.health:
+            part("raw", lambda: {"raw": discovery.read(str(questions.unit), CONFIG_DIR, questions.overrides)})
+        # Only a binary that has answered as a node is run.
+        if questions.details and status.get("raw") and (status["height"] is not None or questions.raft_address):
+            part("version", lambda: {"version": _version(status["raw"])})
     if not questions.only_the_node:
         part("execution", lambda: {"execution": _execution(questions, heights, total, run or _run)})
     if questions.raft_address is not None:
@@ -293,6 +308,17 @@ def _unit(unit: str, run: Runner) -> dict[str, t.Any]:
     return {"mode": mode, "unit_active": facts.get("ActiveState") == "active", "unit_since_s": since}
 
 
+def _version(raw: Mapping[str, t.Any]) -> str | None:
+    """Return the version of the running binary, or the start of its checksum; None if its file has been replaced."""
+    process, account, checksum = raw["process"], raw["account"], raw["files"]["binary_sha256"]
+    if not process or not checksum or checksum != raw["files"]["running_sha256"]:
+        return None
+    # If the node runs as another account, that one may have replaced the binary, so the unit's must not run it.
+    may_run = process["uid"] == account["uid"]
+    stamped = version.read(raw["binary"], account["user"], discovery.rights_of(account)) if may_run else None
+    return stamped or f"sha256:{checksum[:8]}"
+
+
 def _protections(unit: str, run: Runner) -> dict[str, t.Any]:
     return {"missing_protections": protections.find_missing(unit, run=run)}
 
@@ -322,5 +348,5 @@ def _execution(questions: Questions, heights: Sequence[int], total: float, run: 
 _FIELDS = (
     "height", "chain_id", "next_proposer", "head_hash", "headers", "namespaces", "leader", "node_id", "raft",
     "p2p_head", "peer_id", "p2p_address", "mode", "unit_active", "unit_since_s", "strays", "execution", "raft_index",
-    "history", "missing_protections",
+    "history", "missing_protections", "version", "ready",
 )  # fmt: skip

@@ -32,6 +32,9 @@ def main() -> None:
             "ask_raft": {"type": "bool", "default": True},
             "protections": {"type": "bool", "default": False},
             "block_source": {"type": "bool", "default": False},
+            "health": {"type": "bool", "default": False},
+            "details": {"type": "bool", "default": False},
+            "overrides": {"type": "dict", "default": {}},
             "endpoints": {"type": "list", "elements": "dict", "default": []},
             "grow_by": {"type": "int", "default": 0},
             "grow_timeout": {"type": "float", "default": 60.0},
@@ -43,7 +46,7 @@ def main() -> None:
     try:
         receipt = json.loads((unit and read_bytes(os.path.join(STATE_DIR, unit, RECEIPT))) or b"{}")
         last = receipt.get("n")
-        handover_heights = [last, last + 1] if last and newest else []
+        handover_heights = [last, last + 1] if last and newest and not module.params["health"] else []
         connection = {name: module.params[name] for name in ("rpc_address", "raft_address", "execution_rpc", "timeout")}
         questions = Questions(
             unit=unit,
@@ -52,6 +55,9 @@ def main() -> None:
             compare=module.params["compare"],
             ask_raft=module.params["ask_raft"],
             protections=module.params["protections"],
+            health=module.params["health"],
+            details=module.params["details"],
+            overrides=module.params["overrides"],
             **connection,
         )
         silent = hanging(module.params["endpoints"])

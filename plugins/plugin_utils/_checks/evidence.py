@@ -53,6 +53,7 @@ class Options(t.TypedDict, total=False):
     state: str
     outdated: str
     joining: Sequence[str]
+    profiles: Mapping[str, Profile]
     overrides: Mapping[str, object]
     settings: Mapping[str, str] | None
     numbers: Mapping[str, float]

@@ -33,6 +33,7 @@ if t.TYPE_CHECKING:
 __all__ = ["Evidence", "judge"]
 
 _CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
+    producer.second_sequencers,
     inventory.inventory,
     inventory.settings,
     overrides.overrides,
@@ -87,6 +88,7 @@ _CONSEQUENCES = {
     "python-too-old": {"seed-source"},
     "raft-dir-not-empty": {"directory-refused"},
     "raft-port-range": {"network-unread", "no-route", "port-filtered"},
+    "second-sequencer": {"home-in-use", "unit-name-taken"},
     "signer-missing": {"signer-locked"},
     "signer-not-proposer": {"signer-locked"},
     "slow-disk": {"distant-quorum"},

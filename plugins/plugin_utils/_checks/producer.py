@@ -21,6 +21,7 @@ from .evidence import value
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from .._model.profile import Profile
     from .._model.strays import Beside, Stray
     from .evidence import Evidence
 
@@ -122,6 +123,27 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
         yield issue(name, _EXPECTED, f"{unit_state}. No node is running on this host", remedy)
 
 
+SECOND_SEQUENCER = rule("second-sequencer", BLOCK)("""
+    Another host runs a sequencer of this chain, for example because it was cloned from the sequencer's disk. Both sign
+    different blocks at the same heights. Evidence: the state, settings and genesis of the unit on every host.
+    Message: SPLIT BRAIN: this host also runs {found}.
+    Remedy: check that your clients and full nodes do not follow this host. Stop and disable its unit immediately. Then
+    remove the unit, and move the node's home directory away, because its blocks are not part of the chain""")
+
+
+def second_sequencers(evidence: Evidence) -> Iterator[Verdict]:
+    """Check that no joiner produces blocks while the host in evnode_sequencer runs its node."""
+    chain_id = evidence.sequencer.get("chain_id")
+    if evidence.sequencer.get("active_state") != "active" or evidence.options.get("outdated") or not chain_id:
+        return
+    for name, profile in (evidence.options.get("profiles") or {}).items():
+        is_alone = profile.get("mode") in ("single", "unmanaged") and profile.get("active_state") == "active"
+        if name not in evidence.sequencers and is_alone and is_aggregator(profile) and profile["chain_id"] == chain_id:
+            yield SECOND_SEQUENCER(
+                name, "one sequencer", f"a single sequencer of {chain_id}, in {profile['unit']}.service"
+            )
+
+
 NODE_KEY_REPLACED = rule("node-key-replaced", BLOCK)("""
     New members connect to the sequencer using the peer id of its key file, but the running node has a different peer
     id. Evidence: the node's RPC response and `config/node_key.json`.
@@ -156,6 +178,13 @@ def places(evidence: Evidence) -> Iterator[Verdict]:
     if (host.get("listening") or {}).get(port) is False and "/udp/" not in str(value(profile, "p2p.listen_address")):
         not_listening = f"Nothing listens on port {port}, the sequencer's configured P2P port"
         yield P2P_ELSEWHERE(name, "a node on the P2P port of its settings", not_listening)
+
+
+def is_aggregator(profile: Profile) -> bool | None:
+    """Return whether a unit is configured to produce blocks, None if its settings are unknown."""
+    if str(value(profile, "node.aggregator")).lower() in ("1", "t", "true"):
+        return True
+    return False if profile.get("settings_known") else None
 
 
 def makers_of_blocks(host: Beside) -> list[Stray]:

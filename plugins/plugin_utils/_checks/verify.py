@@ -13,7 +13,7 @@ from itertools import pairwise
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import bare_hex
 
-from .._model.running_nodes import MAX_LAG, block_times
+from .._model.running_nodes import MAX_LAG, block_age_s, block_times
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule, worst_first
 from .._node_config.unfit import NAMESPACE_DIFFERS
 
@@ -97,39 +97,11 @@ def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -
         before = (earlier.get(member) or {}).get("height")
         if _silent(status) or not status.get("leader") or before is None or int(status["height"]) > int(before):
             continue
-        age_s = _age_s(status)
+        age_s = block_age_s(status)
         if age_s is not None and age_s > 2 * interval_s:
             newest_block = f"the latest block, {status['height']}, is {age_s:.0f} s old"
             verdicts.append(NO_BLOCK(member, "new blocks of the leader", newest_block))
     return verdicts
-
-
-def producer(statuses: Mapping[str, Status], earlier: Mapping[str, Status], sequencer: str, interval_s: float) -> str:
-    """Return a sentence for a failed run: which member makes blocks, or the state of the one that should.
-
-    ``interval_s``: the longest normal time between two blocks.
-    """
-    answering = {member: status for member, status in statuses.items() if not _silent(status)}
-    # A single sequencer beside a cluster that leads is a second writer, not the producer.
-    producers = [member for member, status in answering.items() if status.get("leader")]
-    if not producers and (answering.get(sequencer) or {}).get("mode") in ("single", "unmanaged"):
-        producers = [sequencer]
-    for member in producers:
-        status = answering[member]
-        height, age_s = int(status["height"]), _age_s(status)
-        is_fresh = age_s is not None and age_s <= 2 * interval_s
-        if height > int((earlier.get(member) or {}).get("height") or height) or is_fresh:
-            role = " as the cluster leader" if status.get("leader") else ""
-            return f"{member} is producing blocks{role} (height {height})."
-        age = f", which is {age_s:.0f} s old" if age_s is not None else ""
-        return (
-            f"{member} should be producing blocks, but no new block was seen. Its latest block is {height}{age}. "
-            "Check the node's journal."
-        )
-    reason = _silent(statuses.get(sequencer)) or "it is only a follower"
-    return (
-        f"No member was seen producing blocks ({sequencer}: {reason}). Run --tags status, and check the node's journal."
-    )
 
 
 MEMBER_SILENT = rule("member-silent", BLOCK)("""
@@ -599,12 +571,6 @@ def _silent(status: Status | None) -> str | None:
     if status.get("height") is None:
         return str((status.get("reasons") or {}).get("height") or "the node did not report its height")
     return None
-
-
-def _age_s(status: Status) -> float | None:
-    """Return the age of a member's newest block when it was read, None if the block's time is unknown."""
-    time_ns = (_header(status, int(status["height"])) or {}).get("time_ns")
-    return None if time_ns is None else float(status["read_at"] - time_ns / 1e9)
 
 
 def _header(status: Status, height: int) -> Header | None:

@@ -15,14 +15,13 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from .._checks.client import clients
 from .._checks.preflight import Evidence, judge
 from .._checks.verify import Chain, producing, standstill, verify
-from .._checks.verify import producer as _producer
 from .._model import members as _members
 from .._model.running_nodes import MAX_LAG, block_times
 from .._model.verdicts import is_blocked, table, worst_first
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import timings
 from .._settings import request as _request
-from .._settings.inventory import cluster_suffix, host_receipts, reason_of, unreadable
+from .._settings.inventory import cluster_suffix, host_receipts, unreadable
 from .._settings.rules import RULES
 from .._settings.specs import specs
 from . import chain as _chain
@@ -33,7 +32,7 @@ from . import raft_ports as _raft_ports
 from . import rolling_restart as _rolling_restart
 from . import running as _running
 from . import status_table as _status_table
-from .protections import protections
+from .closing import closing
 from .rebuild import rebuild
 from .rehearsal import rollback_steps
 from .revival import Report, revival
@@ -44,13 +43,10 @@ if t.TYPE_CHECKING:
     from .._model.chain import StatusRow
     from .._model.host_facts import PortAnswer, RoundTrips
     from .._model.results import (
-        Asked,
-        Closing,
         HandoverEnd,
         PauseFacts,
         Planned,
         Preflight,
-        Producer,
         Revived,
         Statistics,
         Verified,
@@ -95,6 +91,7 @@ def preflight(inventory: Inventory) -> Preflight:
                 "state": chain["state"],
                 "outdated": chain["outdated"],
                 "joining": chain["joining"],
+                "profiles": inventory.profiles,
                 "overrides": inventory.setting("evnode_config_overrides"),
                 "settings": (inventory.registered("host", inventory.sequencer) or {}).get("settings"),
                 "numbers": {name: inventory.setting(name) for name, rules in RULES.items() if rules.limits},
@@ -283,7 +280,8 @@ def back(inventory: Inventory) -> HandoverEnd:
         ended["producing"] = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['short']}"
         # A change of members rolls back too, but then builds a new cluster.
         if inventory.chain.get("state") != "regroup":
-            summary = f"{ended['producing']} {_leftover_keys_note(inventory)}".rstrip()
+            ended["note"] = f"{ended['short']} {_leftover_keys_note(inventory)}".rstrip()
+            summary = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['note']}"
             ended["stats"] = {**ended["stats"], "evnode_summary": summary}
         receipts = inventory.receipts("handover")
         statuses: dict[str, Status] = {
@@ -362,34 +360,12 @@ def verified(inventory: Inventory) -> Verified:
     }
 
 
-def closing(inventory: Inventory) -> Closing:
-    """Return the leader, the height and the ``members`` as they are at the end of the run."""
-    statuses = inventory.statuses("status")
-    earlier = inventory.statuses("status", earlier=True)
-    members = _status_table.members(statuses)
-    responding = [row for row in members if row["height"] is not None]
-    # This also accepts a recent block, so that the run need not wait for the next one of an idle lazy chain.
-    leader = _producer(statuses, earlier, inventory.sequencer, _longest_interval_s(inventory))
-    sentence = f"{leader} {len(responding)} of {len(members)} members respond."
-    return {"producing": sentence, "members": members, "stats": _cluster_stats(inventory, members, sentence)}
-
-
 def _cluster_stats(inventory: Inventory, members: Sequence[StatusRow], sentence: str) -> Statistics:
     downtime = (inventory.values.get("cutover") or {}).get("short")
     return {
         "evnode_leader": next((row["member"] for row in members if row["role"] == "leader"), None),
         "evnode_summary": f"{sentence} {downtime}" if downtime else sentence,
     }
-
-
-def producer(inventory: Inventory) -> Producer:
-    """Return who makes blocks after a failure, as a ``sentence``."""
-    statuses = inventory.statuses("status")
-    earlier = inventory.statuses("status", earlier=True)
-    sentence = _producer(statuses, earlier, inventory.sequencer, _longest_interval_s(inventory))
-    if inventory.registered("status", inventory.sequencer) is None and not any(statuses.values()):
-        sentence = ""  # Ansible asks the members that have not failed a moment later
-    return {"sentence": sentence, "producing": sentence}
 
 
 def _longest_interval_s(inventory: Inventory) -> float:
@@ -471,29 +447,6 @@ def outage(inventory: Inventory) -> Revived:
     return {"start": list(decision.start), "sentence": " ".join(sentences)}
 
 
-def status(inventory: Inventory) -> Asked:
-    """Return role and height of all ``members``, the same as ``lines``, and the cause of a ``standstill``."""
-    statuses: dict[str, Status] = {
-        name: (result or {}).get("status") or _without_answer(result)
-        for name, result in inventory.results("status").items()
-        # With --limit the others were not asked.
-        if result or not inventory.variable("ansible_limit")
-    }
-    members, peers = _status_table.members(statuses), _status_table.full_node_peers(statuses, inventory.addresses)
-    lines = _status_table.table(members) + ([f"p2p.peers for other full nodes of the chain: {peers}"] if peers else [])
-    standstill_reason = _status_table.standstill(statuses, inventory.values["commands"]["migrate"])
-    return {
-        "members": members,
-        "lines": lines,
-        "standstill": "" if inventory.variable("ansible_limit") else standstill_reason,
-        "producing": _status_table.producing(members),
-    }
-
-
-def _without_answer(result: Registered | None) -> Status:
-    return {"reasons": {"height": reason_of(result) or "no answer"}}
-
-
 def client_unit(inventory: Inventory) -> str:
     """Return the unit of the execution clients if their data are copied, else an empty string."""
     copied = inventory.chain["seed"] == "copy" and inventory.chain["sequencer"].get("execution")
@@ -548,17 +501,15 @@ def _last_block(inventory: Inventory, status: str) -> LastBlock:
 DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "back": back,
     "chain": _chain.describe,
-    "closing": closing,
     "cutover": cutover,
     "drill": _running.drill,
+    "health": closing,
     "lead": _running.lead,
     "margin": _running.margin,
     "others": _running.others,
     "outage": outage,
     "plan": plan,
     "preflight": preflight,
-    "producer": producer,
-    "protections": protections,
     "raft_ports": _raft_ports.raft_ports,
     "rebuild": rebuild,
     "replace": _running.replace,
@@ -569,7 +520,6 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "restarted": _rolling_restart.restart_report,
     "rollback_steps": lambda inventory: {"steps": rollback_steps(inventory)},
     "start": start,
-    "status": status,
     "verify": verified,
 }
 

@@ -8,8 +8,13 @@ from __future__ import annotations
 
 import typing as t
 
+from .._model.health import DEGRADED, Reason, reason
+
 if t.TYPE_CHECKING:
-    from .._model.results import MissingProtection, Protections
+    from collections.abc import Iterator, Mapping
+
+    from .._model.results import MissingProtection
+    from .._model.status import Status
     from .._settings.inventory import Inventory
 
 # By id: the name for the operator, and what can happen without it.
@@ -24,16 +29,9 @@ _PROTECTIONS = {
 _OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_close_raft_ports: false"
 
 
-def protections(inventory: Inventory) -> Protections:
-    """Return the ``missing_protections`` of all members that could be read, and the same as ``lines``."""
-    wants_firewall, statuses = inventory.setting("evnode_close_raft_ports"), inventory.statuses("status")
-    unchecked = [
-        f"WARNING: the protections of {name} could not be checked: {' '.join(reason.split())} (it is unknown whether "
-        "its Raft firewall and store link are in place; to check again, run --tags status)"
-        for name, status in statuses.items()
-        if (reason := (status.get("reasons") or {}).get("missing_protections"))
-    ]
-    missing: list[MissingProtection] = [
+def missing_protections(inventory: Inventory, statuses: Mapping[str, Status]) -> list[MissingProtection]:
+    wants_firewall = inventory.setting("evnode_close_raft_ports")
+    return [
         {
             "member": name,
             "protection": entry["protection"],
@@ -45,13 +43,15 @@ def protections(inventory: Inventory) -> Protections:
         for entry in status.get("missing_protections") or []
         if wants_firewall or entry["protection"] != "raft-firewall"
     ]
-    return {
-        "missing_protections": missing,
-        "lines": [*map(_describe, missing), *unchecked],
-        "stats": {"evnode_missing_protections": missing},
-    }
 
 
-def _describe(entry: MissingProtection) -> str:
-    name = _PROTECTIONS[entry["protection"]][0]
-    return f"WARNING: {entry['member']} has no {name}: {entry['reason']}. {entry['risk']} To fix it, {entry['remedy']}."
+def protection_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    for entry in missing_protections(inventory, statuses):
+        member, label = entry["member"], _PROTECTIONS[entry["protection"]][0]
+        message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
+        yield reason(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
+    for name, status in statuses.items():
+        if why := (status.get("reasons") or {}).get("missing_protections"):
+            message = f"Its Raft firewall and store link could not be checked: {why}."
+            remedy = f"To check again, run {inventory.values['commands']['status']}"
+            yield reason("protections-unknown", DEGRADED, name, message, remedy)

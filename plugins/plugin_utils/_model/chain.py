@@ -46,10 +46,13 @@ class StatusRow(t.TypedDict):
     role: str | None
     height: int | None
     behind: int | None
+    block_age_s: float | None
     raft_index: int | None
     client: int | None
     unit: str | None
     since: str | None
+    version: str | None
+    restart_pending: bool
     trouble: t.Sequence[str]
 
 

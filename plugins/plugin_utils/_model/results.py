@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from .chain import ChainFacts, StatusRow
+from .health import Health
 from .host_facts import RoundTrips
 from .status import ProtectionProblem, Receipt
 
@@ -64,6 +65,7 @@ class HandoverEnd(t.TypedDict, total=False):
     sentence: str
     summary: str
     short: str
+    note: str
     pause_s: float | None
     receipt: Receipt
     producing: str
@@ -82,23 +84,6 @@ class Verified(Judged, total=False):
     stats: Statistics
 
 
-class Closing(t.TypedDict):
-    """The state of the cluster at the end of a run."""
-
-    producing: str
-    members: t.Sequence[StatusRow]
-    stats: Statistics
-
-
-class Asked(t.TypedDict):
-    """The status of all members. ``standstill``: why no member can be seen to make blocks."""
-
-    members: t.Sequence[StatusRow]
-    lines: t.Sequence[str]
-    standstill: str
-    producing: str
-
-
 class MissingProtection(ProtectionProblem):
     """A protection that a member lacks. ``risk``: what can happen without it."""
 
@@ -106,15 +91,22 @@ class MissingProtection(ProtectionProblem):
     risk: str
 
 
-class Protections(t.TypedDict, total=False):
-    missing_protections: t.Sequence[MissingProtection]
+class Closing(t.TypedDict, total=False):
+    """The health of the chain at the end of a run. ``lines`` are printed last, and ``failure`` is empty for success.
+
+    ``resumed``: whether this run has ended an outage. Only ``status`` has ``status_table`` and ``status_file``.
+    """
+
+    health: Health
+    resumed: bool
     lines: t.Sequence[str]
-    stats: Statistics
-
-
-class Producer(t.TypedDict):
-    sentence: str
+    failure: str
     producing: str
+    members: t.Sequence[StatusRow]
+    missing_protections: t.Sequence[MissingProtection]
+    status_table: t.Sequence[str]
+    status_file: str
+    stats: Statistics
 
 
 class WayBack(t.TypedDict):
@@ -172,7 +164,5 @@ class Decisions(t.TypedDict, total=False):
     cutover: HandoverEnd
     back: HandoverEnd
     verify: Verified
-    closing: Closing
-    status: Asked
-    protections: Protections
+    health: Closing
     drill: Drilled

@@ -17,6 +17,18 @@ MAX_LAG = 5
 """How many blocks a node or its execution client may be behind and still counts as level."""
 
 
+def block_age_s(status: Status) -> float | None:
+    """Return the age of a node's newest block when it was read, None if the block's time is unknown."""
+    time_ns = ((status.get("headers") or {}).get(str(status.get("height"))) or {}).get("time_ns")
+    return None if time_ns is None else float(status["read_at"] - time_ns / 1e9)
+
+
+def has_recent_block(status: Status, interval_s: float) -> bool:
+    """Return whether a node's newest block is recent enough for a chain with at most ``interval_s`` between blocks."""
+    age_s = block_age_s(status)
+    return age_s is not None and age_s <= 2 * interval_s
+
+
 def block_times(statuses: Mapping[str, Status]) -> dict[str, int]:
     """Return the times of the blocks that were read, by height, in nanoseconds since 1970."""
     headers = {

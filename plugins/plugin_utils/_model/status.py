@@ -10,6 +10,9 @@ import typing as t
 
 from .strays import Beside
 
+if t.TYPE_CHECKING:
+    from .profile import Profile
+
 
 class Header(t.TypedDict, total=False):
     """A block of the chain. ``hash`` is missing while there is no block on top of it."""
@@ -78,6 +81,9 @@ class Status(Beside, total=False):
     unit_since_s: float
     execution: ClientStatus
     history: History
+    version: str
+    ready: bool
+    profile: Profile
     missing_protections: t.Sequence[ProtectionProblem]
     reasons: t.Mapping[str, str]
     unreachable: bool

@@ -14,6 +14,7 @@ from jinja2 import Environment, FileSystemLoader
 
 from .._decisions.outcome import split_downtime
 from .._model.chain import StatusRow
+from .._model.health import DOWN
 from .._model.verdicts import sentence
 from .visible import visible_data
 
@@ -21,7 +22,8 @@ if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from .._model.chain import ChainFacts
-    from .._model.results import Decisions, Fault, HandoverEnd, MissingProtection
+    from .._model.health import Health
+    from .._model.results import Closing, Decisions, Fault, HandoverEnd, MissingProtection
     from .stages import Stages
 
 # The keys of ``parts`` in the JSON report, by their names in the receipt. Scripts read them, so they are not reworded.
@@ -75,6 +77,7 @@ class Report(t.TypedDict):
     ended: str
     seconds: float
     headline: str
+    health: Health | None
     producing: str
     commands: Mapping[str, str]
     program: Mapping[str, str | None]
@@ -146,15 +149,16 @@ def report(
     tables = [str(judged["table"]) for judged in (preflight, verified) if judged.get("table")]
     failures = [text for stage in stages.all for text in stage.failures if text not in tables]
     has_failed = any(stage.failed for stage in stages.all)
-    asked = (decisions.get("closing"), decisions.get("verify"), decisions.get("status"), decisions.get("back"))
-    asked_last = next((result.get("members") for result in asked if result), None) or []
+    closing = decisions.get("health") or {}
+    asked_last = closing.get("members") or verified.get("members") or (decisions.get("back") or {}).get("members") or []
     has_changed = any(stage.changed for stage in stages.all)
     data: Report = {
         "run": chain["run"],
         "chain": chain["sequencer"].get("chain_id"),
         "ended": ended,
         "seconds": round(stages.all[-1].ended - stages.began, 1),
-        "headline": _headline(handovers, failed=has_failed, changed=has_changed, check_mode=check_mode),
+        "headline": _headline(handovers, closing, failed=has_failed, changed=has_changed, check_mode=check_mode),
+        "health": closing.get("health"),
         "producing": stages.producing,
         "commands": (commands or Commands())._asdict(),
         "program": {
@@ -163,7 +167,7 @@ def report(
         },
         "well": not has_failed,
         "failures": failures,
-        "missing_protections": (decisions.get("protections") or {}).get("missing_protections") or [],
+        "missing_protections": closing.get("missing_protections") or [],
         "handovers": handovers,
         "members": _members(chain, asked_last),
         "asked_last": bool(asked_last),
@@ -208,10 +212,17 @@ def _handover(way: str, ended: HandoverEnd) -> HandoverReport:
     }
 
 
-def _headline(handovers: Sequence[HandoverReport], *, failed: bool, changed: bool, check_mode: bool) -> str:
+def _headline(
+    handovers: Sequence[HandoverReport], closing: Closing, *, failed: bool, changed: bool, check_mode: bool
+) -> str:
     producers = [handover["to"] for handover in handovers if handover["verdict"] == "healthy"]
+    incomplete = ", but the run did not complete" if failed else ""
+    if "health" in closing and closing["health"]["state"] == DOWN:
+        return "The chain is down"
     if producers:
-        return f"The chain runs as a {producers[-1]}" + (", but the run did not complete" if failed else "")
+        return f"The chain runs as a {producers[-1]}{incomplete}"
+    if closing.get("resumed"):
+        return f"Block production has resumed{incomplete}"
     if failed:
         return "The run failed"
     if check_mode:

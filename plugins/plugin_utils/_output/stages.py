@@ -94,8 +94,8 @@ class Stages:
         self.all: list[Stage] = []
         self.producing = ""
         """Who makes blocks, as the run has found out last."""
-        self.missing_protections = ""
-        """A line for each protection that a member lacks. The closing summary shows them, and no stage does."""
+        self.health = ""
+        """The health of the chain and its reasons. The last lines of the run show them, and no stage does."""
         self.tells_of_chain = False
         """Whether the run is one of this collection, and has read a chain."""
 
@@ -123,12 +123,12 @@ class Stages:
         if result.task.action == "evnode.sequencer_ha.decide" and result.data.get("about") != "request":
             self.tells_of_chain = True
             self.producing = str(result.data.get("producing") or self.producing)
-            if result.data.get("about") == "protections":
-                self.missing_protections = "\n".join(result.data.get("lines") or [])
+            if result.data.get("about") == "health":
+                self.health = "\n".join(result.data.get("lines") or [])
         if result.data.get("changed") and result.host not in stage.changed:
             stage.changed.append(result.host)
         shown = result.data.get("_ansible_verbose_always") and result.data.get("msg")
-        if shown and result.message not in (*stage.messages, readable(self.missing_protections)):
+        if shown and result.message not in (*stage.messages, readable(self.health)):
             stage.messages.append(result.message)
 
     def unreachable(self, raw: RawResult) -> None:

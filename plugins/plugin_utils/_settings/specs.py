@@ -51,7 +51,12 @@ _WITHOUT_EFFECT = {
     "directory",
 }
 """Settings of earlier releases whose purpose is gone, with what to do instead."""
-PASSED_ON = frozenset({"evnode_last_block", "evnode_pause_s", "evnode_summary"})
+PASSED_ON = frozenset(
+    {
+        "evnode_fault_tolerance", "evnode_health", "evnode_health_reasons", "evnode_health_summary",
+        "evnode_last_block", "evnode_missing_protections", "evnode_pause_s", "evnode_summary",
+    }
+)  # fmt: skip
 """Variables that an earlier job of an AWX workflow sets; see ``Statistics`` in ``_model/results.py``."""
 _ONLY_HERE = ("evnode_application_flags", "evnode_extra_peers")
 _UNITS = ("evnode_service", "evnode_execution_service")

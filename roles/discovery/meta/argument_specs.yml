@@ -128,6 +128,15 @@ argument_specs:
           V(0) disables both.
         type: int
         default: 0
+      evnode_fail_on_degraded:
+        description: Whether C(status) fails if the chain is degraded. It always fails if the chain is down.
+        type: bool
+        default: false
+      evnode_status_file:
+        description: With C(status), a file on the controller to which the health of the chain is written as JSON. A
+          relative path starts at the working directory.
+        type: str
+        default: ""
       evnode_drill_budget:
         description: Maximum downtime in seconds with which a failover drill passes.
         type: float

@@ -34,6 +34,8 @@ evnode_take_over: false # take over the run lock from a controller that is gone 
 
 # --- Load balancers and monitoring ------------------------------------------------------------------------------------
 evnode_watch_port: 0 # port for /leader (load balancer) and /metrics (Prometheus), such as 9310; 0 disables both
+evnode_fail_on_degraded: false # with status: fail if the chain is degraded, and not only if it is down
+evnode_status_file: "" # with status: write the health as JSON to this file on the controller
 evnode_drill_budget: 10 # maximum downtime in a failover drill
 
 # --- Restarting the members --------------------------------------------------------------------------------------------

@@ -17,6 +17,14 @@
   run_once: true
   register: preflight_judged
 
+# This run may have started members, and ends here.
+- name: Show the health of the cluster
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: health.yml
+    rolespec_validate: false
+  when: preflight_judged.blocked and (discovery_chain.outage or discovery_chain.state not in ['single', 'unknown'])
+
 - name: Stop if a preflight check failed
   ansible.builtin.assert:
     that:

@@ -30,7 +30,7 @@ def test_a_failed_stage_asks_who_makes_blocks(tmp_path: Path) -> None:
     stage = {"file": str(CHECKOUT / "playbooks" / "tasks" / "stage.yml")}
     tasks = [{"include_tasks": stage, "vars": {"stage_role": "there_is_none", "discovery_chain": chain}}]
     said = play(tmp_path, tasks, {"node-1": {"evnode_service": "no-such-unit"}}, code=2)
-    assert "No member was seen producing blocks (node-1: " in said
+    assert "Health: down. Block production has stopped." in said
 
 
 def test_a_run_on_some_members_is_refused_by_its_limit(tmp_path: Path) -> None:

@@ -714,59 +714,6 @@ def test_a_run_that_left_a_cluster_first_names_both_pauses() -> None:
     assert decision["short"] == decision["ansible_stats"]["data"]["evnode_summary"] == both
 
 
-def now(height: int | None, before: int | None, age_s: float, **more: t.Any) -> dict[str, t.Any]:
-    """What a member says after a failure, and said some seconds earlier."""
-    headers = {str(height): {"time_ns": int((100 - age_s) * 1e9)}} if height else {}
-    told = {"height": height, "headers": headers, "read_at": 100.0, "reasons": {"height": "no answer"}, **more}
-    return {"verification_now": {"status": told, "earlier": {"height": before}}}
-
-
-@pytest.mark.parametrize(
-    ("first", "sentence"),
-    [
-        (now(7, 6, 0.5, mode="unmanaged"), "node-1 is producing blocks (height 7)."),
-        (now(7, 7, 1.5, mode="single"), "node-1 is producing blocks (height 7)."),
-        (
-            now(7, 7, 9, mode="single"),
-            "node-1 should be producing blocks, but no new block was seen. Its latest block is 7, which is 9 s old",
-        ),
-        (now(None, None, 0, mode="single"), "No member was seen producing blocks (node-1: no answer)."),
-        (now(7, 6, 0.5, mode="raft"), "node-2 is producing blocks as the cluster leader (height 7)."),
-        (
-            {"verification_now": {"unreachable": True, "msg": "no route"}},
-            "node-2 is producing blocks as the cluster leader",
-        ),
-    ],
-    ids=["grows", "fresh", "stalled", "frozen", "cluster", "away"],
-)
-def test_after_a_failure_the_members_say_who_makes_blocks(first: dict[str, t.Any], sentence: str) -> None:
-    hosts = selves(node_1=PROFILE, node_2={}, node_3={})
-    chain = chain_of(hosts)
-    leads = "cluster" in sentence or "leader" in sentence
-    hosts["node-1"].update(first)
-    hosts["node-2"].update(now(7, 6, 0.5, mode="raft" if leads else "follower", leader=leads))
-    assert decided("producer", hosts, **chain)["sentence"].startswith(sentence)
-
-
-def test_nothing_is_said_of_the_chain_before_any_member_was_asked() -> None:
-    hosts = selves(node_1=PROFILE, node_2={}, node_3={})
-    chain = chain_of(hosts)
-    hosts["node-3"]["verification_now"] = {}
-    assert decided("producer", hosts, **chain)["sentence"] == ""
-    hosts["node-2"].update(now(7, 6, 0.5, mode="raft", leader=True))
-    assert decided("producer", hosts, **chain)["sentence"].startswith("node-2 is producing blocks")
-
-
-def test_a_single_sequencer_beside_a_leader_is_not_named_as_the_producer() -> None:
-    hosts = selves(node_1=PROFILE, node_2={}, node_3={})
-    chain = chain_of(hosts)
-    hosts["node-1"].update(now(9, 8, 0.5, mode="unmanaged"))
-    hosts["node-2"].update(now(7, 6, 0.5, mode="raft", leader=True))
-    assert decided("producer", hosts, **chain)["sentence"].startswith(
-        "node-2 is producing blocks as the cluster leader"
-    )
-
-
 def test_a_way_back_is_refused_where_somebody_may_hold_more() -> None:
     hosts = selves(node_1=RAFT, node_2=RAFT, node_3=RAFT)
     chain = chain_of(hosts)
@@ -779,22 +726,6 @@ def test_a_way_back_is_refused_where_somebody_may_hold_more() -> None:
     assert decided("rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
 
 
-def test_a_member_that_is_away_is_shown_with_the_reason_and_hides_no_other() -> None:
-    known = {"height": 22, "head_hash": "cd" * 32, "leader": True, "unit_active": False}
-    hosts = {
-        "node-1": {"verification_status": {"unreachable": True, "msg": "no route to host"}},
-        "node-2": {"verification_status": {"status": known}},
-    }
-    assert decided("status", hosts)["lines"] == [
-        "member  role    height  behind  unit",
-        "node-1  -       -       -       -",
-        "node-2  leader  22      0       not active",
-        "node-3  -       -       -       -",
-        "node-1: was unreachable: no route to host",
-        "node-3: returned no result",
-    ]
-
-
 def test_host_info_notes_the_controllers_time() -> None:
     made = action(host_info, {})
     made._execute_module = mock.Mock(return_value={"host": {"clock": {"began": 1.0}}})
@@ -802,12 +733,3 @@ def test_host_info_notes_the_controllers_time() -> None:
     assert clock["controller_before"] <= clock["controller_after"]
     made._execute_module = mock.Mock(return_value={"failed": True, "msg": "no"})
     assert made.run(task_vars={})["msg"] == "no"
-
-
-def test_a_status_of_some_members_says_nothing_of_the_others() -> None:
-    asked = {
-        "node-2": {"verification_status": {"status": {"height": 7, "mode": "raft", "leader": False, "raft": True}}}
-    }
-    assert len(decided("status", asked)["members"]) == len(NAMES)
-    limited = decided("status", asked, ansible_limit="node-2")
-    assert ([row["member"] for row in limited["members"]], limited["standstill"]) == (["node-2"], "")

@@ -171,8 +171,8 @@ def test_an_interrupted_run_says_what_goes_on_without_it(tmp_path: Path) -> None
     """And the command that shows who makes blocks, as it has to be typed here."""
     status = {"status": {"mode": "raft", "leader": True, "height": 7, "unit_active": True, "reasons": {}}}
     tasks = [
-        {"ansible.builtin.set_fact": {"verification_status": status}},
-        {"evnode.sequencer_ha.decide": {"about": "status"}},
+        {"ansible.builtin.set_fact": {"status": status}},
+        {"evnode.sequencer_ha.decide": {"about": "health"}},
     ]
     plays = [{"name": "Read", "tasks": tasks}, {"name": "Wait", "tasks": [{"ansible.builtin.pause": {"seconds": 60}}]}]
     text = json.dumps([{"hosts": "all", "gather_facts": False, **play} for play in plays])

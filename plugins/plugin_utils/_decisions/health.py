@@ -1,0 +1,153 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Compute the health of the chain. ``status``, the end of every run, the report and the statistics all show this."""
+
+from __future__ import annotations
+
+import typing as t
+from datetime import datetime, timezone
+
+from .._model.health import DEGRADED, DOWN, HEALTHY, NOTICE, Health, Reason, reason
+from .._model.running_nodes import block_age_s
+from .._settings.inventory import reason_of
+from . import status_table
+from .member_health import NOT_RESPONDING, member_problem, other_hosts
+from .membership import fault_tolerance, raft_members
+from .production import SPLIT_BRAIN, UNKNOWN, Hosts, Production, production
+from .protections import protection_reasons
+
+if t.TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+
+    from .._model.status import Status
+    from .._settings.inventory import Inventory
+
+    Source = Callable[[Inventory, Mapping[str, Status], str | None], Iterable[Reason]]
+
+RESTART_PENDING = "restart-pending"
+_LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
+
+
+def pending_restarts(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    for name, status in statuses.items():
+        if status.get("unit_active") and (why := (status.get("profile") or {}).get("restart")):
+            remedy = f"Run {inventory.values['commands']['restart']}"
+            yield reason(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.", remedy)
+
+
+def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    for name, status in statuses.items():
+        if forks := (status.get("history") or {}).get("forks"):
+            message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
+            remedy = f"For details, run {inventory.values['commands']['verify']}"
+            yield reason("second-history", DEGRADED, name, message, remedy)
+
+
+SOURCES: tuple[Source, ...] = (
+    orphaned_blocks,
+    protection_reasons,
+    pending_restarts,
+)
+"""Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
+
+
+def read_hosts(inventory: Inventory) -> Hosts:
+    """Return the results of the task that has read the health of each host."""
+    statuses: dict[str, Status] = {}
+    unread = {}
+    for name, result in inventory.results("status").items():
+        if (result or {}).get("status"):
+            statuses[name] = result["status"]
+        elif not result:
+            unread[name] = "an earlier task failed on it"
+        else:
+            # A host that discovery could not reach is skipped, to save another timeout.
+            unread[name] = reason_of(inventory.readings[name] if result.get("skipped") else result) or "no answer"
+    members = raft_members(inventory, {name: status.get("profile") or {} for name, status in statuses.items()})
+    if not members and any(status.get("mode") in ("raft", "lost") for status in statuses.values()):
+        members = inventory.names  # no host has its Raft configuration any more
+    return Hosts(statuses, inventory.statuses("status", earlier=True), unread, inventory.sequencer, members)
+
+
+def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Health:
+    """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
+    migrate = inventory.values["commands"]["migrate"]
+    blocks = production(hosts, migrate)
+    problems = {name: member_problem(hosts, name, migrate) for name in blocks.members}
+    in_sync = [name for name, problem in problems.items() if not problem]
+    # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
+    is_leaderless = any(entry["id"] in ("no-quorum", "no-leader") for entry in blocks.reasons)
+    reasons = [
+        *blocks.reasons,
+        *(
+            problem
+            for name, problem in problems.items()
+            if problem and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name) or {}))
+        ),
+        *other_hosts(hosts, blocks.members, blocks.producer, migrate),
+        *(entry for source in SOURCES for entry in source(inventory, hosts.statuses, blocks.producer)),
+    ]
+    reasons.sort(key=lambda entry: list(_LABELS).index(entry["severity"]))
+    state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
+    tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
+    nothing: Status = {}
+    newest = hosts.statuses.get(blocks.producer or "") or max(
+        hosts.statuses.values(), key=lambda status: status.get("height") or 0, default=nothing
+    )
+    sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
+    if blocks.is_running and blocks.members:
+        margin = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
+        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are in sync, and {margin}.")
+    rows = status_table.members({name: hosts.statuses.get(name) or {} for name in inventory.names})
+    for row in rows:
+        own = [entry for entry in reasons if entry["member"] == row["member"]]
+        row["trouble"] = [entry["message"] for entry in own]
+        row["restart_pending"] = any(entry["id"] == RESTART_PENDING for entry in own)
+    return {
+        "state": state,
+        "summary": " ".join(sentences),
+        "checked_at": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "producer": blocks.producer,
+        "height": newest.get("height"),
+        "block_age_s": status_table.rounded_age_s(newest),
+        "raft_members": list(blocks.members),
+        "in_sync": in_sync,
+        "fault_tolerance": tolerance,
+        "reasons": reasons,
+        "members": rows,
+    }
+
+
+def _waits_for_leader(problem: Reason, status: Status) -> bool:
+    return problem["id"] == NOT_RESPONDING and status.get("raft_index") is not None
+
+
+def _describe_production(blocks: Production, newest: Status, *, was_down: bool) -> str:
+    causes = {entry["id"] for entry in blocks.reasons}
+    if SPLIT_BRAIN in causes:
+        return "More than one node produces blocks (split brain)."
+    if UNKNOWN in causes:
+        return "It is unknown whether blocks are being produced."
+    age_s = block_age_s(newest)
+    block = f"height {newest.get('height')}" + ("" if age_s is None else f", {max(age_s, 0):.0f} s old")
+    if not blocks.is_running:
+        return "Block production has stopped" + ("." if newest.get("height") is None else f" (newest block: {block}).")
+    resumed = "Block production has resumed. " if was_down else ""
+    if blocks.producer is None:
+        return f"{resumed}Blocks are being produced ({block})."
+    role = "the leader" if blocks.members else "the single sequencer"
+    return f"{resumed}{blocks.producer} is producing blocks as {role} ({block})."
+
+
+def format_reasons(reasons: Sequence[Reason]) -> list[str]:
+    """Return a line for each reason, and below it one for its remedy. Consecutive reasons may share a remedy."""
+    lines = []
+    for position, entry in enumerate(reasons, 1):
+        member, message = entry["member"], entry["message"]
+        subject = f"{member}: " if member and not message.startswith(f"{member} ") else ""
+        lines.append(f"{_LABELS[entry['severity']]}: {subject}{message}")
+        if entry["remedy"] and (position == len(reasons) or reasons[position]["remedy"] != entry["remedy"]):
+            lines.append(f"  {entry['remedy']}")
+    return lines

@@ -1,0 +1,42 @@
+---
+- name: Read the node's health
+  evnode.sequencer_ha.node_status_info:
+    unit: "{{ evnode_unit }}"
+    overrides: "{{ evnode_overrides }}"
+    health: true
+    details: "{{ 'status' in evnode_run_tags }}"
+    protections: true
+    newest: 1
+    compare: 20 # beyond what the watch service has compared
+    # Only if a block is overdue: long enough for a failover, or for members that this run has just started.
+    grow_timeout: "{{ [evnode_patience | float, 300] | min if (raft_bootstrap_revival | default({})).start | default([]) else 10 }}"
+  timeout: 720
+  register: verification_health
+  ignore_errors: true # a host that cannot be read is a finding
+  ignore_unreachable: true
+  when: not (discovery_self | default({})).unreachable | default(false) # it has been waited for already
+
+- name: Compute the health of the chain
+  evnode.sequencer_ha.decide:
+    about: health
+    needs: { status: verification_health }
+    values:
+      cutover: "{{ raft_bootstrap_outcome | default({}) }}"
+      way_back: "{{ rollback_outcome | default({}) }}"
+      revival: "{{ raft_bootstrap_revival | default({}) }}"
+      others_continue: "{{ verification_others_continue | default(false) }}"
+      verified: "{{ verification_judged is defined }}"
+  run_once: true
+  register: verification_closing
+
+- name: Show the status table
+  ansible.builtin.debug:
+    msg: "{{ verification_closing.status_table }}"
+  run_once: true
+  when: verification_closing.status_table is defined
+
+- name: Show the health of the chain
+  ansible.builtin.debug:
+    msg: "{{ verification_closing.lines }}"
+  run_once: true
+  when: verification_closing.lines | length > 0

@@ -1,0 +1,31 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A member that knows no leader listens only on its Raft port."""
+
+from __future__ import annotations
+
+import ipaddress
+import os
+from unittest import mock
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import status
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient, RpcError
+from tests.unit.plugins.conftest import systemd_tells
+
+
+def test_the_raft_port_is_not_taken_for_the_rpc(monkeypatch: pytest.MonkeyPatch) -> None:
+    raft_port = mock.Mock(ip=ipaddress.ip_address("192.0.2.1"), port=5001)
+    monkeypatch.setattr(status, "listening_at", lambda _pid: [raft_port])
+    monkeypatch.setattr(NodeClient, "_request", mock.Mock(side_effect=RpcError("empty", "closed without an answer")))
+    monkeypatch.setattr(status, "ask", lambda address: RaftMember("node-1", address, 3, 453))
+    read = status.collect(
+        status.Questions(unit="chain", only_the_node=True),
+        run=lambda argv, **_how: systemd_tells(argv, {"MainPID": os.getpid()}),
+    )
+    assert (read["height"], read["raft_index"]) == (None, 453)
+    assert "waiting for a leader" in read["reasons"]["height"]
