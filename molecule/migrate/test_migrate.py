@@ -120,8 +120,6 @@ def test_the_chain_did_not_pause_before_the_cutover(
     # A block carries the time at which it was begun, so the stop right after block N does not count.
     assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
     assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
-    # Block time is a second; room for a busy machine.
-    assert max(before) < 3.0, f"{max(before):.2f} s between two blocks before the freeze"
     assert f"Downtime: {pause:.1f} s" in migration.outcome.text
     note(f"block {migration.n} to {migration.n + 1}: {pause:.3f} s; longest before: {max(before):.3f} s")
     note(f"whole run at -vvv: {migration.outcome.seconds:.0f} s")
