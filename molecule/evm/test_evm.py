@@ -162,10 +162,10 @@ def test_every_transaction_was_mined_once(lab: Settings, moved: Moved, note: Cal
 def test_status_tells_of_both_layers(lab: Settings, controller: Controller, moved: Moved) -> None:
     outcome = controller.run("status", "--tags", "status,verify")
     assert outcome.code == 0, outcome.errors()
-    assert re.search(r"behind +raft index +client +unit", outcome.text)
+    assert re.search(r"behind +block age +raft index +client +unit", outcome.text)
     for host in lab.hosts:
-        # Height, blocks behind, Raft index, and the height of the client.
-        assert re.search(rf"{host.name} +\w+ +\d+ +\d+ +\d+ +\d+ +active", outcome.text), outcome.text
+        # Height, blocks behind, block age, Raft index, and the height of the client.
+        assert re.search(rf"{host.name} +\w+ +\d+ +\d+ +\d+ s +\d+ +\d+ +active", outcome.text), outcome.text
     assert "execution-equal" not in outcome.text
 
 

@@ -51,7 +51,7 @@ def test_a_planted_block_is_found(lab: Settings, controller: Controller, folder:
         plant(lab, follower, height)
         prometheus.wait({"EvnodeOtherBlock"}, ["EvnodeLeaderChanges"])
     status = controller.run("status", "--tags", "status")
-    assert f"{follower.name}: has an orphaned block at height {height};" in status.text, status.tail()
+    assert f"{follower.name} has an orphaned block at height {height}." in status.text, status.tail()
     verified = controller.run("verify", "--tags", "verify")
     assert verified.code == 0, verified.errors()
     assert f"WARN {follower.name} [second-history]" in verified.text, verified.tail()

@@ -133,6 +133,7 @@ def test_a_stopped_member_starts_although_another_host_is_off(cluster: Settings,
     machine.power_cut(off)
     outcome = controller.run("outage")
     assert outcome.code != 0 and "Started node-1, because another host is unreachable." in outcome.text, outcome.tail()
+    assert "Health: degraded. Block production has resumed." in outcome.text, outcome.tail()
     grows(cluster, cluster.hosts[:2])
     fleet.power_on(cluster, [off])
     mended(cluster, controller, "mend-after-outage")

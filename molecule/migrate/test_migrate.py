@@ -266,11 +266,11 @@ def test_a_writer_beside_the_unit_is_named(lab: Settings, controller: Controller
     with fence.second_writer(lab, lab.hosts[0]):
         shown = controller.run("status", "--tags", "status")
         judged = controller.run("verify", "--tags", "verify")
-    for words in ("node-1: POSSIBLE SPLIT BRAIN: process", "by-hand.service", "home /run/copy"):
+    for words in ("node-1: SPLIT BRAIN: a sequencer", "Health: down.", "by-hand.service", "home /run/copy"):
         assert words in shown.text
     for host in lab.hosts:
         assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", shown.text), shown.text
-    assert (shown.code, shown.count("changed"), judged.count("changed")) == (0, 0, 0)
+    assert (shown.code, shown.count("changed"), judged.count("changed")) == (2, 0, 0)
     assert judged.code != 0 and "second-node" in judged.text
 
 
@@ -295,7 +295,7 @@ def test_status_shows_the_others_while_the_host_of_old_is_away(
     said = "node-1 is not known to run as the sequencer.*was unreachable.*Nothing was changed"
     assert re.search(said, refused.text), refused.tail()
     assert (shown.code, shown.count("changed")) == (0, 0), shown.tail()
-    assert "node-1: was unreachable: ssh: connect to host" in shown.text
+    assert "node-1 could not be queried: ssh: connect to host" in shown.text and "Health: degraded." in shown.text
     for host in lab.hosts[1:]:
         assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", shown.text), shown.text
 
