@@ -24,13 +24,17 @@
         - name: Run the rollback
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.rollback
-      always:
         - name: Release the run lock
-          ansible.builtin.include_role:
+          ansible.builtin.import_role:
             name: evnode.sequencer_ha.lock
             tasks_from: release.yml
-            rolespec_validate: false
-    - name: Report the result of the rollback
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.rollback
-        tasks_from: report.yml
+        - name: Report the result of the rollback
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.rollback
+            tasks_from: report.yml
+        - name: Skip the cleanup after a success
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml

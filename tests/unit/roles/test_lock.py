@@ -55,8 +55,9 @@ def test_only_failed_hosts_release_the_lock_early(tmp_path: Path, failure: dict[
     (block,) = load_plays("verify.yml")[0]["tasks"]
     block["block"][0] = {"block": [{"fail": {"msg": "injected failure"}, **failure}]}  # as a role is imported
     block["always"][0]["ansible.builtin.include_tasks"]["file"] = str(PARTS.parent / "tasks" / "failed.yml")
-    hosts, _answers = level_members(leader="node-1", lock_taken={})
-    run = played(tmp_path, [block], hosts, {"run_lock": {}}, code=2 if released else 0)
+    hosts, answers = level_members(leader="node-1", lock_taken={})
+    run = played(tmp_path, [block], hosts, {**answers, "run_lock": {}}, code=2 if released else 0)
+    assert ("Health: " in run.shown) is (len(released) == len(hosts))  # otherwise the last play shows it
     assert sorted(call.host for call in run.of("run_lock", "absent")) == released
 
 
