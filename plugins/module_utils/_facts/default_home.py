@@ -18,6 +18,7 @@ from .._node import flags
 from .._system import unit_file
 from .._system.as_user import AsUserError, passing_home
 from .._system.files import read_bytes
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from .._system.as_user import UserRunner
@@ -26,10 +27,10 @@ if t.TYPE_CHECKING:
 _DEFAULT = re.compile(r'^\s*--home string\s.*\(default "(/[\w./-]{1,255})"\)$', re.MULTILINE | re.ASCII)
 
 
-def from_member_arguments(config_dir: str, unit: str) -> str | None:
+def from_member_arguments(config_dir: TrustedPath, unit: str) -> str | None:
     """Return the home that the collection wrote into this host's member command lines, None if there are none."""
     for mode in ("raft", "follower"):
-        content = read_bytes(os.path.join(config_dir, unit, mode, "args.env"))
+        content = read_bytes(join(config_dir, unit, mode, "args.env"))
         home = flags.parse(unit_file.read_arguments_file(content.decode("utf-8", "replace"))).home if content else None
         if home:
             return home

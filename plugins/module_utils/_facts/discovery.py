@@ -38,16 +38,28 @@ from .._system.as_account import (
     read_file,
     rights_for,
     user_entry,
+    with_account,
+    with_rights_for,
 )
 from .._system.as_user import AsUserError, passing_home, run_as
 from .._system.errors import HaError
 from .._system.files import read_bytes, sha256_file
 from .._system.json_text import parse_json
-from .._system.paths import DROP_IN, FIRST_DROP_IN, RECEIPT, RETURNS_LATE, STATE_DIR, variables_path, written_by_us
+from .._system.paths import (
+    DROP_IN,
+    FIRST_DROP_IN,
+    RECEIPT,
+    RETURNS_LATE,
+    STATE_DIR,
+    UNITS,
+    variables_path,
+    written_by_us,
+)
 from .._system.process import run as _run
-from .._system.procfs import credentials, executable, listening_at, stat_fields
+from .._system.procfs import PROC, credentials, executable, listening_at, stat_fields
 from .._system.service_account import service_account, with_groups
 from .._system.systemd import everything
+from .._system.trusted_path import TrustedPath, from_unit, join, parent
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import default_home, wrapper
 
@@ -85,19 +97,21 @@ class Host(t.NamedTuple):
 
     run: Runner = _run
     run_as: UserRunner = run_as
-    proc: str = "/proc"
-    etc_systemd: str = "/etc/systemd/system"
+    proc: TrustedPath = PROC
+    etc_systemd: TrustedPath = UNITS
 
 
-def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host | None = None) -> dict[str, t.Any]:
+def read(
+    unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, host: Host | None = None
+) -> dict[str, t.Any]:
     """Return everything that can be read without the node's settings (see ``probe`` for the rest)."""
     host = host or Host()
     service = f"{unit}.service"
     properties = everything(service, run=host.run)
-    fragment, drop_ins = properties["FragmentPath"], properties["DropInPaths"]
+    fragment, *drop_ins = map(from_unit, [properties["FragmentPath"], *properties["DropInPaths"]])
     unit_text = "\n".join(map(_text, [fragment, *drop_ins]))
     # Look for the file itself: systemd may not have been reloaded since it was written or removed.
-    managed_drop_in = os.path.join(host.etc_systemd, f"{service}.d", DROP_IN)
+    managed_drop_in = join(host.etc_systemd, f"{service}.d", DROP_IN)
     # On a joiner another tool may have replaced the unit, but not the drop-in that repeats it.
     repeats_unit = os.path.exists(os.path.join(os.path.dirname(managed_drop_in), FIRST_DROP_IN))
     provisioned = repeats_unit or (fragment != "" and written_by_us(fragment))
@@ -113,7 +127,7 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
     yaml_source: str | None = None
     if mode == _mode.LOST or (managed_unit and mode in _mode.MODES):
         folder = _original_folder(config_dir, unit, mode)
-        saved = read_bytes(os.path.join(folder, "args.env"))
+        saved = read_bytes(join(folder, "args.env"))
         if saved is not None:
             argv = [argv[0] if argv else "", *unit_file.read_arguments_file(saved.decode("utf-8", "replace"))]
             by_root = argv
@@ -122,7 +136,8 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
     working_directory = str(account["home"] or "/") if configured_directory == "~" else configured_directory
     node_pid = wrapper.node_process(properties["MainPID"], host.proc) if properties["MainPID"] else None
     node = None
-    if argv and node_pid and not managed_unit and not _starts_itself(argv, node_pid, properties["MainPID"], host.proc):
+    main_pid = properties["MainPID"]
+    if argv and node_pid and not managed_unit and not _starts_itself(argv, node_pid, main_pid, account, host.proc):
         node = wrapper.read(
             node_pid,
             properties["MainPID"],
@@ -201,7 +216,9 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
         "home": home,
         "home_error": home_error,
         "exposed_home": exposed_home,
-        "files": _files_of(binary, home, f"{host.proc}/{process['pid']}/exe" if process else None, rights_of(account)),
+        "files": _files_of(
+            binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
+        ),
         "yaml": _yaml(yaml_source or yaml_path, yaml_path, account),
         "raft_yaml": _as_member(config_dir, unit) if mode == "raft" else None,
         # Up to commit cc0d223 a run wrote them on the first sequencer when it went back.
@@ -210,7 +227,7 @@ def read(unit: str, config_dir: str, overrides: Mapping[str, str], *, host: Host
         # A cluster without this file was created before clusters had numbers, and counts as number 1.
         "cluster": _mode.cluster_number(unit) or int(mode == "raft"),
         # A machine that has taken the place of a lost one was in none.
-        "handed_over": os.path.exists(os.path.join(STATE_DIR, unit, RECEIPT)),
+        "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
     }
 
 
@@ -247,9 +264,9 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str
     }
 
 
-def _files_of(binary: str, home: str, running: str | None, account: Account) -> dict[str, t.Any]:
+def _files_of(binary: str, home: str, running: TrustedPath | None, account: Account) -> dict[str, t.Any]:
     """Return facts about a node's program, genesis and key; ``running`` is the path of its process's executable."""
-    named = as_account(rights_for(binary, account), lambda: _sha256(binary)) if binary else None
+    named = with_rights_for(binary, account, _sha256) if binary else None
     return {
         "binary_sha256": named,
         "running_sha256": _running_sha256(running, binary, named),
@@ -259,7 +276,7 @@ def _files_of(binary: str, home: str, running: str | None, account: Account) -> 
     }
 
 
-def _running_sha256(running: str | None, binary: str, named: str | None) -> str | None:
+def _running_sha256(running: TrustedPath | None, binary: str, named: str | None) -> str | None:
     """Return the checksum of the running program, or only its size if that already differs from the unit's program.
 
     The file is read as root, and the account may run one of any size.
@@ -282,7 +299,7 @@ def fingerprints(
     rights = service_account({"unit": unit, "user": user, "group": group})
     genesis = _genesis(_content(os.path.join(home, "config", "genesis.json"), rights)) or {}
     values = {
-        "binary": as_account(rights_for(binary, rights), lambda: _sha256(binary)),
+        "binary": with_rights_for(binary, rights, _sha256),
         "genesis": genesis.get("sha256"),
         "proposer": genesis.get("proposer_address"),
         "signer": (_signer(signer_file, rights) or {}).get("address"),
@@ -303,7 +320,7 @@ def _access(path: str, account: Account) -> dict[str, bool]:
     def opens(reader: Account) -> bool:
         return as_account(reader, lambda: os.access(path, os.R_OK))
 
-    present = as_account(rights_for(path, account), lambda: os.path.exists(path))
+    present = with_rights_for(path, account, os.path.exists)
     # Only root can test the rights of another account.
     return {"present": present, "readable": opens(account), "open": os.geteuid() == 0 and opens(NOBODY)}
 
@@ -311,7 +328,7 @@ def _access(path: str, account: Account) -> dict[str, bool]:
 def _peer_id(path: str, account: Account) -> str | None:
     """Return the peer ID of a node key; None if the account cannot read a valid one."""
     try:
-        return as_account(account, lambda: peer_id_in(path))
+        return with_account(account, path, peer_id_in)
     except HaError:
         return None
 
@@ -324,28 +341,28 @@ def _content(path: str, account: Account) -> bytes | None:
         return None
 
 
-def _original_folder(config_dir: str, unit: str, mode: str) -> str:
+def _original_folder(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPath:
     """Return the directory of the configuration from before the cluster, or of a joiner's own."""
     if mode == _mode.LOST:
-        return os.path.join(STATE_DIR, unit, "original")
-    single = os.path.join(config_dir, unit, "single")
-    return single if os.path.exists(os.path.join(single, "args.env")) else os.path.join(config_dir, unit, mode)
+        return join(STATE_DIR, unit, "original")
+    single = join(config_dir, unit, "single")
+    return single if os.path.exists(os.path.join(single, "args.env")) else join(config_dir, unit, mode)
 
 
-def _restart(config_dir: str, unit: str, run: Runner) -> str:
+def _restart(config_dir: TrustedPath, unit: str, run: Runner) -> str:
     """Return why a member needs a restart; empty if files are missing without which it could not start again."""
     return (
         "" if _mode.missing_files(config_dir, unit, "raft") else _mode.restart_reason(config_dir, unit, "raft", run=run)
     )
 
 
-def _as_member(config_dir: str, unit: str) -> str | None:
+def _as_member(config_dir: TrustedPath, unit: str) -> str | None:
     """Return the evnode.yaml with which this host runs as a member of its cluster, in base64."""
-    content = read_bytes(os.path.join(config_dir, unit, "raft", "evnode.yaml"))
+    content = read_bytes(join(config_dir, unit, "raft", "evnode.yaml"))
     return None if content is None else base64.b64encode(content).decode()
 
 
-def _text(path: str) -> str:
+def _text(path: TrustedPath) -> str:
     return (read_bytes(path) or b"").decode("utf-8", "replace") if path else ""
 
 
@@ -388,7 +405,7 @@ def _command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[st
     for path, _optional in unit["EnvironmentFiles"]:
         exposure, content, unread = trust.exposure(path, rights), None, ""
         if exposure is None:
-            content = read_bytes(path)
+            content = with_rights_for(path, rights, read_bytes)
         else:
             try:
                 content = read_file(rights, path, most=_LARGEST_ENVIRONMENT)
@@ -458,10 +475,12 @@ def _root_commands(unit: Mapping[str, t.Any], unit_text: str) -> dict[str, str]:
     }
 
 
-def _starts_itself(argv: Sequence[str], node_pid: int, main_pid: int, proc: str) -> bool:
+def _starts_itself(
+    argv: Sequence[str], node_pid: int, main_pid: int, account: Mapping[str, t.Any], proc: TrustedPath
+) -> bool:
     """Tell whether a unit's command is the node's own, even if its program has changed since the start."""
     program = _which(argv[0])
-    if node_pid != main_pid or wrapper.is_script(program):
+    if node_pid != main_pid or wrapper.is_script(program, rights_of(account)):
         return False
     running = executable(node_pid, proc).reported_path
     names_node = _node_flags.parse(argv[1:]).subcommand in _node_flags.SUBCOMMANDS
@@ -501,8 +520,8 @@ def _start_s(commands: Sequence[Sequence[t.Any]]) -> float:
 def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
     if pid <= 0:
         return None
-    base = f"{host.proc}/{pid}"
-    raw = read_bytes(f"{base}/cmdline")
+    base = join(host.proc, str(pid))
+    raw = read_bytes(join(base, "cmdline"))
     if not raw:
         return None
     exe, owner = executable(pid, host.proc), credentials(pid, host.proc)
@@ -514,12 +533,12 @@ def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
         "exe_deleted": exe.is_deleted,
         "uid": owner.uid if owner else None,
         "db_path": _variable(pid, "DB_PATH", host),
-        "confined": _confined(f"{base}/attr/current"),
+        "confined": _confined(join(base, "attr", "current")),
         "started": _started(base),
     }
 
 
-def _confined(path: str) -> str | None:
+def _confined(path: TrustedPath) -> str | None:
     """Return the AppArmor profile or SELinux context that confines a process; None if it is unconfined."""
     try:
         label = (read_bytes(path) or b"").decode("utf-8", "replace").strip("\0\n ")
@@ -531,13 +550,11 @@ def _confined(path: str) -> str | None:
     return None if is_unconfined or any(f":{name}:" in label for name in _FREE_TYPES) else label
 
 
-def _started(base: str) -> float | None:
+def _started(base: TrustedPath) -> float | None:
     """Return when a process started, in seconds since the epoch (proc(5): ticks since boot, after the name)."""
     try:
         ticks = int(stat_fields(f"{base}/stat")[19])
-        boot = next(
-            line for line in _text(os.path.join(os.path.dirname(base), "stat")).splitlines() if line[:6] == "btime "
-        )
+        boot = next(line for line in _text(join(parent(base), "stat")).splitlines() if line[:6] == "btime ")
         return int(boot.split()[1]) + ticks / os.sysconf("SC_CLK_TCK")
     except (IndexError, ValueError, StopIteration):
         return None
@@ -556,7 +573,7 @@ def _unit_home(properties: Mapping[str, t.Any], command: Mapping[str, t.Any]) ->
 
 def _variable(pid: int, name: str, host: Host) -> str | None:
     """Return an environment variable of a process."""
-    items = _text(f"{host.proc}/{pid}/environ").split("\0")
+    items = _text(join(host.proc, str(pid), "environ")).split("\0")
     return next((item.partition("=")[2] for item in items if item.startswith(f"{name}=")), None)
 
 
@@ -572,7 +589,7 @@ def _default_home(
 
     If the account can change the binary or HOME, it can choose the result, which then has to be below its own home.
     """
-    if not binary or wrapper.is_script(binary):
+    if not binary or wrapper.is_script(binary, rights_of(account)):
         return "", "the unit does not start an ev-node binary"
     if process and process["uid"] != account["uid"]:
         # The other account may have chosen the binary, so the unit's account must not run it.
@@ -608,7 +625,7 @@ def _yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) -> di
         **facts,
         "present": True,
         "content": base64.b64encode(_content(content_path, reader) or b"").decode(),
-        "changed": as_account(rights_for(content_path, rights), lambda: os.stat(content_path).st_mtime),
+        "changed": with_rights_for(content_path, rights, os.path.getmtime),
         "readable": access["readable"],
         "by_root": trust.exposure(content_path, rights) is None,
     }
@@ -629,7 +646,7 @@ def _which(name: str) -> str:
     return name
 
 
-def _sha256(path: str | None) -> str | None:
+def _sha256(path: TrustedPath | None) -> str | None:
     if not path or not os.path.isfile(path):
         return None
     return sha256_file(path)

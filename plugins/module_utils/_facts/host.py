@@ -34,10 +34,11 @@ from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, written_by_us
 from .._system.process import run as _run
-from .._system.procfs import having_open, listening_sockets, status
+from .._system.procfs import PROC, having_open, listening_sockets, status
 from .._system.selinux import missing_rules
 from .._system.service_account import service_account
 from .._system.systemd import show
+from .._system.trusted_path import TrustedPath, from_unit, join
 from . import client_unit as _client_unit
 from . import kernel, strays
 from .wrapper import node_process
@@ -76,8 +77,8 @@ class Wanted(t.NamedTuple):
     binary: str | None = None
     user: str | None = None
     group: str | None = None
-    config_dir: str = CONFIG_DIR
-    state_dir: str = STATE_DIR
+    config_dir: TrustedPath = CONFIG_DIR
+    state_dir: TrustedPath = STATE_DIR
     ports: Sequence[int] = ()
     execution_rpc: str | None = None
     client_unit: str | None = None
@@ -89,21 +90,19 @@ class Wanted(t.NamedTuple):
     node: Mapping[str, t.Any] = types.MappingProxyType({})
 
 
-def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict[str, t.Any]:
+def collect(request: Wanted, *, run: Runner = _run, proc: TrustedPath = PROC) -> dict[str, t.Any]:
     """Return the facts of this host; a fact that cannot be read is None."""
     identity = {"unit": request.unit, "user": request.user, "group": request.group}
     account = service_account(identity, may_be_missing=True, run=run)
 
-    def read(path: str, work: t.Callable[[str], t.Any]) -> t.Any:
-        return as_account.as_account(as_account.rights_for(path, account), lambda: work(path))
+    def read(path: str, work: t.Callable[[TrustedPath], t.Any]) -> t.Any:
+        return as_account.with_rights_for(path, account, work)
 
     unread: list[HaError] = []
 
-    def look_into(folder: str | None, work: t.Callable[[str], t.Any]) -> t.Any:
+    def look_into(folder: str | None, work: t.Callable[[TrustedPath], t.Any]) -> t.Any:
         try:
-            return (
-                as_account.as_account(as_account.rights_in(folder, account), lambda: work(folder)) if folder else None
-            )
+            return as_account.with_account(as_account.rights_in(folder, account), folder, work) if folder else None
         except HaError as exc:
             unread.append(exc)
             return None
@@ -167,7 +166,7 @@ def collect(request: Wanted, *, run: Runner = _run, proc: str = "/proc") -> dict
     if unread and not host.get("refused_directories"):  # the refusals already give the reason
         raise unread[0]
     host["sealed"] = _sealed(request)
-    host["half_copies"] = sorted(unfinished(os.path.join(request.state_dir, request.unit))) if request.unit else []
+    host["half_copies"] = sorted(unfinished(join(request.state_dir, request.unit))) if request.unit else []
     host["strays"] = None
     if request.unit:
         is_file = not (request.node.get("signer") or {}).get("kms")
@@ -215,7 +214,7 @@ def has_address(address: str, addresses: Sequence[str]) -> bool | None:
         return None
 
 
-def owners(sockets: dict[int, set[str]], proc: str = "/proc") -> dict[str, str]:
+def owners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> dict[str, str]:
     """Return the process that listens on each port, as ``name[pid]``; a port without a visible process is left out."""
     ports = {inode: port for port, inodes in sockets.items() for inode in inodes}
     return {
@@ -251,7 +250,7 @@ def clock_synchronized() -> bool | None:
     return None if state < 0 else timex[3] < _MAX_CLOCK_ERROR_US
 
 
-def memory(proc: str = "/proc", node_pid: int | None = None) -> dict[str, int | None]:
+def memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[str, int | None]:
     """Return total and available memory, how much of it is swapped out, and how much the node uses, in bytes."""
     fields = dict(line.partition(":")[::2] for line in _lines(f"{proc}/meminfo"))
     fields["RssAnon"] = status(node_pid, proc).get("RssAnon", "") if node_pid else ""
@@ -293,15 +292,15 @@ def _unit(request: Wanted, run: Runner) -> dict[str, t.Any]:
     main_pid = int(properties.get("MainPID") or 0)
     facts["unit_pid"] = (node_process(main_pid) or main_pid) if main_pid else None
     facts["handover_pid"] = int(handover.get("MainPID") or 0) or None
-    facts["unit_ours"] = bool(properties.get("FragmentPath")) and written_by_us(properties["FragmentPath"])
+    facts["unit_ours"] = bool(properties.get("FragmentPath")) and written_by_us(from_unit(properties["FragmentPath"]))
     return facts
 
 
-def _home(home: str, db_path: str | None) -> dict[str, t.Any]:
+def _home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
     facts: dict[str, t.Any] = dict.fromkeys(_HOME)
-    genesis = os.path.join(home, "config", "genesis.json")
+    genesis = join(home, "config", "genesis.json")
     with contextlib.suppress(HaError):  # an invalid key is reported by the steps that need it
-        facts["peer_id"] = peer_id_in(os.path.join(home, "config", "node_key.json"))
+        facts["peer_id"] = peer_id_in(join(home, "config", "node_key.json"))
     content = read_bytes(genesis)
     if content is not None:
         facts["home_genesis_sha256"] = sha256_file(genesis)
@@ -315,7 +314,7 @@ def _home(home: str, db_path: str | None) -> dict[str, t.Any]:
     return facts
 
 
-def _checksum(path: str) -> str | None:
+def _checksum(path: TrustedPath) -> str | None:
     return sha256_file(path) if os.path.isfile(path) else None
 
 
@@ -332,7 +331,7 @@ def _entries(folder: str) -> list[str] | None:
 def _mode(request: Wanted, unit_ours: bool | None) -> str | None:
     if not request.unit:
         return None
-    folder = os.path.join(request.config_dir, request.unit)
+    folder = join(request.config_dir, request.unit)
     target = read_link(os.path.join(folder, "current"))
     if target in MODES:
         return target
@@ -348,7 +347,7 @@ def _client(request: Wanted) -> dict[str, t.Any]:
     """
     try:
         client = _client_unit.read(str(request.client_unit))
-        half = client.root in unfinished(os.path.join(request.state_dir, str(request.unit)))
+        half = client.root in unfinished(join(request.state_dir, str(request.unit)))
     except HaError as exc:
         return {"reason": exc.message}
     account = service_account(client._asdict(), may_be_missing=True)
@@ -363,7 +362,7 @@ def _client(request: Wanted) -> dict[str, t.Any]:
     return {**client._asdict(), **sizes, "free_bytes": free, "half_copied": half, "reason": None}
 
 
-def _jwt(path: str) -> bytes | None:
+def _jwt(path: TrustedPath) -> bytes | None:
     """Return a hex secret without ``0x`` and newline, so that the same secret compares equal on all hosts."""
     content = read_bytes(path)
     return None if content is None else (bare_hex(content.decode("ascii", "replace").strip()) or "").encode()

@@ -14,6 +14,7 @@ import typing as t
 from .._member.store import EXCHANGE_UNSUPPORTED, exchange
 from .._system.errors import HaError
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from .._system.process import Runner
@@ -41,12 +42,12 @@ def can_destroy_sockets(run: Runner = _run) -> bool | None:
         return None
 
 
-def can_exchange(directory: str) -> bool | None:
+def can_exchange(directory: TrustedPath) -> bool | None:
     """Return whether the file system of an existing directory supports RENAME_EXCHANGE.
 
     The kernel asks the file system only if both names exist, so the probe creates two symlinks and removes them.
     """
-    links = [os.path.join(directory, name) for name in _PROBE_LINKS]
+    links = [join(directory, name) for name in _PROBE_LINKS]
 
     def remove_links() -> None:
         for link in filter(os.path.islink, links):

@@ -22,8 +22,9 @@ from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
 from .._system.json_text import parse_json
 from .._system.process import run as _run
-from .._system.procfs import credentials, executable, stat_fields
+from .._system.procfs import PROC, credentials, executable, stat_fields
 from .._system.systemd import show
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -156,12 +157,12 @@ class Origin:
     container: Container | None
 
 
-def read(pid: int, *, run: Runner = _run, run_as: UserRunner = ask_engine, proc: str = "/proc") -> Origin | None:
+def read(pid: int, *, run: Runner = _run, run_as: UserRunner = ask_engine, proc: TrustedPath = PROC) -> Origin | None:
     """Return the origin of a running node, None if the process has ended."""
     process = _process(pid, proc)
     if process is None:
         return None
-    cgroup = read_cgroup(f"{proc}/{pid}/cgroup")
+    cgroup = read_cgroup(join(proc, str(pid), "cgroup"))
     container = None
     if cgroup.container_id:
         container = _container(cgroup, run=run, run_as=run_as)
@@ -172,7 +173,7 @@ def read(pid: int, *, run: Runner = _run, run_as: UserRunner = ask_engine, proc:
     main_pid = _main_pid(str(cgroup.unit), run) if kind == UNIT else None
     if kind == UNIT and main_pid not in (pid, *(ancestor.pid for ancestor in ancestors)):
         kind = PROCESS  # what cron or a login started belongs to their unit, and outlives them there
-    home = _home(process, f"{proc}/{pid}")
+    home = _home(process, join(proc, str(pid)))
     home_mount = _mount_of(home, container.mounts) if home and container else None
     return Origin(
         process=process,
@@ -245,7 +246,7 @@ class Cgroup(t.NamedTuple):
     """The account whose own systemd started the process, None for the system's."""
 
 
-def read_cgroup(path: str) -> Cgroup:
+def read_cgroup(path: TrustedPath) -> Cgroup:
     """Parse ``/proc/PID/cgroup`` of either hierarchy. Lines without a unit or container are passed over."""
     # Not splitlines(): an account names the cgroups below its own, and may put a carriage return into a name.
     for line in _text(path).split("\n"):
@@ -266,25 +267,25 @@ def read_cgroup(path: str) -> Cgroup:
     return Cgroup("no unit", None, None, "", None)
 
 
-def _text(path: str) -> str:
+def _text(path: TrustedPath) -> str:
     try:
         return (read_bytes(path, most=_LARGEST_COMMAND_LINE) or b"").decode("utf-8", "replace")
     except FileError:
         return ""  # the process has ended, or has a longer command line than any node
 
 
-def _process(pid: int, proc: str) -> Process | None:
-    base = f"{proc}/{pid}"
+def _process(pid: int, proc: TrustedPath) -> Process | None:
+    base = join(proc, str(pid))
     fields, owner = stat_fields(f"{base}/stat"), credentials(pid, proc)
     if len(fields) < 20 or owner is None:
         return None
-    command_line = _text(f"{base}/cmdline")
+    command_line = _text(join(base, "cmdline"))
     return Process(
         pid=pid,
         started=int(fields[19]),
         uid=owner.uid,
         user=_user_name(owner.uid),
-        name=_text(f"{base}/comm").strip(),
+        name=_text(join(base, "comm")).strip(),
         arguments=tuple(command_line.rstrip("\0").split("\0")) if command_line else (),
     )
 
@@ -296,7 +297,7 @@ def _user_name(uid: int) -> str:
         return str(uid)
 
 
-def _ancestors(pid: int, proc: str) -> Iterator[Process]:
+def _ancestors(pid: int, proc: TrustedPath) -> Iterator[Process]:
     for _depth in range(_MOST_ANCESTORS):
         fields = stat_fields(f"{proc}/{pid}/stat")
         pid = int(fields[1]) if len(fields) > 1 else 0
@@ -343,7 +344,7 @@ def _main_pid(unit: str, run: Runner) -> int | None:
         return None
 
 
-def _home(process: Process, base: str) -> str | None:
+def _home(process: Process, base: TrustedPath) -> str | None:
     """Return the node's home as the process sees it, from its command line or its variable HOME."""
     try:
         home = flags.parse(process.arguments[1:]).home
@@ -351,7 +352,7 @@ def _home(process: Process, base: str) -> str | None:
         return None
     if home:
         return os.path.normpath(os.path.join(read_link(f"{base}/cwd") or "/", home))
-    variables = dict(item.partition("=")[::2] for item in _text(f"{base}/environ").split("\0"))
+    variables = dict(item.partition("=")[::2] for item in _text(join(base, "environ")).split("\0"))
     if not variables.get("HOME"):
         return None
     # The default is $HOME/.<application>, and that name is compiled in. The file name is only the best guess.
@@ -433,14 +434,14 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
         )
 
 
-def _client_unit(container: Container, proc: str) -> str | None:
+def _client_unit(container: Container, proc: TrustedPath) -> str | None:
     """Return the service in which a client of the engine waits for this container."""
     for name in os.listdir(proc):
-        command = _text(f"{proc}/{name}/cmdline").rstrip("\0").split("\0") if name.isdigit() else [""]
+        command = _text(join(proc, name, "cmdline")).rstrip("\0").split("\0") if name.isdigit() else [""]
         if os.path.basename(command[0]) in ENGINE_CLIENTS and _starts(
             command, read_link(f"{proc}/{name}/cwd") or "", container
         ):
-            cgroup, owner = read_cgroup(f"{proc}/{name}/cgroup"), credentials(name, proc)
+            cgroup, owner = read_cgroup(join(proc, name, "cgroup")), credentials(name, proc)
             if not cgroup.unit or not cgroup.unit.endswith(".service") or cgroup.container_id or owner is None:
                 continue
             # Any account can start a process of that name, and root masks a system unit that runs a Podman container.

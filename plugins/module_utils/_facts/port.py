@@ -23,6 +23,7 @@ from .._system.paths import CONFIG_DIR, MODE_FILES, STATE_DIR
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets
 from .._system.systemd import Transient, end, last_words, launch, show
+from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
 if t.TYPE_CHECKING:
@@ -67,7 +68,7 @@ class Target(t.NamedTuple):
     port: int
 
 
-def raft_ports_of_chains(config_dir: str = CONFIG_DIR, state_dir: str = STATE_DIR) -> dict[int, str]:
+def raft_ports_of_chains(config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR) -> dict[int, str]:
     """Return the two Raft ports of every chain with a member on this host, with the chain's unit.
 
     Clusters use them in turn, so nobody may be listening on either.
@@ -75,10 +76,10 @@ def raft_ports_of_chains(config_dir: str = CONFIG_DIR, state_dir: str = STATE_DI
     ports = {}
     for folder in sorted(glob.glob(os.path.join(glob.escape(config_dir), "*", "raft"))):
         unit = os.path.basename(os.path.dirname(folder))
-        text = "\n".join(_text(os.path.join(folder, name)) for name in MODE_FILES)
+        text = "\n".join(_text(join(config_dir, unit, "raft", name)) for name in MODE_FILES)
         port, directory = _RAFT_ADDRESS.search(text), _NUMBERED_DIRECTORY.search(text)
         if port:
-            number = _text(os.path.join(state_dir, unit, "cluster")).strip()
+            number = _text(join(state_dir, unit, "cluster")).strip()
             number = number if number.isdigit() else directory[1] if directory else "1"
             first = int(port[1]) - (int(number) - 1) % 2
             ports.update({first: unit, first + 1: unit})
@@ -103,7 +104,7 @@ def taken(first: int, count: int = 100) -> list[dict[str, t.Any]]:
     ]  # fmt: skip
 
 
-def _text(path: str) -> str:
+def _text(path: TrustedPath) -> str:
     return (read_bytes(path) or b"").decode("utf-8", "replace")
 
 

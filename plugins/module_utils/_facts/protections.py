@@ -18,6 +18,7 @@ from .._system.intake import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import ProcessError
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join
 from .kernel import can_destroy_sockets
 
 if t.TYPE_CHECKING:
@@ -34,7 +35,7 @@ class Problem(t.NamedTuple):
 
 
 def find_missing(
-    unit: str, *, run: Runner = _run, config_dir: str = CONFIG_DIR, state_dir: str = STATE_DIR
+    unit: str, *, run: Runner = _run, config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR
 ) -> list[dict[str, str]]:
     """Return ``protection``, ``reason`` and ``remedy`` for each protection that this member lacks."""
     problems = {
@@ -66,16 +67,16 @@ def raft_table(unit: str) -> str:
     return table_name("evnode_raft_", unit)
 
 
-def raft_rules_path(unit: str, config_dir: str = CONFIG_DIR) -> str:
-    return os.path.join(config_dir, unit, "raft-port.nft")
+def raft_rules_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedPath:
+    return join(config_dir, unit, "raft-port.nft")
 
 
-def store_link_problem_path(unit: str, state_dir: str = STATE_DIR) -> str:
+def store_link_problem_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
     """Return the file in which the last attempt to install the store link has recorded its ``Problem``."""
-    return os.path.join(state_dir, unit, "store-link-problem.json")
+    return join(state_dir, unit, "store-link-problem.json")
 
 
-def _raft_rules_problem(unit: str, config_dir: str, run: Runner) -> Problem | None:
+def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Problem | None:
     if not os.path.exists(raft_rules_path(unit, config_dir)):
         return Problem(
             "its nftables rules are not installed", f"{RERUN} while all members are up, and read its warnings"
@@ -88,10 +89,10 @@ def _raft_rules_problem(unit: str, config_dir: str, run: Runner) -> Problem | No
     return None
 
 
-def _store_link_problem(unit: str, config_dir: str, state_dir: str) -> Problem | None:
-    modes = os.path.join(config_dir, unit)
+def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
+    modes = join(config_dir, unit)
     # In the mode single the link always leads to the store, so its path is known without the sequencer's profile.
-    path = read_link(os.path.join(modes, "single", "store"))
+    path = read_link(join(modes, "single", "store"))
     store = Store(operators_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
     is_linked = store is not None and store.is_linked()
     if store and is_linked and "raft" not in store.open_modes():

@@ -22,9 +22,11 @@ from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR
+from .._system.procfs import PROC
 from .._system.service_account import with_groups
 from .._system.systemd import show
 from .._system.trust import user_name
+from .._system.trusted_path import TrustedPath, join
 from .origin import as_facts, read, read_cgroup
 
 if t.TYPE_CHECKING:
@@ -74,7 +76,7 @@ def find(
     unit: str,
     *,
     run: Runner,
-    proc: str = "/proc",
+    proc: TrustedPath = PROC,
     signer_is_file: bool | None = None,
     reader: Account | None = None,
 ) -> list[dict[str, t.Any]]:
@@ -85,15 +87,15 @@ def find(
     the account that reads the signer, by default the unit's.
     """
     if signer_is_file is None:
-        signer_is_file = not _SIGNS_BY_KMS.search(_text(os.path.join(link_path(CONFIG_DIR, unit), "evnode.yaml")))
+        signer_is_file = not _SIGNS_BY_KMS.search(_text(join(link_path(CONFIG_DIR, unit), "evnode.yaml")))
     own_unit = _unit(unit if unit.endswith(".service") else f"{unit}.service", run)
     reader = reader or own_unit.account
     candidates = []
     for pid in _pids(proc):
-        argv = _words(f"{proc}/{pid}/cmdline")
+        argv = _words(join(proc, str(pid), "cmdline"))
         if pid == own_unit.main_pid or not _is_node(argv, f"{proc}/{pid}/exe", own_unit.program):
             continue
-        cgroup = read_cgroup(f"{proc}/{pid}/cgroup")
+        cgroup = read_cgroup(join(proc, str(pid), "cgroup"))
         if cgroup.container_id or cgroup.user_id is not None or cgroup.name not in own_unit.names:
             owner = Account(*(procfs.credentials(pid, proc) or NOBODY))
             can_read = owner.uid in (0, reader.uid) or reader.gid in (owner.gid, *owner.groups)
@@ -109,7 +111,7 @@ def find(
     ]
 
 
-def _origin(pid: int, run: Runner, proc: str) -> dict[str, t.Any] | None:
+def _origin(pid: int, run: Runner, proc: TrustedPath) -> dict[str, t.Any] | None:
     origin = read(pid, run=run, proc=proc)
     return as_facts(origin) if origin else None
 
@@ -139,16 +141,16 @@ def _unit(service: str, run: Runner) -> _Unit:
     )
 
 
-def _pids(proc: str) -> Iterator[int]:
+def _pids(proc: TrustedPath) -> Iterator[int]:
     return (int(name) for name in sorted(os.listdir(proc)) if name.isdigit())
 
 
-def _words(path: str) -> list[str]:
+def _words(path: TrustedPath) -> list[str]:
     text = _text(path)
     return text.rstrip("\0").split("\0") if text else []
 
 
-def _text(path: str) -> str:
+def _text(path: TrustedPath) -> str:
     try:
         return (read_bytes(path) or b"").decode("utf-8", "replace")
     except FileError:
@@ -195,11 +197,11 @@ def _runs_as(pid: int, cgroup: Cgroup, run: Runner) -> str:
 
 
 def _describe(
-    pid: int, argv: Sequence[str], cgroup: Cgroup, proc: str, owner: Account, *, may_sign: bool, run: Runner
+    pid: int, argv: Sequence[str], cgroup: Cgroup, proc: TrustedPath, owner: Account, *, may_sign: bool, run: Runner
 ) -> Stray:
     command_line = flags.parse(argv[1:])
     home = command_line.home
-    base = f"{proc}/{pid}"
+    base = join(proc, str(pid))
     # As the process sees it: in its container, and from its working directory.
     config = os.path.join(_working_directory(base), home or ".", "config")
 

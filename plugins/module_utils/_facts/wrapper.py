@@ -18,9 +18,11 @@ import typing as t
 
 from .._node import flags
 from .._system import trust
+from .._system.as_account import with_rights_for
 from .._system.errors import HaError, printable
 from .._system.files import open_plain, read_bytes, read_link
-from .._system.procfs import below, children_of, credentials, executable
+from .._system.procfs import PROC, below, children_of, credentials, executable
+from .._system.trusted_path import TrustedPath, join
 from .._system.unit_file import VARIABLE_NAME
 from .origin import ENGINE_CLIENTS, read_cgroup
 
@@ -83,7 +85,7 @@ class Node(t.NamedTuple):
     obstacle: tuple[str, str] | None
 
 
-def node_process(main_pid: int, proc: str = "/proc") -> int | None:
+def node_process(main_pid: int, proc: TrustedPath = PROC) -> int | None:
     """Return the process that runs the node of a unit: the main one, or one below it; None where there is no one node.
 
     A supervisor may have the same arguments as its node, so the innermost process counts.
@@ -102,15 +104,15 @@ def read(
     environment_by_root: Mapping[str, str],
     account: Account,
     *,
-    proc: str = "/proc",
+    proc: TrustedPath = PROC,
 ) -> Node:
     """Describe the node that runs below a unit's command.
 
     ``written``: the words of that command which root wrote. ``environment``: the variables that the unit sets;
     ``environment_by_root`` has another value for each that the account can set.
     """
-    base = f"{proc}/{pid}"
-    arguments = _text(f"{base}/cmdline").rstrip("\0").split("\0")[1:]
+    base = join(proc, str(pid))
+    arguments = _text(join(base, "cmdline")).rstrip("\0").split("\0")[1:]
     running, owner = executable(pid, proc).reported_path, credentials(pid, proc)
     words_by_root = _words(written, environment_by_root, account)
     # The script of a unit without User= may switch to another account.
@@ -127,22 +129,22 @@ def read(
     )
 
 
-def node_variables(pid: int, proc: str = "/proc") -> dict[str, str]:
+def node_variables(pid: int, proc: TrustedPath = PROC) -> dict[str, str]:
     """Return the environment variables of a process that may mean something to a node."""
-    pairs = (item.partition("=")[::2] for item in _text(f"{proc}/{pid}/environ").split("\0") if "=" in item)
+    pairs = (item.partition("=")[::2] for item in _text(join(proc, str(pid), "environ")).split("\0") if "=" in item)
     return {name: value for name, value in pairs if VARIABLE_NAME.match(name) and not _NOT_THE_NODES.fullmatch(name)}
 
 
-def _text(path: str) -> str:
+def _text(path: TrustedPath) -> str:
     try:
         return (read_bytes(path, most=_LARGEST_PROCESS_FILE) or b"").decode("utf-8", "surrogateescape")
     except HaError:
         return ""  # the process has ended
 
 
-def _starts_node(pid: int, proc: str) -> bool:
-    arguments = _text(f"{proc}/{pid}/cmdline").rstrip("\0").split("\0")
-    if os.path.basename(arguments[0]) in ENGINE_CLIENTS or read_cgroup(f"{proc}/{pid}/cgroup").container_id:
+def _starts_node(pid: int, proc: TrustedPath) -> bool:
+    arguments = _text(join(proc, str(pid), "cmdline")).rstrip("\0").split("\0")
+    if os.path.basename(arguments[0]) in ENGINE_CLIENTS or read_cgroup(join(proc, str(pid), "cgroup")).container_id:
         return False
     try:
         return flags.parse(arguments[1:]).subcommand in flags.SUBCOMMANDS
@@ -155,7 +157,7 @@ def _words(written: Sequence[str], variables: Mapping[str, str], account: Accoun
     texts = list(written)
     for word in written:
         if os.path.isabs(word) and trust.exposure(word, account) is None:
-            texts.append(_script(word))
+            texts.append(with_rights_for(word, account, _script))
     text = "\n".join(texts).replace("\\\n", " ")
     assigned = {name: double or single or plain for name, double, single, plain in _ASSIGNMENT.findall(text)}
     values = {**variables, **assigned}
@@ -168,7 +170,7 @@ def _words(written: Sequence[str], variables: Mapping[str, str], account: Accoun
     return _WORD.findall(_QUOTE.sub("", text))
 
 
-def _script(path: str) -> str:
+def _script(path: TrustedPath) -> str:
     try:
         with open_plain(path) as handle:
             content = handle.read(_LARGEST_SCRIPT)
@@ -177,9 +179,9 @@ def _script(path: str) -> str:
     return content.decode("utf-8", "replace") if content.startswith(b"#!") else ""
 
 
-def is_script(path: str) -> bool:
+def is_script(path: str, account: Account) -> bool:
     """Tell whether a program is run by an interpreter."""
-    return _script(path) != ""
+    return with_rights_for(path, account, lambda own: _script(own) != "")
 
 
 def _by_root(arguments: Sequence[str], words_by_root: Sequence[str]) -> list[str]:
@@ -215,11 +217,11 @@ def _of_cosmovisor(variables: Mapping[str, str]) -> str:
     return f"{home}/cosmovisor/current/bin/{name}" if home and name else ""
 
 
-def _obstacle(pid: int, main_pid: int, proc: str) -> tuple[str, str] | None:
+def _obstacle(pid: int, main_pid: int, proc: TrustedPath) -> tuple[str, str] | None:
     """Return what a unit that starts the node itself would lose, and the remedy."""
     children = children_of(proc)
     beside = [other for other in below(main_pid, children) if pid not in below(other, children)]
-    names = ", ".join(sorted({printable(_text(f"{proc}/{other}/comm"), 40) for other in beside}))
+    names = ", ".join(sorted({printable(_text(join(proc, str(other), "comm")), 40) for other in beside}))
     if any((read_link(f"{proc}/{pid}/fd/{stream}") or "").startswith("pipe:") for stream in (1, 2)):
         return (
             f"writes its log into a pipe{f' to {names}' if names else ''}, which breaks during shutdown before the "

@@ -25,6 +25,7 @@ from .._system import files, systemd
 from .._system.errors import HaError
 from .._system.intake import close_intake, open_intake
 from .._system.process import run as _run
+from .._system.trusted_path import parent
 from .._system.wait import boot_clock
 from . import election, record
 from .node import NodeUnit, end_holders, free_the_ports
@@ -282,7 +283,7 @@ class Machine:
             return exc.message
 
     def _raise_fence(self) -> None:
-        files.make_dirs(os.path.dirname(self.settings.fence), mode=0o700)
+        files.make_dirs(parent(self.settings.fence), mode=0o700)
         files.write_atomic(self.settings.fence, f"{self.settings.run}\n".encode(), mode=0o600)
 
     # -- leaving a cluster
@@ -423,7 +424,7 @@ class Machine:
             with contextlib.suppress(HaError):
                 files.switch_link(self.settings.current, mode)
             with contextlib.suppress(OSError):
-                files.fsync_dir(os.path.dirname(self.settings.current))
+                files.fsync_dir(parent(self.settings.current))
                 break
             time.sleep(POLL)
         return Committed() if self.mode() == self.settings.after else Failed(f"the commit was not written: {reason}")

@@ -10,7 +10,6 @@ import dataclasses
 import json
 import os
 import shlex
-import shutil
 import sys
 import typing as t
 
@@ -20,6 +19,7 @@ from .._system.errors import HaError
 from .._system.intake import opening
 from .._system.packed import pack
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .removal import remove_handover
@@ -86,7 +86,7 @@ def receipt(settings: Settings) -> dict[str, t.Any] | None:
     return content if isinstance(content, dict) and content.get("run") == settings.run else None
 
 
-def end(state: str, *, check: bool = False, run: Runner = _run) -> bool:
+def end(state: TrustedPath, *, check: bool = False, run: Runner = _run) -> bool:
     """Stop and remove the handover that an earlier run left in this state directory; return whether there was one.
 
     With ``check`` it is only looked for. Call it with the run lock held.
@@ -108,7 +108,7 @@ def start(settings: Settings, key: str, *, python: str = sys.executable, run: Ru
     end(settings.state, run=run)
     settings = dataclasses.replace(settings, was=_files.read_link(settings.current) or "")
     _files.make_dirs(settings.state, mode=0o700)
-    shutil.rmtree(settings.folder, ignore_errors=True)  # an interrupted ``remove_handover`` leaves a part of it
+    _files.remove_tree(settings.folder, ignore_errors=True)  # an interrupted ``remove_handover`` leaves a part of it
     _files.make_dirs(settings.folder, mode=0o700)
     files = {
         "handover.pyz": pack("_handover.program"),
@@ -117,8 +117,8 @@ def start(settings: Settings, key: str, *, python: str = sys.executable, run: Ru
         "settings.json": json.dumps(settings.dump()).encode(),
     }
     for name, data in files.items():
-        _files.write_atomic(os.path.join(settings.folder, name), data, mode=0o600)
-    unit = os.path.join(settings.units, settings.own_unit)
+        _files.write_atomic(join(settings.folder, name), data, mode=0o600)
+    unit = join(settings.units, settings.own_unit)
     _files.write_atomic(unit, unit_text(settings, python).encode(), mode=0o644)
     journal.append(settings.journal, settings.run, "handover_start", {"to": settings.to})
     # systemd reads a new unit file at the start, but not while it remembers a failed unit of the same name.

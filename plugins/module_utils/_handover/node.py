@@ -22,7 +22,8 @@ from .._system import files, open_files, systemd
 from .._system.as_account import account
 from .._system.errors import HaError
 from .._system.process import run as _run
-from .._system.procfs import LISTEN, having_open, tcp_sockets
+from .._system.procfs import LISTEN, PROC, having_open, tcp_sockets
+from .._system.trusted_path import join
 from .._system.wait import boot_clock
 from .protocol import CLUSTER
 
@@ -186,7 +187,9 @@ def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
     There is no time limit: the caller may not go on beside such a process.
     """
     ended: dict[str, None] = {}
-    while processes := [pid for pid in open_files.holders(paths) if read_cgroup(f"/proc/{pid}/cgroup").name != spared]:
+    while processes := [
+        pid for pid in open_files.holders(paths) if read_cgroup(join(PROC, str(pid), "cgroup")).name != spared
+    ]:
         for pid in processes:
             with contextlib.suppress(OSError, HaError):  # it has ended by itself
                 ended[_named(str(pid))] = None
@@ -284,7 +287,7 @@ def _listeners(address: str) -> list[_Listener]:
 
 
 def _listener(pid: int, sock: TcpSocket, *, same_version: bool) -> _Listener:
-    cgroup = read_cgroup(f"/proc/{pid}/cgroup")
+    cgroup = read_cgroup(join(PROC, str(pid), "cgroup"))
     # Only a container has process ids of its own.
     is_container = bool(cgroup.container_id) or os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
     return _Listener(pid, os.stat(f"/proc/{pid}").st_uid, cgroup.name, is_container, sock.uid, same_version)
@@ -308,4 +311,5 @@ def _split(address: str) -> tuple[ipaddress.IPv4Address | ipaddress.IPv6Address,
 
 
 def _named(pid: str) -> str:
-    return f"{pid} ({(files.read_bytes(f'/proc/{pid}/comm') or b'?').decode(errors='replace').strip()})"
+    name = files.read_bytes(join(PROC, str(pid), "comm")) or b"?"
+    return f"{pid} ({name.decode(errors='replace').strip()})"

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import re
 import sys
 import typing as t
@@ -16,6 +15,7 @@ import typing as t
 from .._system import files, systemd
 from .._system import journal as _journal
 from .._system.errors import HaError
+from .._system.trusted_path import from_unit, join
 from .._system.wait import boot_clock
 from . import after, coordinator, participant, record
 from .host import Machine
@@ -31,10 +31,10 @@ if t.TYPE_CHECKING:
 
 def main(argv: list[str]) -> int:
     """Run the handover whose folder is the only argument. Its outcome is in the receipt, not in the exit code."""
-    folder = argv[0]
-    with open(os.path.join(folder, "settings.json"), encoding="utf-8") as handle:
+    folder = from_unit(argv[0])
+    with files.open_plain(join(folder, "settings.json")) as handle:
         settings = Settings.load(json.load(handle))
-    key = files.read_bytes(os.path.join(folder, "key")) or b""
+    key = files.read_bytes(join(folder, "key")) or b""
     try:
         asyncio.run(Handover(settings).serve(key))
     except (HaError, OSError) as exc:

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import typing as t
 
 from .._system import files
 from .._system.errors import HaError
+from .._system.trusted_path import TrustedPath, join, parent
 from .protocol import Begin
 
 if t.TYPE_CHECKING:
@@ -21,8 +21,8 @@ if t.TYPE_CHECKING:
 OPEN, PROMISED, COMMITTED = "open", "promised", "committed"
 
 
-def path(settings: Settings) -> str:
-    return os.path.join(settings.folder, "record.json")
+def path(settings: Settings) -> TrustedPath:
+    return join(settings.folder, "record.json")
 
 
 def write(settings: Settings, state: str, n: int = 0, digest: str = "") -> None:
@@ -47,14 +47,14 @@ def begin(settings: Settings) -> Begin:
     elif settings.after == "raft":
         state = COMMITTED if mode == "raft" else OPEN
     # What was read may not be on disk yet, and other members rely on a commit or a promise.
-    for folder in (settings.folder, os.path.dirname(settings.current)):
+    for folder in (settings.folder, parent(settings.current)):
         files.fsync_dir(folder)
     return Begin(state, n, digest)
 
 
 def heard(settings: Settings, members: set[str]) -> set[str]:
     """Record that ``members`` know the outcome, and return all that do: no restart waits for these again."""
-    file = os.path.join(settings.folder, "heard.json")
+    file = join(settings.folder, "heard.json")
     recorded = set(json.loads(files.read_bytes(file) or b"[]"))
     if members - recorded:
         with contextlib.suppress(HaError):  # a full disk only costs a wait after the next restart

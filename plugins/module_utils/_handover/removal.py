@@ -6,12 +6,11 @@
 
 from __future__ import annotations
 
-import os
-import shutil
 import typing as t
 
 from .._system import files
 from .._system.process import run as _run
+from .._system.trusted_path import join
 
 if t.TYPE_CHECKING:
     from .._system.process import Runner
@@ -21,6 +20,6 @@ if t.TYPE_CHECKING:
 def remove_handover(settings: Settings, *, run: Runner = _run) -> None:
     """Remove the handover's unit, then its folder: systemd must never start the unit without its program."""
     run(["systemctl", "disable", "--quiet", "--no-reload", "--", settings.own_unit])
-    files.remove_files([os.path.join(settings.units, settings.own_unit)])
+    files.remove_files([join(settings.units, settings.own_unit)])
     run(["systemctl", "daemon-reload"])
-    shutil.rmtree(settings.folder, ignore_errors=True)
+    files.remove_tree(settings.folder, ignore_errors=True)

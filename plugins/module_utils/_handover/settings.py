@@ -14,7 +14,8 @@ import typing as t
 
 from .._system import files
 from .._system.intake import intake_table
-from .._system.paths import CONFIG_DIR, RECEIPT, RUNTIME_DIR, STATE_DIR, fence_path, handover_unit
+from .._system.paths import CONFIG_DIR, RECEIPT, RUNTIME_DIR, STATE_DIR, UNITS, fence_path, handover_unit
+from .._system.trusted_path import TrustedPath, join
 from .protocol import CLUSTER, SINGLE, Limits, Plan
 
 FOLDER = "handover"
@@ -56,10 +57,10 @@ class Settings:
     limits: Limits = dataclasses.field(default_factory=Limits)
     stop_limit: float = 45.0
     health: float = 60.0
-    config_dir: str = CONFIG_DIR
-    state_dir: str = STATE_DIR
-    run_dir: str = RUNTIME_DIR
-    units: str = "/etc/systemd/system"
+    config_dir: TrustedPath = CONFIG_DIR
+    state_dir: TrustedPath = STATE_DIR
+    run_dir: TrustedPath = RUNTIME_DIR
+    units: TrustedPath = UNITS
     was: str = ""
     """The mode of this host before the handover, to which an abort returns it."""
 
@@ -137,35 +138,35 @@ class Settings:
         return handover_unit(self.unit)
 
     @property
-    def state(self) -> str:
+    def state(self) -> TrustedPath:
         """The directory with this member's state."""
-        return os.path.join(self.state_dir, self.unit)
+        return join(self.state_dir, self.unit)
 
     @property
-    def folder(self) -> str:
+    def folder(self) -> TrustedPath:
         """The directory with program, settings, key and record, for root only. It is removed after the handover."""
-        return os.path.join(self.state, FOLDER)
+        return join(self.state, FOLDER)
 
     @property
-    def receipt(self) -> str:
-        return os.path.join(self.state, RECEIPT)
+    def receipt(self) -> TrustedPath:
+        return join(self.state, RECEIPT)
 
     @property
-    def number(self) -> str:
+    def number(self) -> TrustedPath:
         """The file with the number of the newest cluster that this host has been a member of."""
-        return os.path.join(self.state, "cluster")
+        return join(self.state, "cluster")
 
     @property
-    def journal(self) -> str:
-        return os.path.join(self.state, "journal.jsonl")
+    def journal(self) -> TrustedPath:
+        return join(self.state, "journal.jsonl")
 
     @property
-    def current(self) -> str:
+    def current(self) -> TrustedPath:
         """The mode link, which selects the mode in which the node starts."""
-        return os.path.join(self.config_dir, self.unit, "current")
+        return join(self.config_dir, self.unit, "current")
 
     @property
-    def fence(self) -> str:
+    def fence(self) -> TrustedPath:
         """The file that keeps systemd from starting the node."""
         return fence_path(self.unit, self.run_dir)
 
@@ -174,13 +175,13 @@ class Settings:
         return intake_table(self.unit)
 
 
-def under_way(state: str) -> Settings | None:
+def under_way(state: TrustedPath) -> Settings | None:
     """Return the settings of the handover that this state directory still has, or None."""
-    data = files.read_bytes(os.path.join(state, FOLDER, "settings.json"))
+    data = files.read_bytes(join(state, FOLDER, "settings.json"))
     return Settings.load(json.loads(data)) if data else None
 
 
-def busy(state: str) -> str:
+def busy(state: TrustedPath) -> str:
     """Return a message about the handover that is still under way on this host, or an empty string."""
     handover = under_way(state)
     if not handover:

@@ -23,6 +23,7 @@ from .._system.as_user import passing_home, run_as
 from .._system.errors import HaError
 from .._system.process import containment, end_group, limited_file, written_to
 from .._system.systemd import essence, isolated_network
+from .._system.trusted_path import TrustedPath, join
 from .._system.unit_file import read_arguments_file
 from .._system.wait import wait_until
 
@@ -48,8 +49,8 @@ def data_in_home(member: Member, account: as_account.Account) -> list[str]:
     return list(record.get("in_home") or [])
 
 
-def _record_path(member: Member) -> str:
-    return os.path.join(member.state, "application.json")
+def _record_path(member: Member) -> TrustedPath:
+    return join(member.state, "application.json")
 
 
 def _remember(member: Member, names: list[str]) -> None:
@@ -64,8 +65,8 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
 
     Without ``raft_dir`` the log is in the temporary home too, and only what the program does there is of interest.
     """
-    mode = os.path.join(member.config_dir, member.unit, "raft")
-    saved_arguments = _files.read_bytes(os.path.join(mode, "args.env"))
+    mode = join(member.config_dir, member.unit, "raft")
+    saved_arguments = _files.read_bytes(join(mode, "args.env"))
     if saved_arguments is None:
         raise ApartError(
             f"The configuration for Raft mode is missing from the directory {mode}. Run the config stage first"
@@ -119,7 +120,7 @@ def _make_home(member: Member, account: as_account.Account, home: str, settings:
     result = run_as([binary, "init", *flags], member.profile["user"], home=home)
     if result.rc != 0:
         raise ApartError(f"{binary} init failed: {essence(result.stderr.splitlines())}")
-    as_account.as_account(account, lambda: _files.switch_link(os.path.join(config, "evnode.yaml"), settings))
+    as_account.with_account(account, config, lambda own: _files.switch_link(join(own, "evnode.yaml"), settings))
     return [
         *flags,
         f"--evnode.db_path={os.path.join(home, _STORE)}",

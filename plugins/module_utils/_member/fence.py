@@ -14,6 +14,7 @@ from .._system.errors import HaError
 from .._system.intake import intake_table, open_intake
 from .._system.paths import fence_path, handover_unit
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join, parent
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -26,10 +27,10 @@ class FenceError(HaError):
 
 
 @contextlib.contextmanager
-def raised(unit: str, run_dir: str) -> Iterator[None]:
+def raised(unit: str, run_dir: TrustedPath) -> Iterator[None]:
     """Keep systemd from starting the unit in this context. A fence left behind goes with a reboot or a later run."""
     fence = fence_path(unit, run_dir)
-    files.make_dirs(os.path.dirname(fence), mode=0o700)
+    files.make_dirs(parent(fence), mode=0o700)
     files.write_atomic(fence, b"", mode=0o600)
     try:
         yield
@@ -37,7 +38,7 @@ def raised(unit: str, run_dir: str) -> Iterator[None]:
         files.remove_files([fence])
 
 
-def lift(unit: str, config_dir: str, run_dir: str, *, run: Runner = _run) -> list[str]:
+def lift(unit: str, config_dir: TrustedPath, run_dir: TrustedPath, *, run: Runner = _run) -> list[str]:
     """Remove a fence and reopen the intake that was closed with it; return a description of what was done.
 
     The mode link is flushed to disk first, because other hosts take the start of a member as proof of the commit.
@@ -50,7 +51,7 @@ def lift(unit: str, config_dir: str, run_dir: str, *, run: Runner = _run) -> lis
             f"The fence file {fence} keeps {unit}.service stopped during a handover. Run the playbook again when the "
             "handover has ended"
         )
-    files.fsync_dir(os.path.join(config_dir, unit))
+    files.fsync_dir(join(config_dir, unit))
     files.remove_files([fence])
     open_intake(intake_table(unit), run=run)
     return [f"remove {fence}"]

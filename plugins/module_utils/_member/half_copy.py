@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import json
-import os
 import typing as t
 from pathlib import Path
 
@@ -15,6 +14,7 @@ from .._system import systemd
 from .._system.errors import HaError
 from .._system.files import fsync_dir, make_dirs, read_bytes, remove_files, write_atomic
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from .._system.process import Runner
@@ -28,12 +28,12 @@ class HalfCopyError(HaError):
     """The list of this host's incomplete stores cannot be read."""
 
 
-def marker_path(state_dir: str) -> str:
+def marker_path(state_dir: TrustedPath) -> TrustedPath:
     """Return the marker file: while it exists, a store on this host is incomplete and no node may start on it."""
-    return os.path.join(state_dir, _MARKER)
+    return join(state_dir, _MARKER)
 
 
-def unfinished(state_dir: str) -> list[str]:
+def unfinished(state_dir: TrustedPath) -> list[str]:
     """Return the incomplete directories."""
     try:
         # An earlier version wrote an object with the directories as its names.
@@ -45,13 +45,13 @@ def unfinished(state_dir: str) -> list[str]:
         ) from None
 
 
-def mark(state_dir: str, path: str) -> None:
+def mark(state_dir: TrustedPath, path: str) -> None:
     """Mark a directory as incomplete."""
     make_dirs(state_dir, mode=0o700)
     _write(state_dir, {*unfinished(state_dir), path})
 
 
-def unmark(state_dir: str, path: str) -> None:
+def unmark(state_dir: TrustedPath, path: str) -> None:
     _write(state_dir, {*unfinished(state_dir)} - {path})
 
 
@@ -60,7 +60,7 @@ def checkpoint_service(unit: str) -> str:
     return f"evnode-checkpoint-{unit}.service"
 
 
-def clean_up(state_dir: str, unit: str, *, run: Runner = _run) -> None:
+def clean_up(state_dir: TrustedPath, unit: str, *, run: Runner = _run) -> None:
     """End an earlier copy from this host and remove what it has left."""
     for script in Path(state_dir).glob(f"*{CLEANUP}"):
         for service in (checkpoint_service(unit), script.stem):
@@ -69,7 +69,7 @@ def clean_up(state_dir: str, unit: str, *, run: Runner = _run) -> None:
         run(["/bin/sh", str(script)], timeout=600)
 
 
-def _write(state_dir: str, paths: set[str]) -> None:
+def _write(state_dir: TrustedPath, paths: set[str]) -> None:
     if paths:
         write_atomic(marker_path(state_dir), json.dumps(sorted(paths)).encode(), mode=0o600)
     elif remove_files([marker_path(state_dir)]):

@@ -12,7 +12,6 @@ nothing but the parent hash in the next block shows it.
 from __future__ import annotations
 
 import json
-import os
 import time
 import typing as t
 
@@ -21,6 +20,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import FileError, read_bytes, write_atomic
 from .._system.json_text import parse_json
+from .._system.trusted_path import TrustedPath, join
 from .raft_record import STATE_DIRECTORIES, state_directory
 
 if t.TYPE_CHECKING:
@@ -157,9 +157,9 @@ def _is_current(node: Node, known: History) -> bool:
 class HistoryRecord:
     """Compares a member's store bit by bit, and keeps what it has compared in ``folder``, if that is given."""
 
-    def __init__(self, node: NodeClient, folder: str = "") -> None:
-        self._node, self._path = node, os.path.join(folder, _NAME) if folder else ""
-        self.history = read_history(self._path) if folder else None
+    def __init__(self, node: NodeClient, folder: TrustedPath | None = None) -> None:
+        self._node, self._path = node, join(folder, _NAME) if folder else None
+        self.history = read_history(self._path) if self._path else None
         self._written = self.history
         self._oldest = 0
         """The lowest block that can be compared, once it is known."""
@@ -200,15 +200,15 @@ def _is_worth_writing(history: History, written: History | None) -> bool:
     return change >= _UNWRITTEN_BLOCKS
 
 
-def history_path(unit: str, state_directories: str = STATE_DIRECTORIES) -> str:
+def history_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> TrustedPath:
     """Return the path of the record that the watch service of ``unit`` keeps."""
-    return os.path.join(state_directories, state_directory(unit), _NAME)
+    return join(state_directories, state_directory(unit), _NAME)
 
 
-def read_history(path: str) -> History | None:
+def read_history(path: TrustedPath) -> History | None:
     """Return the recorded history, None without a valid record."""
     try:
-        record = parse_json(read_bytes(path, most=_LARGEST_RECORD) or b"{}")
+        record = parse_json(read_bytes(path, most=_LARGEST_RECORD, follow_link=False) or b"{}")
         forks = tuple(
             Fork(int(fork["height"]), str(fork["block_hash"]), str(fork["parent_hash"])) for fork in record["forks"]
         )

@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-import os
 import types
 import typing as t
 
 from .._node.own_address import with_address
 from .._system import paths
+from .._system.trusted_path import TrustedPath, join
 
 
 def profile_of(
@@ -75,10 +75,10 @@ class Member(t.NamedTuple):
     fault: str | None = None
     successor: str | None = None
     addresses: t.Mapping[str, t.Sequence[str]] = types.MappingProxyType({})
-    config_dir: str = paths.CONFIG_DIR
-    state_dir: str = paths.STATE_DIR
-    run_dir: str = paths.RUNTIME_DIR
-    unit_dir: str = paths.UNITS
+    config_dir: TrustedPath = paths.CONFIG_DIR
+    state_dir: TrustedPath = paths.STATE_DIR
+    run_dir: TrustedPath = paths.RUNTIME_DIR
+    unit_dir: TrustedPath = paths.UNITS
 
     @property
     def unit(self) -> str:
@@ -103,26 +103,26 @@ class Member(t.NamedTuple):
         return str(self.cluster["raft_dir"])
 
     @property
-    def state(self) -> str:
+    def state(self) -> TrustedPath:
         """The directory of what this host stores about its member."""
-        return os.path.join(self.state_dir, self.unit)
+        return join(self.state_dir, self.unit)
 
     @property
-    def journal(self) -> str:
-        return os.path.join(self.state, "journal.jsonl")
+    def journal(self) -> TrustedPath:
+        return join(self.state, "journal.jsonl")
 
     @property
-    def unit_path(self) -> str:
+    def unit_path(self) -> TrustedPath:
         """The file that the collection owns: a whole unit on joiners, a drop-in on the sequencer."""
-        return self.last_drop_in if self.role == "sequencer" else os.path.join(self.unit_dir, self.service)
+        return self.last_drop_in if self.role == "sequencer" else join(self.unit_dir, self.service)
 
     @property
-    def last_drop_in(self) -> str:
+    def last_drop_in(self) -> TrustedPath:
         """The drop-in that decides how the node starts, on every member."""
-        return os.path.join(self.unit_dir, f"{self.service}.d", paths.DROP_IN)
+        return join(self.unit_dir, f"{self.service}.d", paths.DROP_IN)
 
     @property
-    def environment_path(self) -> str:
+    def environment_path(self) -> TrustedPath:
         """The file of variables that may hold secrets; every account can read the unit itself."""
         return paths.variables_path(self.unit, self.config_dir)
 
@@ -131,10 +131,10 @@ class Member(t.NamedTuple):
         return str(self.profile["yaml_path"])
 
     @property
-    def yaml_target(self) -> str:
-        return os.path.join(self.config_dir, self.unit, "current", "evnode.yaml")
+    def yaml_target(self) -> TrustedPath:
+        return join(self.config_dir, self.unit, "current", "evnode.yaml")
 
     @property
-    def saved_dir(self) -> str:
+    def saved_dir(self) -> TrustedPath:
         """The directory of the files that the collection has replaced."""
-        return os.path.join(self.state, "original")
+        return join(self.state, "original")

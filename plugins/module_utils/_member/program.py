@@ -16,10 +16,11 @@ import os
 import typing as t
 
 from .._system import selinux, trust
-from .._system.as_account import Account, as_account
+from .._system.as_account import Account, with_account
 from .._system.errors import HaError
-from .._system.files import fsync_dir, open_plain, remove_files, sha256_file, write_atomic
+from .._system.files import fsync_dir, open_plain, remove_files, rename, sha256_file, write_atomic
 from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, parent, require_trusted, resolve, with_suffix
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -50,10 +51,10 @@ class Upgrade(t.NamedTuple):
 
     def put_beside(self) -> None:
         """Write the new binary next to the running one, with the same SELinux label."""
-        with _content(self.source) as content:
+        with _content(require_trusted(self.source)) as content:
             # The forked child inherits the mapping, so the account needs no right to read the source.
-            self._do(lambda: write_atomic(self.path + _NEXT, content, mode=0o755))
-        self._do(lambda: selinux.copy_label(self.path, self.path + _NEXT))
+            self._do(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
+        self._do(lambda path: selinux.copy_label(path, path + _NEXT))
 
     @contextlib.contextmanager
     def staged(self) -> Iterator[str]:
@@ -64,33 +65,33 @@ class Upgrade(t.NamedTuple):
         except Exception:
             self.clean()
             raise
-        self._do(lambda: remove_files([self.path + _NEXT]))
+        self._do(lambda path: remove_files([with_suffix(path, _NEXT)]))
 
     def swap(self) -> None:
         """Put the new program in place by one rename, and keep the old one beside it."""
-        self._do(lambda: _swap(self.path, self.sha256))
+        self._do(lambda path: _swap(path, self.sha256))
 
     def undo(self) -> None:
         """Restore the program that ran before this upgrade."""
 
-        def restore() -> None:
-            os.rename(_before(self.path, self.sha256), self.path)
-            fsync_dir(os.path.dirname(self.path))
+        def restore(path: TrustedPath) -> None:
+            rename(_before(path, self.sha256), path)
+            fsync_dir(parent(path))
 
         self._do(restore)
 
     def keep(self) -> None:
         """Delete the previous program, because the upgrade has succeeded."""
-        self._do(lambda: _forget_old(self.path))
+        self._do(_forget_old)
 
     def clean(self) -> None:
         """Remove the temporary copies of the new program."""
-        self._do(lambda: remove_files([self.path + _NEXT]))
-        remove_files([self.source])
+        self._do(lambda path: remove_files([with_suffix(path, _NEXT)]))
+        remove_files([require_trusted(self.source)])
 
-    def _do(self, work: t.Callable[[], t.Any]) -> None:
+    def _do(self, work: t.Callable[[TrustedPath], t.Any]) -> None:
         try:
-            as_account(self.rights, work, limit=_LONGEST)
+            with_account(self.rights, self.path, work, limit=_LONGEST)
         except OSError as exc:
             raise ProgramError(f"{self.path} cannot be replaced: {exc.strerror}") from exc
 
@@ -100,11 +101,11 @@ def upgrade(member: Member) -> Upgrade | None:
     named, sha256 = str(member.profile["binary"]), member.program_sha256
     rights = _rights(named, service_account(member.profile))
 
-    def look() -> list[t.Any]:
-        path = os.path.realpath(named)
+    def look(link: TrustedPath) -> list[t.Any]:
+        path = resolve(link)
         return [path, sha256_file(path) != sha256, os.path.lexists(_before(path, sha256))]
 
-    path, is_due, is_unfinished = as_account(rights, look)
+    path, is_due, is_unfinished = with_account(rights, named, look)
     return Upgrade(path, rights, str(member.program), sha256, is_due) if is_due or is_unfinished else None
 
 
@@ -124,17 +125,17 @@ def _rights(program: str, service: Account) -> Account:
     return Account(status.st_uid, status.st_gid)
 
 
-def _before(path: str, sha256: str) -> str:
+def _before(path: TrustedPath, sha256: str) -> TrustedPath:
     """Return the path at which the upgrade to the program with this checksum keeps the previous one."""
-    return f"{path}{_BEFORE}-{sha256[:12]}"
+    return with_suffix(path, f"{_BEFORE}-{sha256[:12]}")
 
 
-def _forget_old(path: str) -> None:
-    remove_files(glob.glob(f"{glob.escape(path)}{_BEFORE}*"))
+def _forget_old(path: TrustedPath) -> None:
+    remove_files(with_suffix(path, found[len(path) :]) for found in glob.glob(f"{glob.escape(path)}{_BEFORE}*"))
 
 
-def _swap(path: str, sha256: str) -> None:
-    if sha256_file(path + _NEXT) != sha256:
+def _swap(path: TrustedPath, sha256: str) -> None:
+    if sha256_file(with_suffix(path, _NEXT)) != sha256:
         raise ProgramError(
             f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged. "
             "It was not installed. Find out what changed it, and run the playbook again"
@@ -147,12 +148,12 @@ def _swap(path: str, sha256: str) -> None:
         with _content(path) as content:
             write_atomic(before, content, mode=0o755)
         selinux.copy_label(path, before)
-    os.rename(path + _NEXT, path)
-    fsync_dir(os.path.dirname(path))
+    rename(with_suffix(path, _NEXT), path)
+    fsync_dir(parent(path))
 
 
 @contextlib.contextmanager
-def _content(path: str) -> Iterator[bytes | mmap.mmap]:
+def _content(path: TrustedPath) -> Iterator[bytes | mmap.mmap]:
     with open_plain(path) as program:
         is_empty = os.fstat(program.fileno()).st_size == 0  # mmap(2) refuses it
         yield b"" if is_empty else mmap.mmap(program.fileno(), 0, access=mmap.ACCESS_READ)

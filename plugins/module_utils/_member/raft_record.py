@@ -12,16 +12,16 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import time
 import typing as t
 
 from .._node.raft_probe import RaftProbeError, ask
 from .._system.files import FileError, read_bytes, write_atomic
 from .._system.json_text import parse_json
+from .._system.trusted_path import TrustedPath, join
 
 _NAME = "raft-logs.json"
-STATE_DIRECTORIES = "/var/lib"
+STATE_DIRECTORIES = TrustedPath("/var/lib")
 """Where systemd makes the directory that a unit names in ``StateDirectory=``."""
 _LARGEST = 1 << 20
 
@@ -37,8 +37,8 @@ class RaftLogs(t.NamedTuple):
 class RaftRecord:
     """The record in ``folder``, which has the highest index that was seen of each member of the cluster."""
 
-    def __init__(self, folder: str, logs: RaftLogs, *, now: t.Callable[[], float] = time.time) -> None:
-        self._path, self._logs, self._now = os.path.join(folder, _NAME), logs, now
+    def __init__(self, folder: TrustedPath, logs: RaftLogs, *, now: t.Callable[[], float] = time.time) -> None:
+        self._path, self._logs, self._now = join(folder, _NAME), logs, now
         cluster, members = _read(self._path)
         self._members = members if cluster == logs.cluster else {}
         self._written = dict(self._members)
@@ -70,11 +70,11 @@ def state_directory(unit: str) -> str:
     return f"evnode-watch-{unit}"
 
 
-def record_path(unit: str, state_directories: str = STATE_DIRECTORIES) -> str:
-    return os.path.join(state_directories, state_directory(unit), _NAME)
+def record_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> TrustedPath:
+    return join(state_directories, state_directory(unit), _NAME)
 
 
-def highest_indexes(unit: str, state_directories: str = STATE_DIRECTORIES) -> dict[str, int]:
+def highest_indexes(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> dict[str, int]:
     """Return the highest index that this host has seen in each member's Raft log, by node id.
 
     Node ids differ between clusters. The result is empty where there is no record, or a damaged one.
@@ -83,10 +83,11 @@ def highest_indexes(unit: str, state_directories: str = STATE_DIRECTORIES) -> di
     return {node_id: entry["index"] for node_id, entry in members.items()}
 
 
-def _read(path: str) -> tuple[int, dict[str, dict[str, int]]]:
+def _read(path: TrustedPath) -> tuple[int, dict[str, dict[str, int]]]:
     """Return the number of the cluster, and index and time by node id; 0 and nothing without a valid record."""
     try:
-        record = parse_json(read_bytes(path, most=_LARGEST) or b"{}")
+        # Root reads it too, and the directory belongs to the account of the watch service.
+        record = parse_json(read_bytes(path, most=_LARGEST, follow_link=False) or b"{}")
         members = {
             str(node_id): {"index": int(entry["index"]), "at": int(entry["at"])}
             for node_id, entry in record["members"].items()

@@ -19,6 +19,7 @@ from .._system import as_account, journal
 from .._system import files as _files
 from .._system.errors import HaError
 from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, join
 from .apart import write_membership
 from .mode import current
 
@@ -37,11 +38,11 @@ class Sealed(t.NamedTuple):
     reason: str
 
 
-def record_path(state_dir: str, unit: str) -> str:
-    return os.path.join(state_dir, unit, "sealed.json")
+def record_path(state_dir: TrustedPath, unit: str) -> TrustedPath:
+    return join(state_dir, unit, "sealed.json")
 
 
-def sealed_state(state_dir: str, unit: str, raft_dir: str) -> Sealed:
+def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> Sealed:
     path = record_path(state_dir, unit)
     content = _files.read_bytes(path)
     if content is None:
@@ -58,7 +59,7 @@ def sealed_state(state_dir: str, unit: str, raft_dir: str) -> Sealed:
     if record.get("raft_dir") != raft_dir:
         return Sealed(False, f"{path} is the seal of {record.get('raft_dir')}, not of {raft_dir}; seal it again")
     try:
-        fingerprints = as_account.as_account(owner, lambda: _fingerprints(raft_dir))
+        fingerprints = as_account.with_account(owner, raft_dir, _fingerprints)
     except (OSError, HaError) as exc:
         return Sealed(False, f"{raft_dir} cannot be read: {exc}; seal it again")
     if not files or files != fingerprints:
@@ -70,7 +71,7 @@ def sealed_state(state_dir: str, unit: str, raft_dir: str) -> Sealed:
     return Sealed(True, "")
 
 
-def newest_block(state_dir: str, unit: str) -> int:
+def newest_block(state_dir: TrustedPath, unit: str) -> int:
     """Return the newest block in the Raft log of this member, which is stopped or out of its cluster."""
     path = record_path(state_dir, unit)
     try:
@@ -81,7 +82,7 @@ def newest_block(state_dir: str, unit: str) -> int:
             f"{path}, which records the location of this member's Raft log, is missing or not readable, so the newest "
             "block in that log is unknown"
         ) from exc
-    return as_account.as_account(owner, lambda: raft_store.newest_block(log))
+    return as_account.with_account(owner, log, raft_store.newest_block)
 
 
 def seal(member: Member, *, check: bool = False) -> tuple[bool, Sealed]:
@@ -95,7 +96,7 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, Sealed]:
     if before.ok:
         return False, before
     account = service_account(member.profile, may_be_missing=check)
-    if as_account.as_account(account, lambda: holds_blocks(member.raft_dir)):
+    if as_account.with_account(account, member.raft_dir, holds_blocks):
         raise SealError(
             f"{member.raft_dir} must be empty, but contains the Raft log of a cluster. Find out which cluster it "
             "belongs to, then move it away"
@@ -107,7 +108,7 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, Sealed]:
     wipe(member.raft_dir, account)
     as_account.make_dir(account, member.raft_dir, mode=0o700)
     write_membership(member, account, member.raft_dir)
-    files = as_account.as_account(account, lambda: _fingerprints(member.raft_dir))
+    files = as_account.with_account(account, member.raft_dir, _fingerprints)
     journal.append(member.journal, member.run, "sealed", {"raft_dir": member.raft_dir})
     record = {"raft_dir": member.raft_dir, "run": member.run, "owner": account, "files": files}
     path = record_path(member.state_dir, member.unit)
@@ -138,9 +139,8 @@ def raft_dir_trouble(folder: str) -> str:
     return ""
 
 
-def _fingerprints(folder: str) -> dict[str, str]:
+def _fingerprints(folder: TrustedPath) -> dict[str, str]:
     """Return the SHA-256 of every file below a directory, by its path in it."""
-    return {
-        os.path.relpath(path, folder): _files.sha256_file(path)
-        for path in (os.path.join(directory, name) for directory, _folders, names in os.walk(folder) for name in names)
-    }
+    paths = (os.path.join(directory, name) for directory, _folders, names in os.walk(folder) for name in names)
+    names = (os.path.relpath(path, folder) for path in paths)
+    return {name: _files.sha256_file(join(folder, *name.split("/"))) for name in names}

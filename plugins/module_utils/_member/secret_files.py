@@ -24,6 +24,7 @@ from .._system.files import (
     unfinished,
     write_atomic,
 )
+from .._system.trusted_path import TrustedPath, parent
 
 # Configurations are read the same way, and a genesis holds the first state of its chain.
 LARGEST = 4 << 20
@@ -40,7 +41,7 @@ class Secret(t.NamedTuple):
     ``keep_time``: a new content leaves the modification time of the file as it is.
     """
 
-    path: str
+    path: TrustedPath
     content: bytes
     owner: Account
     mode: int = 0o600
@@ -95,7 +96,7 @@ def put(secret: Secret, *, check: bool = False) -> Change:
             "uses it, then move it away or chown it to that user"
         )
     if not check:
-        folder = os.path.dirname(secret.path)
+        folder = parent(secret.path)
         if not os.path.isdir(folder):
             if secret.parents_mode is None:
                 raise SecretError(f"The directory {folder} does not exist. Create it, or set parents_mode")

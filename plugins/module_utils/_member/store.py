@@ -21,15 +21,16 @@ import errno
 import os
 import typing as t
 
-from .._system.as_account import Account, as_account
+from .._system.as_account import Account, with_account
 from .._system.errors import HaError
 from .._system.files import fsync_dir, make_dirs, read_link, remove_files, switch_link
+from .._system.trusted_path import TrustedPath, join, parent, with_suffix
 from .mode import MODES
 
 if t.TYPE_CHECKING:
     from collections.abc import Collection
 
-_SUFFIX = ".store"
+_SUFFIX, _SPARE_SUFFIX = ".store", ".new"
 _ENTRY = "store"
 _NOWHERE = "/dev/null/only-the-configuration-of-the-cluster-finds-the-store"
 _AT_FDCWD, _RENAME_EXCHANGE = -100, 2
@@ -79,23 +80,36 @@ def location(db_path: str) -> str:
 def provide(db_path: str, owner: Account) -> None:
     """Make the path that a member's configuration names lead to the store, where it does not exist yet."""
 
-    def make() -> None:
-        own = member_path(db_path)
+    def make(own: TrustedPath) -> None:
         if not os.path.lexists(own) and os.path.isdir(os.path.dirname(own)):
             os.symlink(os.path.basename(db_path), own)
-            fsync_dir(os.path.dirname(own))
+            fsync_dir(parent(own))
 
     try:
-        as_account(owner, make)
+        with_account(owner, member_path(db_path), make)
     except OSError as exc:
         raise _store_error(f"create {member_path(db_path)}", os.path.dirname(db_path), exc) from exc
+
+
+class _Paths(t.NamedTuple):
+    """The paths of a store, in a process that has the privileges of its owner."""
+
+    db: TrustedPath
+
+    @property
+    def own(self) -> TrustedPath:
+        return with_suffix(self.db, _SUFFIX)
+
+    @property
+    def spare(self) -> TrustedPath:
+        return with_suffix(self.own, _SPARE_SUFFIX)
 
 
 class Store(t.NamedTuple):
     """A node's store. ``db_path``: where the operator's configuration has it; ``config_dir``: the unit's modes."""
 
     db_path: str
-    config_dir: str
+    config_dir: TrustedPath
     owner: Account
 
     @property
@@ -104,11 +118,11 @@ class Store(t.NamedTuple):
 
     @property
     def _spare(self) -> str:
-        return f"{self.own}.new"
+        return f"{self.own}{_SPARE_SUFFIX}"
 
     @property
-    def _target(self) -> str:
-        return os.path.join(self.config_dir, "current", _ENTRY)
+    def _target(self) -> TrustedPath:
+        return join(self.config_dir, "current", _ENTRY)
 
     def is_linked(self) -> bool:
         """Tell whether the store link is complete."""
@@ -135,31 +149,31 @@ class Store(t.NamedTuple):
             self._as_owner(self._finish_second_half)
         self.close(open_in)
 
-    def _take_place(self) -> None:
-        self._remove_spare()
-        os.symlink(self._target, self._spare)
+    def _take_place(self, paths: _Paths) -> None:
+        self._remove_spare(paths)
+        os.symlink(self._target, paths.spare)
         try:
-            exchange(self.db_path, self._spare)
+            exchange(paths.db, paths.spare)
         except OSError:
-            self._remove_spare()
+            self._remove_spare(paths)
             raise
 
-    def _finish_first_half(self) -> None:
+    def _finish_first_half(self, paths: _Paths) -> None:
         if not self._is_spare_left():
-            switch_link(self.own, os.path.basename(self._spare))
+            switch_link(paths.own, os.path.basename(self._spare))
 
-    def _finish_second_half(self) -> None:
+    def _finish_second_half(self, paths: _Paths) -> None:
         if not self._is_spare_left():
-            exchange(self.own, self._spare)
-        self._remove_spare()
+            exchange(paths.own, paths.spare)
+        self._remove_spare(paths)
 
     def _is_spare_left(self) -> bool:
         """Tell whether the spare path has a link of this module, and not the store."""
         return read_link(self._spare) in (self._target, os.path.basename(self._spare))
 
-    def _remove_spare(self) -> None:
+    def _remove_spare(self, paths: _Paths) -> None:
         if self._is_spare_left():
-            remove_files([self._spare])
+            remove_files([paths.spare])
 
     def close(self, open_in: Collection[str] = ()) -> None:
         """Let the store link lead to the store in the mode ``single`` and in those of ``open_in`` only."""
@@ -174,32 +188,32 @@ class Store(t.NamedTuple):
         """Put the store back into the place of the link, while no node uses the path of the cluster's configuration."""
         if read_link(self.db_path) == self._target:
             self.link(self.open_modes())  # finish one that was interrupted
-            self._as_owner(lambda: exchange(self.db_path, self.own))
-        self._as_owner(lambda: remove_files([self.own]) if os.path.islink(self.own) else None)
+            self._as_owner(lambda paths: exchange(paths.db, paths.own))
+        self._as_owner(lambda paths: remove_files([paths.own]) if os.path.islink(paths.own) else None)
         remove_files([self._entry(mode) for mode in MODES])
 
-    def _entry(self, mode: str) -> str:
-        return os.path.join(self.config_dir, mode, _ENTRY)
+    def _entry(self, mode: str) -> TrustedPath:
+        return join(self.config_dir, mode, _ENTRY)
 
     def _lead(self, modes: Collection[str], path: str) -> None:
         for mode in modes:
             # Also for a mode that gets its configuration later: a joiner may be the single sequencer one day.
-            make_dirs(os.path.dirname(self._entry(mode)), mode=0o755)
+            make_dirs(parent(self._entry(mode)), mode=0o755)
             if read_link(self._entry(mode)) != path:
                 switch_link(self._entry(mode), path)
 
-    def _as_owner(self, work: t.Callable[[], t.Any]) -> None:
+    def _as_owner(self, work: t.Callable[[_Paths], t.Any]) -> None:
         try:
-            as_account(self.owner, work)
+            with_account(self.owner, self.db_path, lambda db: work(_Paths(db)))
         except OSError as exc:
             raise _store_error(f"exchange {self.db_path} with a symlink", os.path.dirname(self.db_path), exc) from exc
 
 
-def exchange(first: str, second: str) -> None:
+def exchange(first: TrustedPath, second: TrustedPath) -> None:
     """Exchange what is at two paths, by one rename that is on disk afterwards; OSError where that is impossible."""
     rename = getattr(ctypes.CDLL(None, use_errno=True), "renameat2", None)
     if rename is None:
         raise OSError(errno.ENOSYS, "the C library of this host has no renameat2")
     if rename(_AT_FDCWD, os.fsencode(first), _AT_FDCWD, os.fsencode(second), _RENAME_EXCHANGE) != 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), first)
-    fsync_dir(os.path.dirname(first))
+    fsync_dir(parent(first))

@@ -31,6 +31,7 @@ from .._system.paths import (
     start_question,
 )
 from .._system.trust import CODE_LOADING
+from .._system.trusted_path import TrustedPath, join, with_suffix
 from .._system.unit_writer import AsFound, Command, Units, Value, Words, unit
 from .half_copy import marker_path
 from .store import member_path
@@ -66,14 +67,14 @@ def unit_text(plan: Member, settings: Sequence[tuple[str, str]] = ()) -> str:
     return _sequencer_drop_in(plan, settings) if plan.role == "sequencer" else _joiner_unit(plan)
 
 
-def drop_in_texts(plan: Member) -> dict[str, str]:
+def drop_in_texts(plan: Member) -> dict[TrustedPath, str]:
     """Return the drop-ins that repeat a joiner's unit, by their paths; none for the sequencer."""
     if plan.role == "sequencer":
         return {}
     hint = f"{MARK}: repeats {plan.service}, which another tool may replace. Changes here are overwritten."
     account: Settings = [("User", str(plan.profile["user"])), ("Group", str(plan.profile["group"]))]
     return {
-        os.path.join(f"{plan.unit_path}.d", FIRST_DROP_IN): unit(
+        join(with_suffix(plan.unit_path, ".d"), FIRST_DROP_IN): unit(
             {
                 "Unit": [("ConditionPathExists", ""), ("AssertPathExists", ""), *_joiner_conditions(plan)],
                 "Service": [

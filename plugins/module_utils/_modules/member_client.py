@@ -14,6 +14,7 @@ from .._steps import client, client_source
 from .._system import disk
 from .._system.as_account import Refusal
 from .._system.errors import HaError
+from .._system.paths import STATE_DIR, UNITS
 from .call import Call
 
 
@@ -61,7 +62,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params, check = module.params, module.check_mode
-    target = client.Target(**params["node"])
+    target = client.Target(**params["node"], state_dir=STATE_DIR, unit_dir=UNITS)
     try:
         if params["state"] == "read":
             client_state = (

@@ -10,7 +10,7 @@ import contextlib
 
 from .._node.peer_id import peer_id_in
 from .._node.rpc import NodeClient, RpcError
-from .._system.as_account import account, as_account
+from .._system.as_account import account, with_account
 from .._system.errors import HaError
 from .call import Call
 
@@ -28,7 +28,7 @@ def main() -> None:
     path, address, running_peer_id = module.params["node_key"], module.params["rpc_address"], None
     try:
         service = account(module.params["user"], None, may_be_missing=module.check_mode)
-        key_peer_id = as_account(service, lambda: peer_id_in(path))
+        key_peer_id = with_account(service, path, peer_id_in)
         if address:
             with contextlib.suppress(RpcError):  # the key can be right while the node is down
                 running_peer_id = NodeClient(address, timeout=module.params["timeout"]).net_info()["id"]

@@ -18,6 +18,7 @@ from .._system.paths import (
     RUNTIME_DIR,
     STATE_DIR,
 )
+from .._system.trusted_path import join
 from .call import Call
 
 
@@ -26,7 +27,7 @@ def _moved(unit: str, mode: str) -> str:
     now = current(CONFIG_DIR, unit)
     if now != (mode if mode in MODES else ABSENT):
         return f"the mode of this host has changed from {mode} to {now} since this run started; run the playbook again"
-    return busy(os.path.join(STATE_DIR, unit))
+    return busy(join(STATE_DIR, unit))
 
 
 def main() -> None:
@@ -42,7 +43,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params = module.params
-    path = os.path.join(RUNTIME_DIR, params["unit"], "lock.json")
+    path = join(RUNTIME_DIR, params["unit"], "lock.json")
     controller = params["controller"]
     this_run = {
         "run": params["run"],
@@ -60,7 +61,7 @@ def main() -> None:
             module.exit_json(**answer)
         taken = take(path, this_run, over=params["take_over"])
         if taken.mine:
-            clean_up(os.path.join(STATE_DIR, params["unit"]), params["unit"])
+            clean_up(join(STATE_DIR, params["unit"]), params["unit"])
         trouble = _moved(params["unit"], params["mode"]) if taken.mine and params["mode"] else ""
     except HaError as exc:
         module.fail_json(msg=exc.message)

@@ -28,9 +28,11 @@ from .._system.as_account import (
     as_account,
     read_file,
     rights_for,
+    with_account,
 )
 from .._system.errors import HaError
 from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath
 from .call import Call
 
 
@@ -77,18 +79,19 @@ def main() -> None:
         secrets = [_secret(request, check=check) for request in requested]
         if module.params["store"] and not check:
             provide(module.params["store"], service)
-        for request, secret in zip(requested, secrets):
-            rights = rights_for(secret.path, service)
-            owned = secret if rights.uid == os.geteuid() else secret._replace(owner=rights)
+        for request, secret_at in zip(requested, secrets):
+            path = request["path"]
+            rights = rights_for(path, service)
+            owned = secret_at if rights.uid == os.geteuid() else functools.partial(secret_at, owner=rights)
             work = put if adding else take_away if request["signs"] else take_away_unfinished
-            done = Change(*as_account(rights, functools.partial(work, owned, check=check)))
+            done = Change(*with_account(rights, path, functools.partial(_apply, work, owned, check)))
             if adding and request["environment_file"] and selinux.is_enabled():
-                relabel = functools.partial(selinux.ensure_label, secret.path, selinux.READ, check=check)
+                relabel = functools.partial(selinux.ensure_label, path, selinux.READ, check=check)
                 if as_account(rights, relabel):
                     done = Change(True, done.before, f"{done.after}, SELinux type {selinux.READ.new_type}")
-            files.append({"path": secret.path, "changed": done.changed})
+            files.append({"path": path, "changed": done.changed})
             if done.changed:
-                headers = {"before_header": secret.path, "after_header": secret.path}
+                headers = {"before_header": path, "after_header": path}
                 diffs.append({**headers, "before": f"{done.before}\n", "after": f"{done.after}\n"})
     except HaError as exc:
         module.fail_json(msg=exc.message)
@@ -118,9 +121,14 @@ def _read(module: Call) -> list[dict[str, t.Any]]:
     return files
 
 
-def _secret(request: dict[str, t.Any], *, check: bool) -> Secret:
-    return Secret(
-        path=request["path"],
+def _apply(work: t.Callable[..., Change], secret_at: t.Callable[..., Secret], check: bool, path: TrustedPath) -> Change:
+    return work(secret_at(path), check=check)
+
+
+def _secret(request: dict[str, t.Any], *, check: bool) -> t.Callable[..., Secret]:
+    """Validate a request, and return its ``Secret`` as a function of the path."""
+    return functools.partial(
+        Secret,
         content=decode(request["content"]),
         owner=account(request["owner"], request["group"], may_be_missing=check),
         mode=octal(request["mode"]),

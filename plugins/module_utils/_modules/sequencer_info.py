@@ -9,6 +9,7 @@ from __future__ import annotations
 from .._facts.discovery import interface_addresses, probe, read
 from .._system.errors import HaError, python_problem
 from .._system.paths import CONFIG_DIR
+from .._system.trusted_path import require_trusted
 from .call import Call
 
 
@@ -45,7 +46,8 @@ def main() -> None:
     try:
         if parameters["probe"] is not None:
             module.exit_json(changed=False, probed=probe(parameters["probe"]))
-        raw = read(parameters["unit"], parameters["config_dir"], overrides)
+        config_dir = CONFIG_DIR if parameters["config_dir"] == CONFIG_DIR else require_trusted(parameters["config_dir"])
+        raw = read(parameters["unit"], config_dir, overrides)
         module.exit_json(changed=False, raw=raw, addresses=interface_addresses())
     except HaError as exc:
         module.fail_json(msg=exc.message)

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import os
 import typing as t
 
 from .._member import half_copy
@@ -15,6 +14,7 @@ from .._steps import checkpoint, pause, store_copy
 from .._system import systemd
 from .._system.errors import HaError
 from .._system.paths import RUNTIME_DIR, STATE_DIR
+from .._system.trusted_path import join
 from .call import Call
 
 # Eleven days. Sockets take little more than twice that.
@@ -28,7 +28,7 @@ def _step(params: dict[str, t.Any]) -> dict[str, t.Any]:
     node, state, limit = params["profile"], params["state"], min(params["limit"] or _LONGEST_S, _LONGEST_S)
     unit = node["unit"]
     client = Client(**params["client"]) if params["client"] else None
-    key, state_dir = os.path.join(RUNTIME_DIR, unit, "copy_key"), os.path.join(STATE_DIR, unit)
+    key, state_dir = join(RUNTIME_DIR, unit, "copy_key"), join(STATE_DIR, unit)
     if state == "key":
         return {"public_key": store_copy.make_key(key)}
     if state in ("served", "closed"):

@@ -21,6 +21,7 @@ from .._system.errors import HaError, printable
 from .._system.files import read_bytes
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR
+from .._system.trusted_path import join
 from .._system.unit_file import read_arguments_file
 from . import http_client
 from .flags import HIDDEN, execution_url
@@ -135,7 +136,8 @@ def make_jwt(secret: str) -> str:
 
 def _configured(shown: str) -> str | None:
     """Return the URL in a member's command line whose masked form is ``shown``; None if none can be read."""
-    for path in sorted(glob.glob(f"{CONFIG_DIR}/*/*/args.env")):
+    for found in sorted(glob.glob(f"{CONFIG_DIR}/*/*/args.env")):
+        path = join(CONFIG_DIR, *found.split("/")[-3:])
         with contextlib.suppress(HaError):
             url = execution_url(read_arguments_file((read_bytes(path) or b"").decode("utf-8", "surrogateescape")))
             if url and http_client.masked(url) == shown:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import typing as t
 
-from .._system.as_account import as_account, read_file, write_file
+from .._system.as_account import read_file, with_account, write_file
 from .._system.as_user import UserRunner, passing_home, run_as
 from .._system.service_account import service_account
 from .peer_id import NodeKeyError, peer_id_in, peer_id_of_key
@@ -23,7 +23,7 @@ _KEY = os.path.join("config", "node_key.json")
 def existing(node: t.Mapping[str, t.Any]) -> str | None:
     """Return the peer id of the existing key, None if there is no key, or no service account yet."""
     owner = service_account(node, may_be_missing=True)
-    return as_account(owner, lambda: peer_id_in(os.path.join(node["home"], _KEY)))
+    return with_account(owner, os.path.join(node["home"], _KEY), peer_id_in)
 
 
 def create(

@@ -13,6 +13,7 @@ import typing as t
 from .._system.errors import HaError
 from .._system.files import read_bytes
 from .._system.json_text import parse_json
+from .._system.trusted_path import TrustedPath
 
 _ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 # Identity multihash of 36 bytes: a libp2p public key, type Ed25519, 32 bytes.
@@ -42,7 +43,7 @@ def base58(data: bytes) -> str:
     return "1" * zeros + "".join(reversed(digits))
 
 
-def peer_id_in(path: str) -> str | None:
+def peer_id_in(path: TrustedPath) -> str | None:
     """Return the peer id of the key file at ``path``, None where there is no such file."""
     content = read_bytes(path)
     return None if content is None else peer_id_of_key(content, path)

@@ -18,6 +18,7 @@ import typing as t
 
 from .._system.errors import HaError
 from .._system.files import FileError, open_plain
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -72,24 +73,24 @@ class Newest(t.NamedTuple):
     """Height of the newest block; 0 where the log has none."""
 
 
-def last_index(path: str) -> int:
+def last_index(path: TrustedPath) -> int:
     """Return the greatest index in a ``raft-log.db``; 0 where there is no file or no entry."""
     return next((int.from_bytes(key, "big") for key, _entry in _newest_first(path)), 0)
 
 
-def newest_block(path: str) -> int:
+def newest_block(path: TrustedPath) -> int:
     """Return the height of the newest block in a ``raft-log.db``, committed or not; 0 where there is none."""
     return next((height for height, _time in blocks(path)), 0)
 
 
-def blocks(path: str) -> Iterator[tuple[int, int]]:
+def blocks(path: TrustedPath) -> Iterator[tuple[int, int]]:
     """Yield height and time, in nanoseconds since 1970, of each block in a ``raft-log.db``, the newest first."""
     for _key, entry in _newest_first(path):
         if entry.endswith(_COMMAND):
             yield _height(path, entry), _time_ns(entry)
 
 
-def newest_term(path: str) -> Newest:
+def newest_term(path: TrustedPath) -> Newest:
     """Return what a ``raft-log.db`` has at its end, also while the node writes it.
 
     Raises RaftStoreError if the node writes faster than the log can be read.
@@ -108,7 +109,7 @@ def newest_term(path: str) -> Newest:
     raise RaftStoreError(f"{path} changed during each of {_ATTEMPTS} reads")
 
 
-def changes(path: str) -> int:
+def changes(path: TrustedPath) -> int:
     """Return the number of the last transaction in a ``raft-log.db``; 0 where there is no file.
 
     The pages of a transaction stay as they are until the next one is complete. So what was read between two equal
@@ -131,7 +132,7 @@ def last_write(path: str) -> tuple[int, int, int] | None:
     return None if is_recent else (status.st_ino, status.st_size, status.st_mtime_ns)
 
 
-def _newest_term(path: str) -> Newest:
+def _newest_term(path: TrustedPath) -> Newest:
     newest = Newest()
     for key, entry in _newest_first(path):
         index, term = int.from_bytes(key, "big"), _term(path, entry)
@@ -181,12 +182,12 @@ def snapshots(raft_dir: str) -> list[str]:
         raise RaftStoreError(f"{raft_dir}/snapshots cannot be read: {exc.strerror}") from exc
 
 
-def holds_blocks(raft_dir: str) -> bool:
+def holds_blocks(raft_dir: TrustedPath) -> bool:
     """Tell whether the directory holds more than a sealed membership: entries after the first, or a snapshot."""
-    return last_index(os.path.join(raft_dir, LOG)) > 1 or bool(snapshots(raft_dir))
+    return last_index(join(raft_dir, LOG)) > 1 or bool(snapshots(raft_dir))
 
 
-def _newest_first(path: str) -> Iterator[tuple[bytes, bytes]]:
+def _newest_first(path: TrustedPath) -> Iterator[tuple[bytes, bytes]]:
     """Yield key and value of each log entry, the newest first."""
     # Python closes a generator that is not read to its end, and the file with it.
     # pylint: disable-next=contextmanager-generator-missing-cleanup
@@ -196,7 +197,7 @@ def _newest_first(path: str) -> Iterator[tuple[bytes, bytes]]:
 
 
 @contextlib.contextmanager
-def _opened(path: str) -> Iterator[t.BinaryIO | None]:
+def _opened(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
     """Open a log, None where there is none or an empty one; what is no log raises RaftStoreError."""
     try:
         with open_plain(path) as log:

@@ -11,10 +11,11 @@ import mmap
 import re
 import typing as t
 
-from .._system.as_account import as_account
+from .._system.as_account import with_account
 from .._system.as_user import AsUserError, passing_home, run_as
 from .._system.errors import HaError
 from .._system.files import open_plain
+from .._system.trusted_path import TrustedPath
 
 if t.TYPE_CHECKING:
     from .._system.as_account import Account
@@ -40,7 +41,7 @@ def read(binary: str, user: str, account: Account, run: UserRunner = run_as) -> 
     """
     required, is_replaced = None, False
     with contextlib.suppress(HaError, OSError):
-        required, is_replaced = as_account(account, lambda: _dependency(binary))
+        required, is_replaced = with_account(account, binary, _dependency)
     if required and not is_replaced:
         return str(required)
     return _stamp(binary, user, run) or (required if required and is_newer(required) else None)
@@ -67,7 +68,7 @@ def _is_version(text: str) -> bool:
     return _VERSION.fullmatch(text) is not None and _sort_key(text)[:3] != (0, 0, 0)
 
 
-def _dependency(binary: str) -> list[t.Any]:
+def _dependency(binary: TrustedPath) -> list[t.Any]:
     """Return the version of ev-node that the binary's go.mod requires, and whether it replaces that module."""
     # mmap raises ValueError for an empty file.
     with open_plain(binary) as file, contextlib.suppress(ValueError):

@@ -11,6 +11,7 @@ import os
 import typing as t
 
 from .._system import tree, trust
+from .._system.trusted_path import TrustedPath
 from . import adopt_install, adopt_old
 from .adopt_record import AdoptError, OldClient, OldHelper
 
@@ -37,7 +38,7 @@ class ClientPlan(adopt_install.Moving):
         return self.home
 
 
-def check(plan: ClientPlan, folder: str, *, run: Runner) -> tuple[Origin, OldProcess]:
+def check(plan: ClientPlan, folder: TrustedPath, *, run: Runner) -> tuple[Origin, OldProcess]:
     """Refuse what would fail after the stop, or would stop the way back, and change nothing."""
     origin, old = adopt_install.check(plan, folder, run=run)
     helpers = [adopt_install.check(helper, folder, run=run) for helper in plan.helpers]
@@ -65,7 +66,7 @@ def check(plan: ClientPlan, folder: str, *, run: Runner) -> tuple[Origin, OldPro
     return origin, old
 
 
-def prepare(plan: ClientPlan, folder: str, *, run: Runner) -> OldClient:
+def prepare(plan: ClientPlan, folder: TrustedPath, *, run: Runner) -> OldClient:
     """Install everything that the unit needs. After an error the caller removes what was written."""
     origin, old = check(plan, folder, run=run)
     old, owner, written = adopt_install.install(origin, old, plan, (), question="--version", run=run)
@@ -76,7 +77,7 @@ def prepare(plan: ClientPlan, folder: str, *, run: Runner) -> OldClient:
     )
 
 
-def _prepare_helper(plan: adopt_install.Moving, folder: str, run: Runner) -> OldHelper:
+def _prepare_helper(plan: adopt_install.Moving, folder: TrustedPath, run: Runner) -> OldHelper:
     origin, old = adopt_install.check(plan, folder, run=run)
     old, _owner, written = adopt_install.install(origin, old, plan, (), question="", run=run)
     adopt_install.write_unit(plan, run=run)

@@ -22,7 +22,8 @@ from .._node import flags
 from .._system import own_libraries
 from .._system.errors import HaError
 from .._system.paths import STATE_DIR
-from .._system.procfs import ESTABLISHED, LISTEN, having_open, tcp_sockets
+from .._system.procfs import ESTABLISHED, LISTEN, PROC, having_open, tcp_sockets
+from .._system.trusted_path import join
 from .._system.wait import boot_clock
 from .adopt_home import can_leave
 from .adopt_network import (
@@ -146,11 +147,11 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
     if helper is None or helper.container is None or helper.container.unread:
         raise _StaysError(f"container {name} shares the client's network and cannot be inspected")
     _refuse_lost(helper.container, f"container {name}, which shares the client's network,", run)
-    sockets = {sock.inode: sock for sock in tcp_sockets(f"/proc/{pid}")}
+    sockets = {sock.inode: sock for sock in tcp_sockets(join(PROC, str(pid)))}
     own = [
         sockets[inode]
         for owner, inode in having_open(sockets)
-        if _origin.read_cgroup(f"/proc/{owner}/cgroup").container_id == helper.container.id
+        if _origin.read_cgroup(join(PROC, str(owner), "cgroup")).container_id == helper.container.id
     ]
     ports = {sock.port for sock in own if sock.state == LISTEN}
     for sock in own:
@@ -195,7 +196,7 @@ def _files_in(path: str) -> Iterator[str]:
 def _process_of(container: Mapping[str, t.Any], run: Runner) -> Origin:
     """Return the client among the programs that listen in the network of a container."""
     main_pid = int(container["State"]["Pid"])
-    inodes = {sock.inode for sock in tcp_sockets(f"/proc/{main_pid}") if sock.state == LISTEN}
+    inodes = {sock.inode for sock in tcp_sockets(join(PROC, str(main_pid))) if sock.state == LISTEN}
     for pid, _inode in having_open(inodes):
         origin = _origin.read(pid, run=run)
         if origin and origin.container and origin.container.id == container["Id"] and kind_of(origin.program):

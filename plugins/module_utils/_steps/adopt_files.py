@@ -12,11 +12,12 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import shutil
+import sys
 import typing as t
 
 from .._system import files
 from .._system.program_root import root_of
+from .._system.trusted_path import TrustedPath, UntrustedPathError, join, require_trusted
 from .adopt_record import RECORD, RETURNED, AdoptError, load
 
 if t.TYPE_CHECKING:
@@ -26,7 +27,7 @@ if t.TYPE_CHECKING:
 _UNFINISHED = "unfinished.json"
 
 
-def refuse_existing(folder: str, paths: Sequence[str]) -> None:
+def refuse_existing(folder: TrustedPath, paths: Sequence[str]) -> None:
     """Raise AdoptError if there is something at one of the paths that no killed run has left."""
     for path in paths:
         if os.path.lexists(path) and path not in _left_behind(folder):
@@ -37,12 +38,12 @@ def refuse_existing(folder: str, paths: Sequence[str]) -> None:
 
 
 @contextlib.contextmanager
-def claim(folder: str, paths: Sequence[str]) -> Iterator[None]:
+def claim(folder: TrustedPath, paths: Sequence[str]) -> Iterator[None]:
     """Let the caller write at these paths, and remove what is there after any failure. ``folder`` belongs to root."""
     refuse_existing(folder, paths)
     remove(_left_behind(folder))
     files.make_dirs(folder, mode=0o700)
-    note = os.path.join(folder, _UNFINISHED)
+    note = join(folder, _UNFINISHED)
     files.write_atomic(note, json.dumps(list(paths)).encode(), mode=0o600)
     try:
         yield
@@ -55,23 +56,28 @@ def claim(folder: str, paths: Sequence[str]) -> Iterator[None]:
 
 def remove(paths: Sequence[str]) -> None:
     """Remove files, and directories with all that is in them."""
-    for path in paths:
+    for directory, name in map(os.path.split, paths):
+        try:
+            path = join(require_trusted(directory), name)
+        except UntrustedPathError as exc:
+            sys.stderr.write(f"{directory}/{name} was not removed. {exc}\n")  # a rollback has to finish all the same
+            continue
         files.remove_unfinished(path)
         if os.path.isdir(path) and not os.path.islink(path):
-            shutil.rmtree(path)
+            files.remove_tree(path)
         else:
             files.remove_files([path])
 
 
-def _left_behind(folder: str) -> list[str]:
+def _left_behind(folder: TrustedPath) -> list[str]:
     """Return what a run that was killed was writing; once it had saved its record, the move owns these files.
 
     Earlier versions left the client's libraries on the host when it went back.
     """
-    note, record = os.path.join(folder, _UNFINISHED), os.path.join(folder, RECORD)
+    note, record = join(folder, _UNFINISHED), join(folder, RECORD)
     adoption, content = load(folder), files.read_bytes(note)
     client = adoption.client if adoption and adoption.phase == RETURNED else None
-    left = [root_of(client.unit)] if client else []
+    left: list[str] = [root_of(client.unit)] if client else []
     if content is None or (adoption and os.stat(record).st_mtime_ns >= os.stat(note).st_mtime_ns):
         return left
     return [*left, *json.loads(content)]

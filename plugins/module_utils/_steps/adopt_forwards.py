@@ -17,6 +17,7 @@ import typing as t
 from .._system import files, systemd, unit_writer
 from .._system.errors import HaError
 from .._system.paths import UNITS
+from .._system.trusted_path import join
 from .._system.unit_writer import Command
 
 if t.TYPE_CHECKING:
@@ -58,7 +59,7 @@ def install(unit: str, forwards: Mapping[str, str], *, run: Runner) -> None:
             }
         )
         for kind, text in (("socket", socket), ("service", service)):
-            files.write_atomic(os.path.join(UNITS, f"{name}.{kind}"), text.encode(), mode=0o644)
+            files.write_atomic(join(UNITS, f"{name}.{kind}"), text.encode(), mode=0o644)
     sockets = [f"{_prefix(unit)}{address.rpartition(':')[2]}.socket" for address in forwards]
     if sockets:
         systemd.enable(*sockets, run=run)
@@ -69,7 +70,7 @@ def remove(unit: str, *, run: Runner) -> None:
     """Close the ports that ``install`` has opened, since the containers publish them again."""
     # Another unit's name may begin like this one.
     ours = re.compile(rf"{re.escape(_prefix(unit))}\d+\.(socket|service)")
-    paths = sorted(os.path.join(UNITS, name) for name in os.listdir(UNITS) if ours.fullmatch(name))
+    paths = sorted(join(UNITS, name) for name in os.listdir(UNITS) if ours.fullmatch(name))
     for path in paths:
         if path.endswith(".socket"):
             systemd.disable(os.path.basename(path), run=run)

@@ -17,7 +17,9 @@ import stat
 import typing as t
 
 from .._system import files
+from .._system.procfs import PROC
 from .._system.tree import parent
+from .._system.trusted_path import join
 from .adopt_record import AdoptError
 
 if t.TYPE_CHECKING:
@@ -51,7 +53,7 @@ def take(home: Home) -> None:
     """Move the home to the unit's place."""
     with parent(home.before) as (source, name), parent(home.after) as (target, new_name):
         _rename(source, name, target, new_name, home)
-        files.fsync_dir(f"/proc/self/fd/{target}")
+        files.fsync_dir(join(PROC, "self", "fd", str(target)))
 
 
 def close_old_path(home: Home, reason: str) -> None:
@@ -74,7 +76,7 @@ def give_back(home: Home, run: str) -> None:
                 # A container engine creates a missing directory of a bind mount.
                 os.rename(old_name, f"{old_name}.{run}", src_dir_fd=target, dst_dir_fd=target)
         _rename(source, unit_name, target, old_name, home)
-        files.fsync_dir(f"/proc/self/fd/{target}")
+        files.fsync_dir(join(PROC, "self", "fd", str(target)))
 
 
 def obstacle(before: str, after: str) -> str:

@@ -24,7 +24,8 @@ from .._system.as_account import Account, account
 from .._system.as_user import AsUserError, passing_home, run_as
 from .._system.errors import HaError, printable
 from .._system.paths import UNITS
-from .._system.procfs import below, children_of
+from .._system.procfs import PROC, below, children_of
+from .._system.trusted_path import TrustedPath, join, parent, require_trusted
 from .._system.unit_writer import environment_file
 from . import adopt_files, adopt_home, adopt_old
 from .adopt_data import require_own_data
@@ -78,8 +79,8 @@ class Moving:
 
 def written_paths(moving: Moving) -> list[str]:
     """Return everything that is written for the unit, except its program."""
-    unit = os.path.join(UNITS, f"{moving.unit}.service")
-    root = [moving.root, program_root.unfinished(moving.root)] if moving.root else []
+    unit = join(UNITS, f"{moving.unit}.service")
+    root = [moving.root, program_root.unfinished(require_trusted(moving.root))] if moving.root else []
     return [*moving.files.values(), *_new_folders(moving), *filter(None, [moving.environment_file]), *root, unit]
 
 
@@ -87,7 +88,7 @@ def _new_folders(moving: Moving) -> list[str]:
     return sorted({os.path.dirname(path) for path in moving.files.values()})
 
 
-def check(moving: Moving, folder: str, *, run: Runner) -> tuple[Origin, OldProcess]:
+def check(moving: Moving, folder: TrustedPath, *, run: Runner) -> tuple[Origin, OldProcess]:
     """Refuse what would fail after the stop, or would stop the way back, and change nothing.
 
     ``folder`` is that of the record.
@@ -152,7 +153,7 @@ def install(
     owner = account(moving.user, moving.user)
     _refuse_owner(moving, owner, origin)
     if moving.home:
-        files.make_dirs(os.path.dirname(moving.home), mode=0o755)
+        files.make_dirs(require_trusted(os.path.dirname(moving.home)), mode=0o755)
     copy_program(moving, question, run=run)
     if moving.home and f"{old.program}/".startswith(f"{moving.home_before}/"):
         # The unit's account could replace it, and the old account would run that on the way back.
@@ -162,7 +163,7 @@ def install(
 
 
 def write_unit(moving: Moving, *, run: Runner) -> None:
-    files.write_atomic(os.path.join(UNITS, f"{moving.unit}.service"), moving.unit_text.encode(), mode=0o644)
+    files.write_atomic(join(UNITS, f"{moving.unit}.service"), moving.unit_text.encode(), mode=0o644)
     systemd.daemon_reload(run=run)
 
 
@@ -192,8 +193,8 @@ def _old_process(origin: Origin, moving: Moving) -> OldProcess:
                 break
     environment: list[str] = []
     if container is None:
-        with open(f"/proc/{process.pid}/environ", "rb") as handle:
-            environment = [item for item in handle.read().decode("utf-8", "surrogateescape").split("\0") if item]
+        content = files.read_bytes(join(PROC, str(process.pid), "environ")) or b""
+        environment = [item for item in content.decode("utf-8", "surrogateescape").split("\0") if item]
     return OldProcess(
         node=ProcessId(process.pid, process.started),
         wrappers=tuple(wrappers),
@@ -215,7 +216,7 @@ def _old_process(origin: Origin, moving: Moving) -> OldProcess:
     )
 
 
-def refuse_program(moving: Moving, folder: str) -> None:
+def refuse_program(moving: Moving, folder: TrustedPath) -> None:
     """Raise AdoptError for a program that does not fit, or would replace another one than that of an earlier move."""
     if moving.root:
         program_root.measure(moving.pid, rights_of(moving.pid), _left_out(moving), moving.root)
@@ -232,8 +233,8 @@ def refuse_program(moving: Moving, folder: str) -> None:
 
 def _is_copy(program: str, pid: int) -> bool:
     """Tell whether a program is the one that a process runs, as it is or with libraries of its own."""
-    checksum = files.sha256_file(program)
-    if checksum == files.sha256_file(f"/proc/{pid}/exe"):
+    checksum = files.sha256_file(require_trusted(program))
+    if checksum == files.sha256_file(join(PROC, str(pid), "exe")):
         return True
     with contextlib.suppress(own_libraries.LibrariesError), _running_program(pid) as content:
         return checksum == hashlib.sha256(own_libraries.relocated(content, program)).hexdigest()
@@ -243,7 +244,7 @@ def _is_copy(program: str, pid: int) -> bool:
 @contextlib.contextmanager
 def _running_program(pid: int) -> Iterator[mmap.mmap]:
     """Open the content of the program that a process runs."""
-    with files.open_plain(f"/proc/{pid}/exe") as program:
+    with files.open_plain(join(PROC, str(pid), "exe")) as program:
         yield mmap.mmap(program.fileno(), 0, access=mmap.ACCESS_READ)
 
 
@@ -267,9 +268,10 @@ def copy_program(moving: Moving, question: str, *, run: Runner) -> None:
     refuse_size(f"/proc/{moving.pid}/exe", moving.program)
     if moving.root:
         _copy_image(moving)
-    files.make_dirs(os.path.dirname(moving.program), mode=0o755)
+    program = require_trusted(moving.program)
+    files.make_dirs(parent(program), mode=0o755)
     with _running_program(moving.pid) as content:
-        files.write_atomic(moving.program, content, mode=0o755)
+        files.write_atomic(program, content, mode=0o755)
         if not moving.root:
             _fit_to_host(moving, content, question)
     if moving.root and question:
@@ -279,7 +281,8 @@ def copy_program(moving: Moving, question: str, *, run: Runner) -> None:
 def _copy_image(moving: Moving) -> None:
     """Copy the files of the image that the program needs."""
     rights, owner = rights_of(moving.pid), account(moving.user, moving.user)
-    program_root.copy(moving.pid, rights, _left_out(moving), moving.root, owner.gid, host_names=moving.host_names)
+    root = require_trusted(moving.root)
+    program_root.copy(moving.pid, rights, _left_out(moving), root, owner.gid, host_names=moving.host_names)
     # The image may have a link on the way to where its program lies in a volume.
     if os.path.realpath(moving.program) != moving.program:
         raise AdoptError(f"The path {moving.program} contains a symbolic link. Use another image")
@@ -290,7 +293,7 @@ def _fit_to_host(moving: Moving, content: mmap.mmap, question: str) -> None:
     trouble = _trouble(moving, question)
     if trouble and own_libraries.loader_of(moving.pid):
         with contextlib.suppress(own_libraries.LibrariesError):
-            own_libraries.install(moving.pid, rights_of(moving.pid), content, moving.program)
+            own_libraries.install(moving.pid, rights_of(moving.pid), content, require_trusted(moving.program))
             trouble = _trouble(moving, question)
     if trouble:
         raise AdoptError(
@@ -314,8 +317,8 @@ def _trouble(moving: Moving, question: str) -> str:
 def _copy_files(origin: Origin, moving: Moving, run: Runner) -> Iterator[str]:
     """Copy files for root and the new account into a directory that has nothing else."""
     owner = account(moving.user, moving.user)
-    for source, target in moving.files.items():
-        files.make_dirs(os.path.dirname(target), mode=0o750, gid=owner.gid)
+    for source, target in zip(moving.files, map(require_trusted, moving.files.values())):
+        files.make_dirs(parent(target), mode=0o750, gid=owner.gid)
         files.write_atomic(target, _needed_file(origin, source, run), mode=0o640, gid=owner.gid)
         yield target
 
@@ -333,7 +336,7 @@ def _write_environment(origin: Origin, moving: Moving, secrets: Sequence[str], r
     """Write the variables of the old process, and secrets of its command line, for root only."""
     if moving.environment_file:
         text = environment_file(assignments(origin, moving, secrets, run=run))
-        files.write_atomic(moving.environment_file, text.encode(), mode=0o600)
+        files.write_atomic(require_trusted(moving.environment_file), text.encode(), mode=0o600)
         yield moving.environment_file
 
 

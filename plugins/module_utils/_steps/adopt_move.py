@@ -26,6 +26,7 @@ from .._system.packed import pack
 from .._system.paths import STATE_DIR, UNITS
 from .._system.process import run as _run
 from .._system.program_root import root_of
+from .._system.trusted_path import TrustedPath, from_unit, join
 from .._system.unit_writer import Command
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import adopt_client_move, adopt_files, adopt_forwards, adopt_home, adopt_old
@@ -60,20 +61,20 @@ def old_unit(unit: str) -> str:
     return f"evnode-before-{unit}.service"
 
 
-def begin(folder: str, adoption: Adoption, *, run: Runner = _run) -> None:
+def begin(folder: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
     """Start the move that the record describes. ``folder`` belongs to root."""
     record(folder, adoption, run=run)
     resume(adoption, run=run)
 
 
-def record(folder: str, adoption: Adoption, *, run: Runner = _run) -> None:
+def record(folder: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
     """Put the move on disk. From the last step on it will be finished, by the next run if not by this one."""
     service = mover_unit(adoption.unit)
     # The process of the last move may still be removing its unit. A start would not start it anew then.
     systemd.end(service, run=run)
     files.make_dirs(folder, mode=0o700)
-    files.write_atomic(os.path.join(folder, _PROGRAM), pack("_steps.adopt_move"), mode=0o600)
-    files.write_atomic(os.path.join(UNITS, service), _unit_text(folder, adoption).encode(), mode=0o644)
+    files.write_atomic(join(folder, _PROGRAM), pack("_steps.adopt_move"), mode=0o600)
+    files.write_atomic(join(UNITS, service), _unit_text(folder, adoption).encode(), mode=0o644)
     save(folder, adoption)
 
 
@@ -84,7 +85,7 @@ def resume(adoption: Adoption, *, run: Runner = _run) -> None:
     systemd.start(service, run=run)
 
 
-def follow(folder: str, limit: float, *, clock: Clock = SYSTEM_CLOCK) -> Adoption:
+def follow(folder: TrustedPath, limit: float, *, clock: Clock = SYSTEM_CLOCK) -> Adoption:
     """Wait until the move has ended, and return its record."""
     result = wait_until(
         lambda: load(folder),
@@ -108,7 +109,7 @@ def longest_s(adoption: Adoption) -> float:
     return 2 * (adoption.patience_s + stop) + 120
 
 
-def _unit_text(folder: str, adoption: Adoption) -> str:
+def _unit_text(folder: TrustedPath, adoption: Adoption) -> str:
     return unit_writer.unit(
         {
             "Unit": [
@@ -118,7 +119,7 @@ def _unit_text(folder: str, adoption: Adoption) -> str:
             ],
             "Service": [
                 ("Type", "exec"),
-                ("ExecStart", Command([sys.executable, "-I", os.path.join(folder, _PROGRAM), folder])),
+                ("ExecStart", Command([sys.executable, "-I", join(folder, _PROGRAM), folder])),
                 ("Restart", "on-failure"),
                 ("RestartSec", "1"),
                 ("UMask", "0077"),
@@ -132,7 +133,7 @@ def _unit_text(folder: str, adoption: Adoption) -> str:
 
 def main(arguments: Sequence[str]) -> int:
     """Do the move in the folder that is the first argument; with ``old`` as the second become the old process."""
-    folder, *command = arguments
+    folder, command = from_unit(arguments[0]), list(arguments[1:])
     adoption = load(folder)
     if adoption is None:
         return 0
@@ -152,12 +153,14 @@ def remove(unit: str, *, run: Runner = _run) -> None:
     """Remove the unit of a move that has ended."""
     service = mover_unit(unit)
     run(["systemctl", "disable", "--quiet", "--no-reload", "--", service])
-    files.remove_files([os.path.join(UNITS, service)])
+    files.remove_files([join(UNITS, service)])
     run(["systemctl", "daemon-reload"])
 
 
 class Move:
-    def __init__(self, folder: str, adoption: Adoption, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
+    def __init__(
+        self, folder: TrustedPath, adoption: Adoption, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+    ) -> None:
         self.folder, self.adoption, self.run, self.clock = folder, adoption, run, clock
         self.new_node = NodeClient(adoption.rpc_address)
         self._client_is_back = False
@@ -174,7 +177,7 @@ class Move:
 
     def _save(self, event: str, **changes: t.Any) -> None:
         self.adoption = save(self.folder, self.adoption, **changes)
-        journal = os.path.join(STATE_DIR, self.adoption.unit, "journal.jsonl")
+        journal = join(STATE_DIR, self.adoption.unit, "journal.jsonl")
         append(journal, self.adoption.run, f"adopt_{event}", {"reason": self.adoption.reason})
 
     def _adopt(self) -> None:
@@ -266,12 +269,12 @@ class Move:
 
     def _remove_unit(self, unit: str, files_of_unit: Sequence[str]) -> None:
         self.run(["systemctl", "disable", "--quiet", "--no-reload", "--", f"{unit}.service"])
-        adopt_files.remove([os.path.join(UNITS, f"{unit}.service"), root_of(unit), *files_of_unit])
+        adopt_files.remove([join(UNITS, f"{unit}.service"), root_of(unit), *files_of_unit])
 
     def _start_old(self) -> None:
         adoption = self.adoption
         store = os.path.join(adoption.home.before, adoption.store)
-        command = [sys.executable, "-I", os.path.join(self.folder, _PROGRAM), self.folder, "old"]
+        command = [sys.executable, "-I", join(self.folder, _PROGRAM), self.folder, "old"]
         if adoption.client and not self._client_is_back:
             adopt_client_move.into_container(adoption.client, adoption.run, run=self.run, clock=self.clock)
             self._client_is_back = True

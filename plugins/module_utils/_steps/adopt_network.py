@@ -12,8 +12,9 @@ import typing as t
 
 from .._facts.origin import port_bindings
 from .._system.json_text import parse_json
-from .._system.procfs import LISTEN, below, children_of, listening_at, tcp_sockets
+from .._system.procfs import LISTEN, PROC, below, children_of, listening_at, tcp_sockets
 from .._system.systemd import show
+from .._system.trusted_path import TrustedPath, join
 from .adopt_record import AdoptError
 
 if t.TYPE_CHECKING:
@@ -29,7 +30,7 @@ _SERVICE, _SWARM_SERVICE = "com.docker.compose.service", "com.docker.swarm.servi
 _ENGINE_ADDRESS = "127.0.0.11"
 
 
-def read_network(pid: int, container: Container, *, run: Runner, proc: str = "/proc") -> dict[str, t.Any]:
+def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPath = PROC) -> dict[str, t.Any]:
     """Return the facts with which ``plugin_utils/_decisions/adopt_network`` translates addresses to the host's."""
     listeners = {sock.port: sock.ip.is_loopback for sock in listening_at(pid, proc)}
     # What the program has started for itself moves with it.
@@ -50,7 +51,7 @@ def read_network(pid: int, container: Container, *, run: Runner, proc: str = "/p
         "neighbour_ports": sorted(
             {
                 sock.port
-                for sock in tcp_sockets(f"{proc}/{pid}")
+                for sock in tcp_sockets(join(proc, str(pid)))
                 if sock.state == LISTEN and str(sock.ip) != _ENGINE_ADDRESS
             }
             - {*listeners, *own_ports}

@@ -22,7 +22,8 @@ from .._node.rpc import NodeClient
 from .._system import systemd
 from .._system.as_account import NOBODY, Account, as_account, named
 from .._system.json_text import parse_json
-from .._system.procfs import executable, listening_sockets, stat_fields
+from .._system.procfs import PROC, executable, listening_sockets, stat_fields
+from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from .adopt_record import AdoptError, ProcessId
 
@@ -55,7 +56,7 @@ def running(old: OldProcess) -> OldProcess:
     for name in filter(str.isdigit, os.listdir("/proc")):
         program = executable(name).reported_path
         if os.path.basename(program) == os.path.basename(old.program) and (
-            read_cgroup(f"/proc/{name}/cgroup").container_id == old.container
+            read_cgroup(join(PROC, name, "cgroup")).container_id == old.container
         ):
             return dataclasses.replace(old, node=_identified(int(name)), wrappers=tuple(_wrappers(int(name), old)))
     return old
@@ -66,7 +67,7 @@ def _wrappers(pid: int, old: OldProcess) -> Iterator[ProcessId]:
     while True:
         fields = stat_fields(f"/proc/{pid}/stat")
         pid = int(fields[1]) if len(fields) > 1 else 0
-        if not pid or read_cgroup(f"/proc/{pid}/cgroup").container_id != old.container:
+        if not pid or read_cgroup(join(PROC, str(pid), "cgroup")).container_id != old.container:
             return
         yield _identified(pid)
 

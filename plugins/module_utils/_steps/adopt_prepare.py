@@ -22,6 +22,7 @@ from .._system import tree, trust
 from .._system.as_account import account, write_file
 from .._system.as_user import passing_home
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import adopt_client, adopt_forwards, adopt_install, adopt_old
 from .adopt_client import ClientPlan
@@ -84,7 +85,7 @@ def written_paths(plan: Plan) -> list[str]:
     return [path for moving in programs for path in adopt_install.written_paths(moving)]
 
 
-def check(plan: Plan, folder: str, *, run: Runner = _run) -> tuple[Origin, OldProcess]:
+def check(plan: Plan, folder: TrustedPath, *, run: Runner = _run) -> tuple[Origin, OldProcess]:
     """Refuse what would fail after the stop, or would stop the way back, and change nothing.
 
     ``folder`` is that of the record.
@@ -105,7 +106,7 @@ def check(plan: Plan, folder: str, *, run: Runner = _run) -> tuple[Origin, OldPr
     return origin, old
 
 
-def prepare(plan: Plan, folder: str, *, run: Runner = _run) -> Adoption:
+def prepare(plan: Plan, folder: TrustedPath, *, run: Runner = _run) -> Adoption:
     """Install everything that the unit needs, and return the record with which the move begins.
 
     After an error the caller removes ``written_paths``.

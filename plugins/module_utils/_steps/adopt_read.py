@@ -17,10 +17,11 @@ from .._facts import origin as _origin
 from .._facts import strays
 from .._facts.wrapper import node_variables
 from .._system import procfs, systemd
-from .._system.as_account import Account, as_account, read_inside
-from .._system.files import read_bytes
+from .._system.as_account import Account, read_file, read_inside
 from .._system.paths import STATE_DIR
 from .._system.process import run as _run
+from .._system.procfs import PROC
+from .._system.trusted_path import join
 from . import adopt_compose
 from .adopt_client_read import read_client
 from .adopt_network import ENGINES, dependents, is_generated, read_network, sharing
@@ -119,11 +120,11 @@ def rights_of(pid: int) -> Account:
 
 def _read_as(pid: int, path: str) -> bytes | None:
     """Read a file as a process sees it: one of root in another root directory is not root of this host."""
-    base = f"/proc/{pid}"
+    base = join(PROC, str(pid))
     is_here = os.path.samestat(os.stat(f"{base}/root"), os.stat("/")) and (
         os.readlink(f"{base}/ns/mnt") == os.readlink("/proc/self/ns/mnt")
     )
-    return as_account(rights_of(pid), lambda: read_bytes(path), root=None if is_here else f"{base}/root")
+    return read_file(rights_of(pid), path) if is_here else read_inside(rights_of(pid), f"{base}/root", path)
 
 
 def _neighbours(origin: Origin, run: Runner) -> list[str]:

@@ -11,11 +11,11 @@ from __future__ import annotations
 
 import dataclasses
 import json
-import os
 import typing as t
 
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
+from .._system.trusted_path import TrustedPath, join
 
 RECORD = "record.json"
 # The phases. In ADOPTING and RETURNING a process of the host is at work, or will be after a boot.
@@ -173,14 +173,14 @@ class Adoption:
         return f"{self.unit}.service"
 
 
-def folder(state_dir: str, unit: str) -> str:
+def folder(state_dir: TrustedPath, unit: str) -> TrustedPath:
     """Return the directory of the record, for root only: the old process may have secrets in its environment."""
-    return os.path.join(state_dir, unit, "adoption")
+    return join(state_dir, unit, "adoption")
 
 
-def load(path: str) -> Adoption | None:
+def load(path: TrustedPath) -> Adoption | None:
     """Return the record in a folder, None if there is none."""
-    content = read_bytes(os.path.join(path, RECORD))
+    content = read_bytes(join(path, RECORD))
     if content is None:
         return None
     values: dict[str, t.Any] = json.loads(content)
@@ -209,8 +209,8 @@ def _parts(values: dict[str, t.Any]) -> dict[str, t.Any]:
     return {**values, **home, "old": OldProcess(**old), "files": tuple(values["files"])}
 
 
-def save(path: str, adoption: Adoption, **changes: t.Any) -> Adoption:
+def save(path: TrustedPath, adoption: Adoption, **changes: t.Any) -> Adoption:
     """Write the record with some values changed, and return it once it is on disk."""
     adoption = dataclasses.replace(adoption, **changes)
-    write_atomic(os.path.join(path, RECORD), json.dumps(dataclasses.asdict(adoption)).encode(), mode=0o600)
+    write_atomic(join(path, RECORD), json.dumps(dataclasses.asdict(adoption)).encode(), mode=0o600)
     return adoption

@@ -17,15 +17,16 @@ import tarfile
 import tempfile
 import typing as t
 
-from .._system.as_account import as_account
+from .._system.as_account import with_account
 from .._system.errors import HaError
 from .._system.files import LARGEST_PROGRAM, open_plain, remove_files
 from .._system.trust import exposure
+from .._system.trusted_path import TrustedPath, join, require_trusted
 
 if t.TYPE_CHECKING:
     from .._system.as_account import Account
 
-EXPORT_DIR = "/var/tmp"
+EXPORT_DIR = TrustedPath("/var/tmp")
 _COPY_TIMEOUT_S = 300
 
 
@@ -37,7 +38,7 @@ def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_u
     """Copy a file with the rights of the account that runs it, and return the path of the copy."""
 
     def write(fd: int) -> None:
-        found = as_account(account, lambda: _copy(path, fd), limit=_COPY_TIMEOUT_S, stream=fd)
+        found = with_account(account, path, lambda own: _copy(own, fd), limit=_COPY_TIMEOUT_S, stream=fd)
         if found != sha256:
             raise ExportError(
                 f"{path} was replaced during this run: its SHA-256 is {found} instead of {sha256}. Run the playbook "
@@ -49,26 +50,27 @@ def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_u
 
 def export_directory(path: str, *, unit: str, reader_uid: int) -> str:
     """Archive a directory that only root can change, and return the path of the archive."""
+    return _export(path, lambda fd: _archive(_require_root_only(path), fd), unit, reader_uid)
 
+
+def _archive(directory: TrustedPath, fd: int) -> None:
     def check(member: tarfile.TarInfo) -> tarfile.TarInfo:
         if member.isdir():  # called before tarfile lists the directory
-            _require_root_only(os.path.join(path, member.name))
+            _require_root_only(os.path.join(directory, member.name))
         return member
 
-    def write(fd: int) -> None:
-        _require_root_only(path)
-        with open(fd, "wb", closefd=False) as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
-            archive.add(os.path.join(path, "."), ".", filter=check)
-
-    return _export(path, write, unit, reader_uid)
+    with open(fd, "wb", closefd=False) as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
+        archive.add(os.path.join(directory, "."), ".", filter=check)
 
 
-def remove_exports(unit: str) -> list[str]:
+def remove_exports(unit: str) -> list[TrustedPath]:
     """Remove all exports for a unit, including those of killed runs, and return their paths."""
     pattern = re.compile(re.escape(_prefix(unit)) + r"\w{6,8}")  # suffixes of mktemp(1) and of mkstemp()
     with os.scandir(EXPORT_DIR) as entries:
         paths = [
-            entry.path for entry in entries if pattern.fullmatch(entry.name) and entry.is_file(follow_symlinks=False)
+            join(EXPORT_DIR, entry.name)
+            for entry in entries
+            if pattern.fullmatch(entry.name) and entry.is_file(follow_symlinks=False)
         ]
     return remove_files(paths)
 
@@ -83,7 +85,8 @@ def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: in
         raise ExportError(f"Cannot copy {path} to the new members. Use an absolute path without '..' in the unit.")
     remove_exports(unit)
     try:
-        fd, export = tempfile.mkstemp(prefix=_prefix(unit), dir=EXPORT_DIR)
+        fd, name = tempfile.mkstemp(prefix=_prefix(unit), dir=EXPORT_DIR)
+        export = join(EXPORT_DIR, os.path.basename(name))
         try:
             write(fd)
             os.fchown(fd, reader_uid, -1)
@@ -100,7 +103,7 @@ def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: in
     return export
 
 
-def _copy(path: str, fd: int) -> str:
+def _copy(path: TrustedPath, fd: int) -> str:
     """Copy a regular file to a descriptor in chunks, and return its SHA-256."""
     digest = hashlib.sha256()
     with open_plain(path) as source, open(fd, "wb", closefd=False) as target:
@@ -112,7 +115,7 @@ def _copy(path: str, fd: int) -> str:
     return digest.hexdigest()
 
 
-def _require_root_only(path: str) -> None:
+def _require_root_only(path: str) -> TrustedPath:
     weakness = exposure(path, None)
     if weakness:
         raise ExportError(
@@ -120,3 +123,4 @@ def _require_root_only(path: str) -> None:
             f"change it: {weakness.reason}. Run '{weakness.remedy}', or remove the directory if the binary does not "
             "need it."
         )
+    return require_trusted(path)

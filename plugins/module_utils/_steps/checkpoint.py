@@ -28,6 +28,7 @@ from .._system.errors import HaError
 from .._system.files import read_bytes, remove_files, write_atomic
 from .._system.packed import pack
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, from_unit, join, with_suffix
 from . import pause
 from .store_files import FOLDER, NAMES, Directory, StoreError, is_kept
 
@@ -46,7 +47,7 @@ _COPY_S, _START_S = 3600, 300
 
 
 def take(
-    stores: Sequence[Directory], limit: int, *, client: Client | None = None, folder: str, run: Runner = _run
+    stores: Sequence[Directory], limit: int, *, client: Client | None = None, folder: TrustedPath, run: Runner = _run
 ) -> float:
     """Make the checkpoint in a transient unit and return for how many seconds the node was stopped, at most ``limit``.
 
@@ -59,11 +60,11 @@ def take(
         raise StoreError(
             f"The temporary SSH server that serves the block store of {unit} has exited. Run the playbook again."
         ) from None
-    program = os.path.join(folder, "checkpoint")
+    program = join(folder, "checkpoint")
     write_atomic(program, pack("_steps.checkpoint"), mode=0o600)
     # "-": if the process has ended the pause itself, this unit does not exist any more.
     way_back = f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
-    task_file, result_file = f"{program}.task", f"{program}.result"
+    task_file, result_file = with_suffix(program, ".task"), with_suffix(program, ".result")
     service, argv = half_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
     transient = systemd.Transient(service, argv, _COPY_S + limit + _START_S, {"ExecStopPost": way_back})
     # Not in the command line: the client's URL may hold a password.
@@ -84,7 +85,7 @@ def take(
 
 def main(arguments: Sequence[str]) -> None:
     """Make the checkpoint that a task file describes, and write the downtime or the error to a result file."""
-    task_file, result_file = arguments
+    task_file, result_file = map(from_unit, arguments)
     stores, since, limit, client = json.loads(read_bytes(task_file) or b"")
     remove_files([task_file])
     outcome: float | str

@@ -10,11 +10,9 @@ A record on the host lists what did not exist before. ``remove`` takes away exac
 from __future__ import annotations
 
 import base64
-import contextlib
 import functools
 import json
 import os
-import shutil
 import typing as t
 
 from .._facts.host import owners
@@ -27,14 +25,26 @@ from .._node.execution import ExecutionClient, ExecutionError
 from .._node.own_address import with_address
 from .._system import as_account as _rights
 from .._system import paths, program_root, selinux, systemd, unit_writer
-from .._system.as_account import Account, Refusal, account, as_account
+from .._system.as_account import Account, Refusal, account, with_account
 from .._system.as_user import Outcome, passing_home
 from .._system.as_user import run_as as run_as_user
 from .._system.errors import HaError, printable
-from .._system.files import make_dirs, needs_write, read_bytes, remove_files, sha256_file, write_atomic
+from .._system.files import (
+    make_dirs,
+    needs_write,
+    open_plain,
+    read_bytes,
+    remove_empty_dir,
+    remove_files,
+    remove_tree,
+    rename,
+    sha256_file,
+    write_atomic,
+)
 from .._system.json_text import parse_json
 from .._system.process import run as _run
 from .._system.procfs import listening_at, listening_sockets
+from .._system.trusted_path import TrustedPath, join, require_trusted, with_suffix
 from .client_source import SETTINGS, Helper, Source, at, exposed_to_root
 from .member import create_account
 from .pause import is_outdated, start_client
@@ -48,6 +58,7 @@ if t.TYPE_CHECKING:
 _ALLOWED = "IPAddressAllow="
 # geth needs minutes for the first state of a large genesis.
 _INIT_S = 600
+_NEW = ".evnode-new"
 # What geth has to know already when it creates its database.
 _STATE_FLAGS = ("datadir.ancient", "db.engine", "state.scheme")
 # Exit code of userdel(8) and groupdel(8).
@@ -69,23 +80,23 @@ class Target(t.NamedTuple):
     eth_url: str
     engine_url: str
     address: str
-    state_dir: str = paths.STATE_DIR
-    unit_dir: str = paths.UNITS
+    state_dir: TrustedPath = paths.STATE_DIR
+    unit_dir: TrustedPath = paths.UNITS
 
     @property
-    def state(self) -> str:
-        return os.path.join(self.state_dir, self.unit)
+    def state(self) -> TrustedPath:
+        return join(self.state_dir, self.unit)
 
     @property
-    def record_path(self) -> str:
-        return os.path.join(self.state, "client.json")
+    def record_path(self) -> TrustedPath:
+        return join(self.state, "client.json")
 
     @property
-    def environment_path(self) -> str:
-        return os.path.join(self.state, "client.env")
+    def environment_path(self) -> TrustedPath:
+        return join(self.state, "client.env")
 
-    def unit_path(self, client: str) -> str:
-        return os.path.join(self.unit_dir, f"{client}.service")
+    def unit_path(self, client: str) -> TrustedPath:
+        return join(self.unit_dir, f"{client}.service")
 
 
 class Record(t.NamedTuple):
@@ -112,8 +123,8 @@ def record_of(target: Target) -> Record | None:
     """
     content = read_bytes(target.record_path)
     record = Record(**parse_json(content)) if content else None
-    unit = target.unit_path(record.unit) if record else ""
-    return None if os.path.lexists(unit) and not paths.written_by_us(unit) else record
+    unit = target.unit_path(record.unit) if record else None
+    return None if unit and os.path.lexists(unit) and not paths.written_by_us(unit) else record
 
 
 def is_needed(source: Source, target: Target, *, run: Runner = _run) -> bool:
@@ -228,7 +239,7 @@ def _is_below(path: str, folder: str) -> bool:
 
 
 def _checksum(path: str, owner: Account) -> str | None:
-    return at(path, owner, lambda: sha256_file(path) if os.path.isfile(path) else None)
+    return at(path, owner, lambda own: sha256_file(own) if os.path.isfile(own) else None)
 
 
 def _entries(folder: str, owner: Account) -> list[str]:
@@ -236,7 +247,7 @@ def _entries(folder: str, owner: Account) -> list[str]:
     return at(
         f"{folder}/file",
         owner,
-        lambda: sorted(set(os.listdir(folder)) - {"lost+found"}) if os.path.isdir(folder) else [],
+        lambda _file: sorted(set(os.listdir(folder)) - {"lost+found"}) if os.path.isdir(folder) else [],
     )
 
 
@@ -268,8 +279,9 @@ def prepare(source: Source, target: Target, *, check: bool = False, run: Runner 
         make_dirs(target.state, mode=0o700)
         write_atomic(target.record_path, json.dumps(record._asdict()).encode(), mode=0o600)
         create_account(source.user, source.group, source.home, check=False)
-        for path in source.copied:
-            make_dirs(os.path.dirname(path), mode=0o755)
+        for directory in map(os.path.dirname, source.copied):
+            if not os.path.isdir(directory):
+                make_dirs(require_trusted(directory), mode=0o755)
     owner = _owner(source)
     # A home may hold the data directory. Created as its parent, it would belong to root.
     return changes + [
@@ -369,7 +381,7 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
     owner = _owner(source)
     changed = [root for root, tree in source.trees.items() if program_root.identity(root) != tree]
     for root in () if check else changed:
-        _unpack(root, source.trees[root], owner.gid)
+        _unpack(require_trusted(root), source.trees[root], owner.gid)
     for file in source.files:
         if os.path.basename(file.path) == SETTINGS and _checksum(file.path, owner) is not None:
             continue  # the client writes it too
@@ -378,15 +390,15 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
         file_owner = owner
         if is_secret and source.user != target.user and file.path == target.jwt_file:
             mode, file_owner = 0o640, owner._replace(gid=account(None, target.group, may_be_missing=check).gid)
-        secret = Secret(
-            file.path,
-            base64.b64decode(file.content),
-            file_owner,
-            mode,
+        secret_at = functools.partial(
+            Secret,
+            content=base64.b64decode(file.content),
+            owner=file_owner,
+            mode=mode,
             parents_mode=0o755,
             if_held="keep_closed" if is_secret else "keep",
         )
-        if Change(*at(file.path, owner, functools.partial(put, secret, check=check))).changed:
+        if Change(*at(file.path, owner, functools.partial(_put, secret_at, check))).changed:
             changed.append(file.path)
     variables = [with_address(variable, source.address, target.address) for variable in source.environment]
     environment = unit_writer.environment_file(unit_writer.variables_from(variables))
@@ -399,7 +411,7 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
         if helper.environment_file:
             variables = [with_address(variable, source.address, target.address) for variable in helper.environment]
             environment = unit_writer.environment_file(unit_writer.variables_from(variables))
-            written.append((helper.environment_file, environment, 0o600))
+            written.append((require_trusted(helper.environment_file), environment, 0o600))
     for path, text, mode in written:
         if needs_write(path, text.encode(), mode=mode):
             changed.append(path)
@@ -408,16 +420,20 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
     return changed
 
 
+def _put(secret_at: t.Callable[[TrustedPath], Secret], check: bool, path: TrustedPath) -> Change:
+    return put(secret_at(path), check=check)
+
+
 def _helper_text(helper: Helper, source: Source, target: Target) -> str:
     """Return the unit of a helper on this host, where no container has to reach it."""
     lines = with_address(helper.text, source.address, target.address).splitlines(keepends=True)
     return "".join(line for line in lines if not line.startswith(_ALLOWED) or line.strip() == f"{_ALLOWED}localhost")
 
 
-def _unpack(root: str, tree: str, gid: int) -> None:
+def _unpack(root: TrustedPath, tree: str, gid: int) -> None:
     """Make a root directory from the archive that was copied for it."""
-    archive = root + program_root.ARCHIVE
-    with open(archive, "rb") as content:
+    archive = with_suffix(root, program_root.ARCHIVE)
+    with open_plain(archive) as content:
         program_root.unpack(content.fileno(), root, gid)
     remove_files([archive])
     if program_root.identity(root) != tree:
@@ -452,7 +468,7 @@ def _require_program(source: Source, run_as: UserRunner) -> None:
 def _initialize(source: Source, run_as: UserRunner) -> list[str]:
     """Create geth's first state where there is none; reth does this when it starts."""
     data_dir, owner = source.directories[0], _owner(source)
-    new, folder = (os.path.join(data_dir, name) for name in (".evnode-new", "geth"))
+    new, folder = (os.path.join(data_dir, name) for name in (_NEW, "geth"))
     if not source.genesis_file or "chaindata" in _entries(folder, owner):
         return []
     # With a half written database geth would begin the main network, so it is renamed when it is complete.
@@ -466,12 +482,12 @@ def _initialize(source: Source, run_as: UserRunner) -> list[str]:
             "genesis file that the sequencer's client was initialized with."
         )
 
-    def move() -> None:
+    def move(data: TrustedPath) -> None:
         os.makedirs(folder, exist_ok=True)
-        os.rename(f"{new}/geth/chaindata", f"{folder}/chaindata")
-        shutil.rmtree(new)
+        rename(join(data, _NEW, "geth", "chaindata"), join(data, "geth", "chaindata"))
+        remove_tree(join(data, _NEW))
 
-    as_account(owner, move)
+    with_account(owner, data_dir, move)
     return [f"initialize {data_dir}"]
 
 
@@ -528,12 +544,12 @@ def remove(target: Target, *, check: bool = False, run: Runner = _run) -> list[s
         systemd.disable(service, run=run)
     for path in record.directories:
         _rights.empty_dir(owner, path)
-    for root in filter(None, (record.root, *record.roots)):
+    for root in map(require_trusted, filter(None, (record.root, *record.roots))):
         for path in (root, program_root.unfinished(root)):
-            shutil.rmtree(path, ignore_errors=True)
+            remove_tree(path, ignore_errors=True)
     # What is in a directory goes before it. A directory that others use by now stays.
-    for path in sorted(present, key=len, reverse=True):
-        at(path, node if path == target.jwt_file else owner, functools.partial(_remove_path, path))
+    for created in sorted(present, key=len, reverse=True):
+        at(created, node if created == target.jwt_file else owner, _remove_path)
     systemd.daemon_reload(run=run)
     for item in reversed(record.accounts):
         kind, name = item.split(" ", 1)
@@ -547,9 +563,8 @@ def remove(target: Target, *, check: bool = False, run: Runner = _run) -> list[s
     return changes
 
 
-def _remove_path(path: str) -> None:
+def _remove_path(path: TrustedPath) -> None:
     if os.path.isdir(path) and not os.path.islink(path):
-        with contextlib.suppress(OSError):
-            os.rmdir(path)
+        remove_empty_dir(path)
     else:
         remove_files([path])

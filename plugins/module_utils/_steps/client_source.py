@@ -27,11 +27,12 @@ from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, Flag, flags_of
 from .._node.execution import ExecutionClient, make_jwt
 from .._node.own_address import holds_address
 from .._system import program_root, systemd, unit_file
-from .._system.as_account import Account, as_account, is_system_dir, read_file
+from .._system.as_account import Account, is_system_dir, read_file, with_account
 from .._system.errors import HaError, printable
 from .._system.files import open_plain, read_bytes
 from .._system.procfs import listening_at, listening_sockets
 from .._system.trust import CODE_LOADING, exposure
+from .._system.trusted_path import TrustedPath, from_unit
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -246,7 +247,7 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
         variables = _read_environment_file(environment_file, account) if environment_file else {}
         yield Helper(
             unit=unit,
-            text=(read_bytes(path) or b"").decode(),
+            text=(read_bytes(from_unit(path)) or b"").decode(),
             environment_file=environment_file,
             environment=[f"{name}={value}" for name, value in variables.items()],
             root=root,
@@ -255,9 +256,10 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
         )
 
 
-def at(path: str, account: Account, work: t.Callable[[], T]) -> T:
+def at(path: str, account: Account, work: t.Callable[[TrustedPath], T]) -> T:
     """Do work on a path with root's rights, or with those of the account where any account can redirect the path."""
-    return as_account(account if exposure(path, None, content=False) else Account(os.geteuid(), os.getegid()), work)
+    is_exposed = exposure(path, None, content=False)
+    return with_account(account if is_exposed else Account(os.geteuid(), os.getegid()), path, work)
 
 
 def exposed_to_root(paths: Iterable[str], account: Account) -> str:
@@ -305,14 +307,14 @@ def _require_root_configured(unit: str, raw: t.Mapping[str, t.Any], account: Acc
             f"chosen the binary that runs, {printable(program)}. Put the client's command line into ExecStart=, "
             f"{_BY_HAND}"
         )
-    if not at(program, account, lambda: _is_elf(program)):
+    if not at(program, account, _is_elf):
         raise SourceError(
             f"ExecStart= of {unit}.service runs the script {program} instead of the client binary. Put the client's "
             f"command line into the unit, {_BY_HAND}"
         )
 
 
-def _is_elf(path: str) -> bool:
+def _is_elf(path: TrustedPath) -> bool:
     with open_plain(path) as handle:
         return handle.read(4) == b"\x7fELF"
 
@@ -389,14 +391,14 @@ def _paths(
 def _kind_and_owner(path: str, account: Account) -> list[int]:
     """Return file type and owner as of stat(2), zeros where there is nothing that the account can see."""
 
-    def look() -> list[int]:
+    def look(path: str) -> list[int]:
         try:
             status = os.stat(path)
         except OSError:
             return [0, 0]
         return [stat.S_IFMT(status.st_mode), status.st_uid]
 
-    return at(path, account, look)
+    return with_account(account, path, look)
 
 
 def _is_owned_directory(path: str, account: Account) -> bool:
@@ -405,7 +407,7 @@ def _is_owned_directory(path: str, account: Account) -> bool:
 
 def _read_environment_file(path: str, account: Account) -> dict[str, str]:
     """Return the variables of an ``EnvironmentFile=``, which systemd reads as root."""
-    content = at(path, account, lambda: read_bytes(path, most=LARGEST))
+    content = at(path, account, lambda own: read_bytes(own, most=LARGEST))
     return unit_file.parse_environment_file((content or b"").decode("utf-8", "replace"))
 
 

@@ -19,6 +19,7 @@ from .._node.raft_store import newest_term
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.paths import ANSWERED, ASKED
+from .._system.trusted_path import TrustedPath
 
 if t.TYPE_CHECKING:
     from collections.abc import Sequence
@@ -28,7 +29,7 @@ _PATIENCE_S = 3.0
 """For each answer of a member: long enough for a round trip of more than a second."""
 
 
-def answer(question: str, raft_log: str, others: Sequence[str]) -> str:
+def answer(question: TrustedPath, raft_log: TrustedPath, others: Sequence[str]) -> str:
     """Answer the unit if it asks and another member leads; return a sentence about it, else an empty one.
 
     ``question``: the file of the unit; ``others``: Raft addresses of the other members. To be called every ``LOOK_S``

@@ -25,6 +25,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.paths import LOGGED, UNGUARDED, start_question
+from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock
 from . import early_start
 from .guard_rule import MOST_ENDED, Leadership, Step, next_step
@@ -51,13 +52,13 @@ class Guarded(t.NamedTuple):
     """The member that is guarded."""
 
     node_id: str
-    raft_log: str
+    raft_log: TrustedPath
     rpc_address: str
     raft_address: str
     others: t.Sequence[str]
     """Raft addresses of the other members."""
     block_time_s: float
-    directory: str
+    directory: TrustedPath
     """Where the guard remembers which leadership it has ended. Its time of change shows that the guard runs."""
     service: str = ""
     """The name of the node's systemd unit."""
@@ -249,7 +250,7 @@ class Guard:
     def _publish(self, name: str, height: int) -> None:
         """Tell the other services of this member a height."""
         with contextlib.suppress(HaError):
-            write_atomic(os.path.join(self._member.directory, name), str(height).encode(), mode=0o644)
+            write_atomic(join(self._member.directory, name), str(height).encode(), mode=0o644)
 
     def _give_up(self, step: Step, height: int, successor: str) -> str:
         try:
@@ -267,8 +268,8 @@ class Guard:
         return f"{'The node was killed, and ' * (step is Step.END)}{successor} was asked to take over leadership."
 
     @property
-    def _record(self) -> str:
-        return os.path.join(self._member.directory, "ended.json")
+    def _record(self) -> TrustedPath:
+        return join(self._member.directory, "ended.json")
 
     def _ended(self, height: int) -> set[int]:
         """Return the terms of the leaderships that were ended at this height."""
@@ -320,7 +321,8 @@ def _log(event: str | None) -> None:
 
 def main(arguments: t.Sequence[str]) -> int:
     """Guard the node until this process is stopped."""
-    member = Guarded(**json.loads(arguments[0]))
+    # This process has the privileges of the node, which owns both paths.
+    member = Guarded(**json.loads(arguments[0]))  # type: ignore[unchecked-path]
     process = NodeProcess(member.raft_port, member.service)
     kill_check = KillCheck(member.raft_port, process.find_killable, member.directory)
     guard, halting = Guard(member, process=process), Halting(int(member.rpc_address.rpartition(":")[2]), process)

@@ -12,7 +12,9 @@ import typing as t
 
 from .._system import files as _files
 from .._system import systemd
+from .._system.paths import LIBRARY_DIR
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -23,9 +25,9 @@ if t.TYPE_CHECKING:
 class Service(t.NamedTuple):
     """Paths of a service: everybody can read its program, and only root can change it."""
 
-    program: str
+    program: TrustedPath
     """What the unit starts."""
-    unit: str
+    unit: TrustedPath
     """The unit that is enabled."""
 
     @property
@@ -33,8 +35,8 @@ class Service(t.NamedTuple):
         return os.path.basename(self.unit)
 
 
-def named(name: str, unit_dir: str) -> Service:
-    return Service(f"/usr/local/lib/{name}.pyz", os.path.join(unit_dir, f"{name}.service"))
+def named(name: str, unit_dir: TrustedPath) -> Service:
+    return Service(join(LIBRARY_DIR, f"{name}.pyz"), join(unit_dir, f"{name}.service"))
 
 
 class Wanted(t.NamedTuple):
@@ -54,7 +56,7 @@ class Installed(t.NamedTuple):
 
 def install(services: Sequence[Wanted], *, check: bool, run: Runner = _run) -> Installed:
     """Write programs and units, and start each service that does not run them."""
-    changed: dict[str, bytes] = {}
+    changed: dict[TrustedPath, bytes] = {}
     for service, program, unit_text in services:
         files = {service.program: program, service.unit: unit_text.encode()}
         changed.update({path: data for path, data in files.items() if _files.needs_write(path, data, mode=0o644)})
@@ -86,12 +88,14 @@ def install(services: Sequence[Wanted], *, check: bool, run: Runner = _run) -> I
     return Installed(changes, running)
 
 
-def _write(files: Mapping[str, bytes]) -> None:
+def _write(files: Mapping[TrustedPath, bytes]) -> None:
     for path, data in files.items():
         _files.write_atomic(path, data, mode=0o644)
 
 
-def remove(services: Sequence[Service], *, records: Sequence[str] = (), check: bool, run: Runner = _run) -> list[str]:
+def remove(
+    services: Sequence[Service], *, records: Sequence[TrustedPath] = (), check: bool, run: Runner = _run
+) -> list[str]:
     """Stop the services, and remove them with the files in which they have recorded something."""
     existing = [path for service in services for path in service if os.path.exists(path)]
     existing += [path for path in records if os.path.exists(path)]

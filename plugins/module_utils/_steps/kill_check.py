@@ -13,6 +13,7 @@ import typing as t
 from .._system.errors import HaError
 from .._system.files import write_atomic
 from .._system.procfs import listening_sockets
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable
@@ -25,9 +26,9 @@ _MAX_FAILURES = 2  # a single failure may be a node that has just exited
 class KillCheck:
     """Checks each new listener on the Raft port; ``poll`` has to be called every few seconds."""
 
-    def __init__(self, raft_port: int, find_killable: Callable[[], int | None], directory: str) -> None:
+    def __init__(self, raft_port: int, find_killable: Callable[[], int | None], directory: TrustedPath) -> None:
         self._raft_port, self._find_killable = raft_port, find_killable
-        self._marker = os.path.join(directory, CANNOT_KILL)
+        self._marker = join(directory, CANNOT_KILL)
         self._checked_sockets: set[str] | None = None
         self._failures = 0
 

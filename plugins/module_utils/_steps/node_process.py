@@ -16,7 +16,8 @@ import signal
 
 from .._facts import wrapper
 from .._facts.origin import read_cgroup
-from .._system.procfs import LISTEN, having_open, stat_fields, tcp_sockets
+from .._system.procfs import LISTEN, PROC, having_open, stat_fields, tcp_sockets
+from .._system.trusted_path import join
 from .._system.wait import boot_clock
 
 _PARENT, _STARTED = 1, 19
@@ -62,7 +63,7 @@ def _find_in_unit(service: str) -> int | None:
     """Return the unit's main process, or the node below it if the main process is a wrapper."""
     processes = {}
     for name in filter(str.isdigit, os.listdir("/proc")):
-        cgroup = read_cgroup(f"/proc/{name}/cgroup")
+        cgroup = read_cgroup(join(PROC, name, "cgroup"))
         if cgroup.name == service and not cgroup.container_id and cgroup.user_id is None:
             fields = stat_fields(f"/proc/{name}/stat")
             if fields:

@@ -20,10 +20,11 @@ from .._member.raft_record import highest_indexes
 from .._member.seal import record_path
 from .._node.raft_store import LOG, last_index
 from .._system import systemd
-from .._system.as_account import Account, as_account
+from .._system.as_account import Account, with_account
 from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, fence_path
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -36,9 +37,9 @@ _STOPPED = ("inactive", "failed")
 def report(
     unit: str,
     *,
-    config_dir: str = CONFIG_DIR,
-    state_dir: str = STATE_DIR,
-    run_dir: str = RUNTIME_DIR,
+    config_dir: TrustedPath = CONFIG_DIR,
+    state_dir: TrustedPath = STATE_DIR,
+    run_dir: TrustedPath = RUNTIME_DIR,
     run: Runner = _run,
 ) -> dict[str, t.Any]:
     """Return the fields of ``plugin_utils._revival.Report`` that this host knows; ``recorded`` is by node id."""
@@ -50,22 +51,22 @@ def report(
         "cluster": _mode.cluster_number(unit, state_dir=state_dir),
         "log": _raft_log(unit, state_dir),
         "recorded": highest_indexes(unit),
-        "obstacles": list(_obstacles(unit, os.path.join(state_dir, unit), run_dir, run)),
+        "obstacles": list(_obstacles(unit, join(state_dir, unit), run_dir, run)),
     }
 
 
-def _raft_log(unit: str, state_dir: str) -> int:
+def _raft_log(unit: str, state_dir: TrustedPath) -> int:
     """Return the last index of the Raft log, 0 where there is none but the membership."""
     try:
         record = json.loads(read_bytes(record_path(state_dir, unit)) or b"")
         log, owner = os.path.join(record["raft_dir"], LOG), Account(*record["owner"])
     except (ValueError, KeyError, TypeError):
         return 0
-    index = as_account(owner, lambda: last_index(log))
+    index = with_account(owner, log, last_index)
     return index if index > 1 else 0
 
 
-def _obstacles(unit: str, state: str, run_dir: str, run: Runner) -> Iterator[str]:
+def _obstacles(unit: str, state: TrustedPath, run_dir: TrustedPath, run: Runner) -> Iterator[str]:
     if os.path.exists(fence_path(unit, run_dir)):
         yield "a handover fence"
     if under_way(state):

@@ -26,7 +26,8 @@ from .._system.errors import HaError
 from .._system.intake import delete_table, load_rules, opening, replacing
 from .._system.paths import CONFIG_DIR, MARK, UNITS
 from .._system.process import run as _run
-from .._system.procfs import ESTABLISHED, tcp_sockets
+from .._system.procfs import ESTABLISHED, PROC, tcp_sockets
+from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command, Units
 from .._system.wait import SYSTEM_CLOCK, wait_until
 
@@ -69,8 +70,8 @@ class RaftPort(t.NamedTuple):
     """The Raft port of a member, and the files and units that keep other hosts away from it."""
 
     unit: str
-    config_dir: str = CONFIG_DIR
-    unit_dir: str = UNITS
+    config_dir: TrustedPath = CONFIG_DIR
+    unit_dir: TrustedPath = UNITS
 
     @property
     def table(self) -> str:
@@ -86,14 +87,12 @@ class RaftPort(t.NamedTuple):
         return f"{self.name}.timer"
 
     @property
-    def rules_path(self) -> str:
+    def rules_path(self) -> TrustedPath:
         return raft_rules_path(self.unit, self.config_dir)
 
     @property
-    def paths(self) -> list[str]:
-        return [os.path.join(self.unit_dir, f"{self.name}{kind}") for kind in (".timer", ".service")] + [
-            self.rules_path
-        ]
+    def paths(self) -> list[TrustedPath]:
+        return [join(self.unit_dir, f"{self.name}{kind}") for kind in (".timer", ".service")] + [self.rules_path]
 
 
 class Peer(t.NamedTuple):
@@ -215,7 +214,7 @@ def close(
     check: bool = False,
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
-    proc: str = "/proc",
+    proc: TrustedPath = PROC,
 ) -> Closed:
     """Refuse connections to this member's Raft port that come from no member; ``call`` has to run on the peers."""
     number = me.port
@@ -255,7 +254,7 @@ def close(
     return Closed(removed, _still_open(me, trouble))
 
 
-def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: str) -> str:
+def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
     """Load the rules, and return what they have broken, if anything; a timer removes them in any case."""
     systemd.stop(f"{_undo(port)}.timer", run=run)  # of a run that was killed
     systemd.later(_undo(port), _UNDO_S, opening(port.table), run=run)
@@ -292,7 +291,7 @@ def open_port(port: RaftPort, *, check: bool = False, run: Runner = _run) -> lis
     if existing:
         systemd.stop(f"{_undo(port)}.timer", run=run)
         units = (port.timer, f"{port.name}.service")
-        systemd.disable(*(unit for unit in units if os.path.exists(os.path.join(port.unit_dir, unit))), run=run)
+        systemd.disable(*(unit for unit in units if os.path.exists(join(port.unit_dir, unit))), run=run)
         _files.remove_files(existing)
         systemd.daemon_reload(run=run)
     delete_table(port.table, run=run)
@@ -323,11 +322,13 @@ def _undo(port: RaftPort) -> str:
     return f"evnode-raft-open-{port.unit}"
 
 
-def _connections(number: int, proc: str) -> list[t.Any]:
+def _connections(number: int, proc: TrustedPath) -> list[t.Any]:
     return [sock for sock in tcp_sockets(proc) if sock.state == ESTABLISHED and sock.port == number]
 
 
-def _missing(number: int, peers: Sequence[Peer], earlier: set[tuple[t.Any, int]], clock: Clock, proc: str) -> str:
+def _missing(
+    number: int, peers: Sequence[Peer], earlier: set[tuple[t.Any, int]], clock: Clock, proc: TrustedPath
+) -> str:
     """Wait for a connection from the address of every peer, besides ``earlier`` ones; return the peers without one."""
     arrived: set[str] = set()
 
@@ -359,7 +360,7 @@ def _script(port: RaftPort, rules: Rules) -> str:
     return replacing(port.table, [*lines, f"tcp dport {rules.port} reject with tcp reset"])
 
 
-def _texts(port: RaftPort, rules: Rules) -> dict[str, str]:
+def _texts(port: RaftPort, rules: Rules) -> dict[TrustedPath, str]:
     """Return the files that keep the rules in place, by path."""
     node = f"{port.unit}.service"
     arguments = ["/bin/sh", "-c", _RESTORE, "sh", port.table, link_path(port.config_dir, port.unit), port.rules_path]

@@ -18,7 +18,7 @@ from .._system.as_account import with_account
 from .._system.errors import HaError
 from .._system.process import run as _run
 from .._system.service_account import service_account
-from .._system.trusted_path import TrustedPath, join, parent, with_suffix
+from .._system.trusted_path import TrustedPath, join, parent, resolve, with_suffix
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -48,7 +48,7 @@ def move_data_aside(
 
     A member whose data was moved by an interrupted run keeps what it has synced since.
     """
-    owner, marker = service_account(member.profile), join(TrustedPath(member.state), _MARKER)
+    owner, marker = service_account(member.profile), join(member.state, _MARKER)
     store = member_path(str(member.profile["db_path"]))
     if mode.current(member.config_dir, member.unit) != "raft" and not os.path.exists(marker):
         is_empty = bool(half_copy.unfinished(member.state)) or not with_account(owner, store, _has_files)
@@ -115,10 +115,10 @@ def _find_obstacle(path: TrustedPath) -> str | None:
 
 def _replace_with_empty(path: TrustedPath, suffix: str) -> dict[str, str]:
     """Rename the directory that a path leads to, unless it is empty, and create a new one in its place."""
-    directory = TrustedPath(os.path.realpath(path))
+    directory = resolve(path)
     moved = {str(directory): str(with_suffix(directory, suffix))} if _has_files(directory) else {}
-    for old, new in moved.items():
-        os.rename(old, new)
+    if moved:
+        files.rename(directory, with_suffix(directory, suffix))
     files.make_dirs(directory, mode=0o700, uid=os.geteuid(), gid=os.getegid())
     files.fsync_dir(parent(directory))
     return moved

@@ -33,6 +33,7 @@ from .._system.files import make_dirs, read_bytes, remove_files, write_atomic
 from .._system.packed import pack
 from .._system.process import MAX_OUTPUT
 from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join, parent, with_suffix
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import copy_port, store_files
 from .store_files import FOLDER, Directory, StoreError
@@ -43,7 +44,7 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-RUN_DIR = "/run"
+RUN_DIR = TrustedPath("/run")
 _STOPPED = ("inactive", "failed")
 # tar's exit code where files changed or vanished while it read them.
 _CHANGED = 1
@@ -70,18 +71,18 @@ def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
     return stores
 
 
-def make_key(path: str, *, run: Runner = _run) -> str:
+def make_key(path: TrustedPath, *, run: Runner = _run) -> str:
     """Create a one-time key at ``path``, replacing an existing one, and return its public half."""
-    make_dirs(os.path.dirname(path), mode=0o700)
+    make_dirs(parent(path), mode=0o700)
     remove_key(path)
     done = run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "evnode-copy", "-f", path])
     if done.rc != 0:
         raise StoreError(f"ssh-keygen could not create {path}: {done.stderr.strip() or done.stdout.strip()}")
-    return " ".join((read_bytes(f"{path}.pub") or b"").decode().split()[:2])
+    return " ".join((read_bytes(with_suffix(path, ".pub")) or b"").decode().split()[:2])
 
 
-def remove_key(path: str) -> None:
-    remove_files([path, f"{path}.pub", f"{path}.hosts", f"{path}.connect"])
+def remove_key(path: TrustedPath) -> None:
+    remove_files(with_suffix(path, suffix) for suffix in ("", ".pub", ".hosts", ".connect"))
 
 
 # --- the host that is copied from ------------------------------------------------------------------------------------
@@ -93,7 +94,7 @@ def serve(
     address: str,
     port: int,
     lifetime: int,
-    state_dir: str,
+    state_dir: TrustedPath,
     *,
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
@@ -146,9 +147,9 @@ def serve(
     return Source(address, port, directory.user, host_key)
 
 
-def write_cleanup(directory: Directory, state_dir: str) -> str:
+def write_cleanup(directory: Directory, state_dir: TrustedPath) -> str:
     """Write the script that removes the checkpoint and the server's files, and return its path."""
-    account, path = directory.account, os.path.join(state_dir, _service_of(directory.unit) + half_copy.CLEANUP)
+    account, path = directory.account, join(state_dir, _service_of(directory.unit) + half_copy.CLEANUP)
     checkpoint = shlex.quote(os.path.join(directory.path, FOLDER))
     commands = f"""\
 setpriv --reuid={account.uid} --regid={account.gid} --clear-groups rm -rf -- {checkpoint}
@@ -163,7 +164,7 @@ def _write_files(directory: Directory, readers: Sequence[tuple[str, str]], run: 
     """Write what the server needs, and return its public host key."""
     account, folder = directory.account, folder_of(directory.unit)
     make_dirs(folder, mode=0o755)
-    host_key = make_key(f"{folder}/host_key", run=run)
+    host_key = make_key(join(folder, "host_key"), run=run)
     os.chown(f"{folder}/host_key", 0, account.gid)
     # sshd rejects a key that belongs to its own user and is readable by the group.
     os.chmod(f"{folder}/host_key", 0o640 if account.uid else 0o600)
@@ -180,7 +181,7 @@ def _write_files(directory: Directory, readers: Sequence[tuple[str, str]], run: 
         "listen": pack("_steps.copy_port"),
     }
     for name, content in files.items():
-        write_atomic(f"{folder}/{name}", content, mode=0o644)
+        write_atomic(join(folder, name), content, mode=0o644)
     return host_key
 
 
@@ -197,9 +198,9 @@ def _service_of(unit: str) -> str:
     return f"evnode-share-{unit}.service"
 
 
-def folder_of(unit: str) -> str:
+def folder_of(unit: str) -> TrustedPath:
     """Return the directory of the server's files, which the service account can enter."""
-    return os.path.join(RUN_DIR, f"evnode-share-{unit}")
+    return join(RUN_DIR, f"evnode-share-{unit}")
 
 
 def script(directory: Directory) -> str:
@@ -247,8 +248,8 @@ def copy(
     directory: Directory,
     source: Source,
     address: str,
-    key: str,
-    state_dir: str,
+    key: TrustedPath,
+    state_dir: TrustedPath,
     limit: float,
     *,
     changed: bool = False,
@@ -308,10 +309,10 @@ def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth
         raise StoreError(f"{directory.path} could not be written: {reason}") from exc
 
 
-def _ssh(source: Source, address: str, key: str, command: str) -> list[str]:
+def _ssh(source: Source, address: str, key: TrustedPath, command: str) -> list[str]:
     """Return a command line that goes by nothing but its options: not by this host's configuration of ssh."""
-    write_atomic(f"{key}.connect", pack("_steps.copy_port"), mode=0o600)
-    write_atomic(f"{key}.hosts", f"source {source.host_key}\n".encode(), mode=0o600)
+    write_atomic(with_suffix(key, ".connect"), pack("_steps.copy_port"), mode=0o600)
+    write_atomic(with_suffix(key, ".hosts"), f"source {source.host_key}\n".encode(), mode=0o600)
     connect = shlex.join([sys.executable, "-I", f"{key}.connect", "connect", source.address, str(source.port), address])
     login = ["-i", key, "-l", source.user, f"-oUserKnownHostsFile={key}.hosts", f"-oProxyCommand={connect}"]
     return [*_SSH.split(), *login, "--", "source", command]

@@ -16,9 +16,12 @@ from .._member import mode as _mode
 from .._member.apart import data_in_home
 from .._member.store import Store, StoreError, member_path, provide
 from .._system import systemd
+from .._system.as_account import NOBODY, Account, with_rights_for
 from .._system.files import FileError, make_dirs, open_plain, read_bytes, remove_files, write_atomic
 from .._system.process import run as _run
+from .._system.procfs import PROC
 from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, join, parent
 
 if t.TYPE_CHECKING:
     from collections.abc import Sequence
@@ -86,13 +89,14 @@ def _record(member: Member, problem: Problem | None) -> None:
     if problem is None:
         remove_files([path])
     else:
-        make_dirs(os.path.dirname(path), mode=0o700)
+        make_dirs(parent(path), mode=0o700)
         write_atomic(path, json.dumps(problem._asdict()).encode(), mode=0o600)
 
 
 def _start_command_problem(member: Member, run: Runner) -> Problem | None:
     path = str(member.profile["db_path"])
-    argv = next((argv for argv in _start_commands(member, run) if uses(argv, path)), None)
+    account = service_account(member.profile, may_be_missing=True)
+    argv = next((argv for argv in _start_commands(member, run) if uses(argv, path, account)), None)
     if argv is None:
         return None
     # Without its arguments, which may hold secrets.
@@ -109,16 +113,16 @@ def _start_commands(member: Member, run: Runner) -> list[list[str]]:
     return [argv for _program, argv, may_fail, *_times in commands if not may_fail]
 
 
-def uses(argv: Sequence[str], path: str) -> bool:
+def uses(argv: Sequence[str], path: str, account: Account = NOBODY) -> bool:
     """Tell whether a command needs the directory at ``path``: it is named in its words, or in a script among them."""
     end = r"(?![\w.-])"
     if any(re.search(re.escape(path) + end, word) for word in argv):
         return True
     in_script = re.compile(f"/{re.escape(os.path.basename(path))}{end}".encode())
-    return any(in_script.search(_script(word)) for word in argv if os.path.isabs(word))
+    return any(in_script.search(with_rights_for(word, account, _script)) for word in argv if os.path.isabs(word))
 
 
-def _script(path: str) -> bytes:
+def _script(path: TrustedPath) -> bytes:
     """Return the beginning of a script; empty for other files."""
     try:
         with open_plain(path) as file:
@@ -141,14 +145,14 @@ def unlink_store(member: Member, *, check: bool = False) -> list[str]:
 
 def _store(member: Member) -> Store:
     owner = service_account(member.profile, may_be_missing=True)
-    return Store(str(member.profile["db_path"]), os.path.join(member.config_dir, member.unit), owner)
+    return Store(str(member.profile["db_path"]), join(member.config_dir, member.unit), owner)
 
 
 def _opened_by_the_old_path(member: Member, run: Runner) -> list[str]:
     """Return the mode of the running node if it was started with the operator's path of the store."""
     mode = _mode.seen(member.config_dir, member.unit, exists=True)
     pid = systemd.show(member.service, ["MainPID"], run=run).get("MainPID", "0")
-    arguments = (read_bytes(f"/proc/{pid}/cmdline") or b"").split(b"\0") if pid != "0" else []
+    arguments = (read_bytes(join(PROC, str(pid), "cmdline")) or b"").split(b"\0") if pid != "0" else []
     own = member_path(str(member.profile["db_path"])).encode()
     return [mode] if arguments and not any(argument.endswith(own) for argument in arguments) else []
 

@@ -30,6 +30,7 @@ from .._node.rpc import NodeClient
 from .._system.errors import HaError, printable
 from .._system.files import read_bytes, read_link
 from .._system.paths import LOGGED, UNGUARDED, guard_directory
+from .._system.trusted_path import TrustedPath, from_unit, join
 from . import da_monitor, gone_peer, succession
 from .kill_check import CANNOT_KILL
 from .standstill import LOOK_S, Cluster, Standstill
@@ -165,7 +166,7 @@ def metrics(settings: Watched, history: History | None = None) -> str:
 
 def published_height(settings: Watched, name: str) -> int:
     """Return a height that the guard of this member has published, 0 without one."""
-    path = os.path.join(_guard_directory(settings), name)
+    path = join(_guard_directory(settings), name)
     try:
         return int(read_bytes(path) or 0)
     except ValueError:
@@ -174,7 +175,7 @@ def published_height(settings: Watched, name: str) -> int:
         ) from None
 
 
-def _guard_directory(settings: Watched) -> str:
+def _guard_directory(settings: Watched) -> TrustedPath:
     return guard_directory(_unit(settings))
 
 
@@ -296,7 +297,7 @@ def _log(sentence: str) -> None:
 def main(arguments: t.Sequence[str]) -> int:
     """Serve until the process is stopped."""
     settings = Watched(**json.loads(arguments[0]))
-    folder = os.environ.get("STATE_DIRECTORY", "")  # set by systemd for a unit with StateDirectory=
+    folder = from_unit(os.environ.get("STATE_DIRECTORY", ""))  # set by systemd for a unit with StateDirectory=
 
     async def serve() -> None:
         history = HistoryRecord(NodeClient(settings.rpc_address, timeout=_PATIENCE_S), folder)

@@ -26,8 +26,10 @@ import shutil
 import signal
 import socket
 import stat
+import sys
 import time
 import typing as t
+from importlib.machinery import BuiltinImporter, FrozenImporter
 
 from . import files
 from .errors import HaError
@@ -133,9 +135,11 @@ def rights_in(folder: str, account: Account) -> Account:
     return rights_for(os.path.join(folder, "file"), account)
 
 
-def with_account(account: Account, path: str, work: t.Callable[[TrustedPath], _T], *, limit: float = 60) -> _T:
+def with_account(
+    account: Account, path: str, work: t.Callable[[TrustedPath], _T], *, limit: float = 60, stream: int | None = None
+) -> _T:
     """Run ``work(path)`` with the account's privileges. This is safe for any path, whoever chose it."""
-    return as_account(account, lambda: work(TrustedPath(path)), limit=limit)
+    return as_account(account, lambda: work(TrustedPath(path)), limit=limit, stream=stream)
 
 
 def with_rights_for(path: str, account: Account, work: t.Callable[[TrustedPath], _T], *, limit: float = 60) -> _T:
@@ -145,12 +149,12 @@ def with_rights_for(path: str, account: Account, work: t.Callable[[TrustedPath],
 
 def read_file(account: Account, path: str, *, most: int = files.LARGEST) -> bytes | None:
     """Return the content of a regular file of at most ``most`` bytes, None if it is missing; FileError otherwise."""
-    return as_account(account, lambda: files.read_bytes(path, most=most))
+    return with_account(account, path, lambda own: files.read_bytes(own, most=most))
 
 
 def read_inside(account: Account, root: str, path: str) -> bytes | None:
     """Return the content of a regular file as a process of the account sees it that has this root directory."""
-    return inside(account, root, lambda: files.read_bytes(path))
+    return inside(account, root, lambda: files.read_bytes(TrustedPath(path)))
 
 
 def inside(
@@ -177,7 +181,9 @@ def _drop_capabilities() -> None:
 
 def write_file(account: Account, path: str, data: bytes, *, mode: int) -> bool:
     """Put ``data`` at ``path`` by one rename, owned by the account; True if anything differed before."""
-    return as_account(account, lambda: files.write_atomic(path, data, mode=mode, uid=account.uid, gid=account.gid))
+    return with_account(
+        account, path, lambda own: files.write_atomic(own, data, mode=mode, uid=account.uid, gid=account.gid)
+    )
 
 
 def make_dir(account: Account, path: str, *, mode: int, check: bool = False) -> str | None:
@@ -190,7 +196,7 @@ def make_dir(account: Account, path: str, *, mode: int, check: bool = False) -> 
     if refused:
         raise files.FileError(str(refused))
 
-    def make() -> str | None:
+    def make(path: TrustedPath) -> str | None:
         try:
             status = os.stat(path)
         except FileNotFoundError:
@@ -204,7 +210,7 @@ def make_dir(account: Account, path: str, *, mode: int, check: bool = False) -> 
             os.chmod(path, mode)
         return f"empty, owned by {status.st_uid}:{status.st_gid}, mode {stat.S_IMODE(status.st_mode):04o}"
 
-    return _name_path("created", path, lambda: as_account(rights_for(path, account), make))
+    return _name_path("created", path, lambda: with_rights_for(path, account, make))
 
 
 def dir_refusal(account: Account, path: str) -> Refusal | None:
@@ -285,7 +291,7 @@ def is_system_dir(path: str) -> bool:
 def empty_dir(account: Account, path: str, *, limit: float = 600) -> bool:
     """Remove everything below a directory and keep the directory; True if there was anything."""
 
-    def empty() -> bool:
+    def empty(path: TrustedPath) -> bool:
         try:
             # Every new ext4 file system has lost+found, which belongs to root.
             entries = [entry for entry in os.scandir(path) if entry.name != "lost+found"]
@@ -299,7 +305,7 @@ def empty_dir(account: Account, path: str, *, limit: float = 600) -> bool:
         files.fsync_dir(path)
         return bool(entries)
 
-    return _name_path("emptied", path, lambda: as_account(account, empty, limit=limit))
+    return _name_path("emptied", path, lambda: with_account(account, path, empty, limit=limit))
 
 
 def _name_path(action: str, path: str, work: t.Callable[[], _T]) -> _T:
@@ -381,6 +387,8 @@ def _outcome(account: Account, work: t.Callable[[], t.Any], root: str | None) ->
             files.keep_descriptors()
             if is_root:
                 os.chroot(".")
+            # Python imports some modules on first use, such as codecs, and would now find them in this directory.
+            sys.meta_path[:] = [BuiltinImporter, FrozenImporter]
         # The change of user also clears the dumpable flag, so the account cannot read this copy of root's memory.
         os.setresuid(account.uid, account.uid, account.uid)
         if os.geteuid() != account.uid:  # setresuid(2) ignores -1, and root's ID would stay

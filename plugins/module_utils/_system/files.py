@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read and write files: atomic replacement, symbolic links that are switched, checksums."""
+"""Read and write files: atomic replacement, symbolic links that are switched, checksums.
+
+These functions use the privileges of the calling process, so they accept only a ``TrustedPath``.
+"""
 
 from __future__ import annotations
 
@@ -11,10 +14,12 @@ import hashlib
 import mmap
 import os
 import re
+import shutil
 import stat
 import typing as t
 
 from .errors import HaError
+from .trusted_path import TrustedPath, join, parent
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -45,9 +50,9 @@ def keep_descriptors() -> None:
 
 
 @contextlib.contextmanager
-def open_plain(path: str) -> Iterator[t.BinaryIO]:
+def open_plain(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.BinaryIO]:
     """Open a regular file for reading. Anything else is not opened: some devices act when they are."""
-    place = os.open(path, os.O_PATH | os.O_CLOEXEC)
+    place = os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))
     try:
         if not stat.S_ISREG(os.fstat(place).st_mode):
             raise FileError(f"{path} is not a regular file. Move it away")
@@ -69,10 +74,10 @@ def _reopen(place: int, path: str) -> int:
         raise OSError(exc.errno, exc.strerror, path) from None
 
 
-def read_bytes(path: str, *, most: int = LARGEST) -> bytes | None:
+def read_bytes(path: TrustedPath, *, most: int = LARGEST, follow_link: bool = True) -> bytes | None:
     """Return the content of a plain file of at most ``most`` bytes, None where there is none; FileError otherwise."""
     try:
-        with open_plain(path) as handle:
+        with open_plain(path, follow_link=follow_link) as handle:
             content = handle.read(most + 1)
     except FileNotFoundError:
         return None
@@ -83,7 +88,7 @@ def read_bytes(path: str, *, most: int = LARGEST) -> bytes | None:
     return content
 
 
-def fsync_dir(path: str) -> None:
+def fsync_dir(path: TrustedPath) -> None:
     """Make a rename in this directory survive a power cut (fsync(2), NOTES)."""
     fd = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
     try:
@@ -92,7 +97,7 @@ def fsync_dir(path: str) -> None:
         os.close(fd)
 
 
-def write_atomic(path: str, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
+def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
     """Put ``data`` at ``path`` with this mode and owner, by one rename; True if anything differed before.
 
     The temporary file is created 0600 and gets its final mode last, so a secret is never readable half-way. One that a
@@ -121,7 +126,7 @@ def write_atomic(path: str, data: _Data, *, mode: int, uid: int | None = None, g
     return True
 
 
-def needs_write(path: str, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
+def needs_write(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
     """Tell whether ``write_atomic`` with the same arguments would change anything."""
     expected = (os.geteuid() if uid is None else uid, os.getegid() if gid is None else gid, mode & _MOST_RIGHTS)
     try:
@@ -134,7 +139,7 @@ def needs_write(path: str, data: _Data, *, mode: int, uid: int | None = None, gi
     return attributes != expected or read_bytes(path, most=len(data)) != data
 
 
-def switch_link(link: str, target: str) -> bool:
+def switch_link(link: TrustedPath, target: str) -> bool:
     """Point ``link`` at ``target`` by one rename(2) and fsync the directory; True if it pointed elsewhere."""
     if read_link(link) == target:
         return False
@@ -145,10 +150,10 @@ def switch_link(link: str, target: str) -> bool:
     return True
 
 
-def _put_in_place(path: str, make: t.Callable[[str], None]) -> None:
+def _put_in_place(path: TrustedPath, make: t.Callable[[str], None]) -> None:
     """Have ``make`` create a temporary file beside ``path``, and rename it to ``path``."""
-    folder = os.path.dirname(path) or "."
-    temporary = os.path.join(folder, f".{os.path.basename(path)}.{os.getpid()}.new")
+    folder = parent(path) or TrustedPath(".")
+    temporary = join(folder, f".{os.path.basename(path)}.{os.getpid()}.new")
     try:
         _forget(temporary)  # left by a killed process that had the same id
         make(temporary)
@@ -160,22 +165,22 @@ def _put_in_place(path: str, make: t.Callable[[str], None]) -> None:
     fsync_dir(folder)
 
 
-def unfinished(path: str) -> list[str]:
+def unfinished(path: TrustedPath) -> list[TrustedPath]:
     """Return the temporary files that killed processes have left beside ``path``: they may hold a secret.
 
     Their names contain the process id: with a shared name one process could rename the half-written file of another.
     """
-    folder, name = os.path.split(path)
+    folder, name = parent(path), os.path.basename(path)
     pattern = re.compile(rf"\.{re.escape(name)}\.\d+\.new")
     try:
-        return [os.path.join(folder, entry) for entry in os.listdir(folder or ".") if pattern.fullmatch(entry)]
+        return [join(folder, entry) for entry in os.listdir(folder or ".") if pattern.fullmatch(entry)]
     except FileNotFoundError:
         return []
     except OSError as exc:
         raise FileError(f"{folder} cannot be listed: {exc.strerror}") from exc
 
 
-def remove_unfinished(path: str) -> list[str]:
+def remove_unfinished(path: TrustedPath) -> list[TrustedPath]:
     """Remove ``unfinished(path)``, and return it."""
     return remove_files(unfinished(path))
 
@@ -188,7 +193,7 @@ def read_link(link: str) -> str | None:
         return None
 
 
-def sha256_file(path: str, *, most: int = LARGEST_PROGRAM) -> str:
+def sha256_file(path: TrustedPath, *, most: int = LARGEST_PROGRAM) -> str:
     """Return the checksum of a plain file of at most ``most`` bytes; FileError where there is none."""
     digest, size = hashlib.sha256(), 0
     try:
@@ -203,21 +208,21 @@ def sha256_file(path: str, *, most: int = LARGEST_PROGRAM) -> str:
     return digest.hexdigest()
 
 
-def _named(path: str) -> str:
+def _named(path: TrustedPath) -> TrustedPath:
     # With a slash at the end the kernel follows a link in spite of O_NOFOLLOW.
-    return path.rstrip("/") or "/"
+    return TrustedPath(path.rstrip("/") or "/")
 
 
-def make_dirs(path: str, *, mode: int, uid: int = 0, gid: int = 0) -> bool:
+def make_dirs(path: TrustedPath, *, mode: int, uid: int = 0, gid: int = 0) -> bool:
     """Create a directory, and missing parents (0755, owned by the caller); True if it was created."""
     path = _named(path)
     if os.path.isdir(path):
         return False
-    parent = os.path.dirname(path)
-    if parent and not os.path.isdir(parent):
-        make_dirs(parent, mode=0o755, uid=os.geteuid(), gid=os.getegid())
+    above = parent(path)
+    if above and not os.path.isdir(above):
+        make_dirs(above, mode=0o755, uid=os.geteuid(), gid=os.getegid())
     try:
-        parent_fd = os.open(parent or ".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+        parent_fd = os.open(above or ".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
         try:
             name = os.path.basename(path)
             os.mkdir(name, 0o700, dir_fd=parent_fd)
@@ -235,12 +240,28 @@ def make_dirs(path: str, *, mode: int, uid: int = 0, gid: int = 0) -> bool:
     return True
 
 
-def remove_files(paths: Iterable[str]) -> list[str]:
+def remove_tree(path: TrustedPath, *, ignore_errors: bool = False) -> None:
+    """Remove a directory and everything in it, without following links."""
+    shutil.rmtree(path, ignore_errors=ignore_errors)
+
+
+def remove_empty_dir(path: TrustedPath) -> None:
+    """Remove a directory if it exists and is empty."""
+    with contextlib.suppress(OSError):
+        os.rmdir(path)
+
+
+def rename(path: TrustedPath, new_path: TrustedPath) -> None:
+    """Rename a file or a directory, and replace what is at the new path."""
+    os.rename(path, new_path)
+
+
+def remove_files(paths: Iterable[TrustedPath]) -> list[TrustedPath]:
     """Remove the files (or links) that exist, and return their names."""
     return [path for path in paths if _forget(path)]
 
 
-def _forget(path: str) -> bool:
+def _forget(path: TrustedPath) -> bool:
     try:
         os.unlink(path)
     except FileNotFoundError:

@@ -13,6 +13,7 @@ import os
 import typing as t
 
 from .files import FileError, fsync_dir, make_dirs
+from .trusted_path import TrustedPath, parent
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
@@ -20,10 +21,10 @@ if t.TYPE_CHECKING:
 _RESERVED = frozenset({"at", "run", "event"})
 
 
-def append(path: str, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
+def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
     """Append one entry, fsync it, and return it; facts must be JSON and must not hold a secret."""
     entry = entry_of(path, run, event, facts)
-    folder = os.path.dirname(path)
+    folder = parent(path)
     make_dirs(folder, mode=0o700)
     new = not os.path.exists(path)
     try:

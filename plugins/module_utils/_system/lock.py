@@ -18,7 +18,8 @@ import typing as t
 
 from .errors import HaError
 from .files import make_dirs, read_bytes, remove_files, write_atomic
-from .procfs import ESTABLISHED, stat_fields, status, tcp_sockets
+from .procfs import ESTABLISHED, PROC, stat_fields, status, tcp_sockets
+from .trusted_path import TrustedPath, join, parent
 from .wait import SYSTEM_CLOCK, Clock, wait_until
 
 if t.TYPE_CHECKING:
@@ -40,11 +41,11 @@ class Taken(t.NamedTuple):
 
 
 def take(
-    path: str,
+    path: TrustedPath,
     requester: Mapping[str, t.Any],
     *,
     over: bool = False,
-    proc: str = "/proc",
+    proc: TrustedPath = PROC,
     clock: Clock = SYSTEM_CLOCK,
 ) -> Taken:
     """Take the lock for a run, unless another run holds it whose controller is still connected to this host.
@@ -64,7 +65,7 @@ def take(
         return Taken(True, held)
 
 
-def release(path: str, requester: Mapping[str, t.Any]) -> bool:
+def release(path: TrustedPath, requester: Mapping[str, t.Any]) -> bool:
     """Release the lock; False if the caller does not hold it."""
     with _guarded(path):
         if not _same(read(path), requester):
@@ -73,7 +74,7 @@ def release(path: str, requester: Mapping[str, t.Any]) -> bool:
         return True
 
 
-def read(path: str) -> dict[str, t.Any]:
+def read(path: TrustedPath) -> dict[str, t.Any]:
     try:
         record = json.loads(read_bytes(path) or b"{}")
     except ValueError as exc:
@@ -81,7 +82,7 @@ def read(path: str) -> dict[str, t.Any]:
     return record if isinstance(record, dict) else {}
 
 
-def connection_of(pid: int, proc: str = "/proc") -> str:
+def connection_of(pid: int, proc: TrustedPath = PROC) -> str:
     """Return the ssh connection of a process as in SSH_CONNECTION: client, port, server, port. Empty if it is local.
 
     sudo removes the variable, so the environments of the parent processes are searched as well.
@@ -89,7 +90,7 @@ def connection_of(pid: int, proc: str = "/proc") -> str:
     visited: set[int] = set()
     while pid > 1 and pid not in visited:
         visited.add(pid)
-        for item in (read_bytes(f"{proc}/{pid}/environ") or b"").split(b"\0"):
+        for item in (read_bytes(join(proc, str(pid), "environ")) or b"").split(b"\0"):
             if item.startswith(b"SSH_CONNECTION="):
                 return item.partition(b"=")[2].decode("ascii", "replace")
         fields = stat_fields(f"{proc}/{pid}/stat")
@@ -97,10 +98,10 @@ def connection_of(pid: int, proc: str = "/proc") -> str:
     return ""
 
 
-def runs_controller(controller: str, proc: str = "/proc") -> bool:
+def runs_controller(controller: str, proc: TrustedPath = PROC) -> bool:
     """Tell whether the process that a controller's identifier names runs on this host, in a container too."""
     fields = controller.split()
-    boot_id = (read_bytes(f"{proc}/sys/kernel/random/boot_id", most=64) or b"").decode().strip()
+    boot_id = (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), most=64) or b"").decode().strip()
     if len(fields) != 4 or fields[1] != boot_id:
         return False
     for pid in filter(str.isdigit, os.listdir(proc)):
@@ -111,7 +112,7 @@ def runs_controller(controller: str, proc: str = "/proc") -> bool:
     return False
 
 
-def established(connection: str, proc: str = "/proc") -> bool:
+def established(connection: str, proc: TrustedPath = PROC) -> bool:
     """Tell whether the client's end of an ssh connection is connected to this host."""
     fields = connection.split()
     if len(fields) != 4 or not fields[1].isdigit():
@@ -121,7 +122,7 @@ def established(connection: str, proc: str = "/proc") -> bool:
     return any(connected.state == ESTABLISHED and connected.peer_port == port for connected in tcp_sockets(proc))
 
 
-def _there(held: Mapping[str, t.Any], proc: str) -> bool:
+def _there(held: Mapping[str, t.Any], proc: TrustedPath) -> bool:
     connection = str(held.get("connection") or "")
     # Without an ssh connection nothing shows that the run has ended, so it counts as active.
     return established(connection, proc) if connection else True
@@ -132,9 +133,9 @@ def _same(held: Mapping[str, t.Any], requester: Mapping[str, t.Any]) -> bool:
 
 
 @contextlib.contextmanager
-def _guarded(path: str, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
+def _guarded(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     """Hold an exclusive flock(2), so that no other process reads or writes the lock file meanwhile."""
-    make_dirs(os.path.dirname(path), mode=0o700)
+    make_dirs(parent(path), mode=0o700)
     guard = f"{path}.guard"
     try:
         fd = os.open(guard, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)

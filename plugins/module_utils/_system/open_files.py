@@ -17,6 +17,8 @@ import re
 import typing as t
 
 from .files import read_bytes
+from .procfs import PROC
+from .trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -24,7 +26,7 @@ if t.TYPE_CHECKING:
 _MOUNT_ID = re.compile(rb"^mnt_id:\s*(\d+)", re.MULTILINE)
 
 
-def holders(folders: Iterable[str], *, pids: Iterable[int] | None = None, proc: str = "/proc") -> list[int]:
+def holders(folders: Iterable[str], *, pids: Iterable[int] | None = None, proc: TrustedPath = PROC) -> list[int]:
     """Return the processes, except this one, that have one of the directories or a file in it open."""
     mounts = _Mounts(proc)
     contents: dict[bytes, set[tuple[int, int]]] = {}
@@ -90,7 +92,7 @@ def _files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:
 class _Mounts:
     """The devices of all mounts, as ``major:minor``. Ids are unique over all mount namespaces."""
 
-    def __init__(self, proc: str) -> None:
+    def __init__(self, proc: TrustedPath) -> None:
         self.proc = proc
         self._devices: dict[bytes, bytes] = {}
         self._read: set[str] = set()
@@ -112,15 +114,15 @@ class _Mounts:
         return self._devices.get(mount_id, b"")
 
     def _read_mounts(self, pid: str) -> None:
-        base = "/proc/self" if pid == "self" else f"{self.proc}/{pid}"
+        base = join(PROC if pid == "self" else self.proc, pid)
         try:
             namespace = os.readlink(f"{base}/ns/mnt")
             if namespace in self._read:
                 return
             self._read.add(namespace)
-            table = read_bytes(f"{base}/mountinfo") or b""
+            table = read_bytes(join(base, "mountinfo")) or b""
         except OSError:
             return
-        for line in table.splitlines():
+        for line in filter(None, table.split(b"\n")):  # a mount point may contain a carriage return
             fields = line.split(b" ", 3)
             self._devices[fields[0]] = fields[2]

@@ -18,7 +18,9 @@ import typing as t
 from . import files, program_root
 from .as_account import read_inside
 from .errors import HaError
+from .procfs import PROC
 from .trust import exposure
+from .trusted_path import TrustedPath, join, parent, require_trusted
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -67,9 +69,9 @@ def folder_of(program: str) -> str:
     return os.path.join(os.path.dirname(program), _FOLDER)
 
 
-def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: str) -> None:
+def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: TrustedPath) -> None:
     """Write the program of a running process with its libraries."""
-    folder, loader = folder_of(program), loader_of(pid)
+    folder, loader = join(parent(program), _FOLDER), loader_of(pid)
     libraries = {os.path.basename(loader): read_inside(rights, f"/proc/{pid}/root", loader) or b""}
     for library in _mapped(pid):
         libraries.setdefault(_library_name(library), library)
@@ -82,7 +84,7 @@ def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: str)
     for name, library in libraries.items():
         if not name:
             continue  # a file that no program looks for
-        files.write_atomic(os.path.join(folder, os.path.basename(name)), _without_paths(library), mode=0o755)
+        files.write_atomic(join(folder, os.path.basename(name)), _without_paths(library), mode=0o755)
     files.write_atomic(program, relocated(content, program), mode=0o755)
 
 
@@ -91,9 +93,10 @@ def receive(program: str, gid: int) -> None:
     folder = folder_of(program)
     archive = folder + program_root.ARCHIVE
     if os.path.exists(archive) and exposure(archive, None) is None:
-        with open(archive, "rb") as content:
-            program_root.unpack(content.fileno(), folder, gid, folders=())
-        files.remove_files([archive])
+        trusted = require_trusted(archive)
+        with files.open_plain(trusted) as content:
+            program_root.unpack(content.fileno(), join(parent(trusted), _FOLDER), gid, folders=())
+        files.remove_files([trusted])
 
 
 def relocated(content: bytes | mmap.mmap, program: str) -> bytes:
@@ -102,13 +105,14 @@ def relocated(content: bytes | mmap.mmap, program: str) -> bytes:
     The kernel reads the loader's path from the file, wherever it is there, and gets a new one at its end. What is in
     memory at the old place becomes the path at which the loader looks for libraries.
     """
-    headers = {header.kind: header for header in _headers(content)}
+    # The kernel uses the first header of a kind.
+    headers = {header.kind: header for header in reversed([*_headers(content)])}
     old, dynamic = headers.get(_INTERPRETER), headers.get(_DYNAMIC)
     entries = dict(_entries(content, dynamic)) if dynamic else {}
     tags = {tag for tag, _value in entries.values()}
     replaced = {_SEARCH, _SEARCH_LATER} & tags or {_DEBUG} & tags
     strings = next((value for tag, value in entries.values() if tag == _STRINGS), None)
-    if old is None or strings is None or not replaced or old.size <= len(_SEARCHED):
+    if old is None or strings is None or not replaced or not _has_room(old, len(content)):
         raise LibrariesError(
             "the binary has no room for the path of its libraries, so it cannot be patched to run outside its "
             "container. Use a statically linked binary"
@@ -122,6 +126,11 @@ def relocated(content: bytes | mmap.mmap, program: str) -> bytes:
         if tag in replaced:
             _ENTRY.pack_into(new, at, _SEARCH, (old.address - strings) % (1 << 64))
     return bytes(new) + loader
+
+
+def _has_room(loader: _Header, file_size: int) -> bool:
+    """Tell whether the loader's path lies within the file, and is long enough to be replaced."""
+    return len(_SEARCHED) < loader.size <= file_size - loader.offset
 
 
 def _without_paths(library: bytes) -> bytes:
@@ -166,9 +175,9 @@ def _library_name(content: bytes) -> str:
 
 def _mapped(pid: int) -> Iterator[bytes]:
     """Yield the libraries that a process has loaded."""
-    with open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace") as lines:
+    with open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace", newline="\n") as lines:
         fields = [line.rstrip("\n").split(maxsplit=5) for line in lines]
     for entry in fields:
         if len(entry) == 6 and "x" in entry[1] and ".so" in entry[5]:
             first, last = (int(address, 16) for address in entry[0].split("-"))
-            yield files.read_bytes(f"/proc/{pid}/map_files/{first:x}-{last:x}") or b""
+            yield files.read_bytes(join(PROC, str(pid), "map_files", f"{first:x}-{last:x}")) or b""

@@ -6,10 +6,8 @@
 
 from __future__ import annotations
 
-import os
-
 from .files import read_bytes
-from .trusted_path import TrustedPath
+from .trusted_path import TrustedPath, join
 
 UNITS = TrustedPath("/etc/systemd/system")
 DROP_IN = "zz-evnode-ha.conf"
@@ -18,6 +16,7 @@ FIRST_DROP_IN = "00-evnode-ha.conf"
 """The name of a joiner's drop-in that repeats its unit. It sorts first."""
 CONFIG_DIR = TrustedPath("/etc/evnode-ha")
 STATE_DIR = TrustedPath("/var/lib/evnode-ha")
+LIBRARY_DIR = TrustedPath("/usr/local/lib")
 MARK = "# Written by evnode.sequencer_ha"
 RUNTIME_DIR = TrustedPath("/run/evnode-ha")
 MODE_FILES = ("args.env", "evnode.yaml")
@@ -42,7 +41,7 @@ Units of earlier versions look for the comments above instead, so these are writ
 """
 
 
-def written_by_us(path: str) -> bool:
+def written_by_us(path: TrustedPath) -> bool:
     """Tell whether a unit file, or a drop-in, is one of this collection's."""
     return (read_bytes(path) or b"").startswith(MARK.encode())
 
@@ -51,14 +50,14 @@ RECEIPT = "handover-receipt.json"
 """The file with the outcome of the last handover in which a host took part."""
 
 
-def fence_path(unit: str, run_dir: str = RUNTIME_DIR) -> str:
+def fence_path(unit: str, run_dir: TrustedPath = RUNTIME_DIR) -> TrustedPath:
     """Return the path of a unit's fence: while it exists, systemd does not start the unit. A reboot removes it."""
-    return os.path.join(run_dir, unit, "frozen")
+    return join(run_dir, unit, "frozen")
 
 
-def variables_path(unit: str, config_dir: str = CONFIG_DIR) -> str:
+def variables_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedPath:
     """Return the file of a unit's variables that may hold secrets; every account can read the unit itself."""
-    return os.path.join(config_dir, unit, "environment.env")
+    return join(config_dir, unit, "environment.env")
 
 
 def handover_unit(unit: str) -> str:
@@ -73,14 +72,14 @@ LOGGED = "logged_height"
 """The file of a guard with the height of the newest block in its member's Raft log."""
 
 
-def guard_directory(unit: str) -> str:
+def guard_directory(unit: str) -> TrustedPath:
     """Return where the guard of a member keeps what others may read. Its time of change shows that the guard runs."""
-    return f"/run/evnode-guard-{unit}"
+    return join(TrustedPath("/run"), f"evnode-guard-{unit}")
 
 
-def start_question(directory: str) -> str:
+def start_question(directory: TrustedPath) -> TrustedPath:
     """Return the file in a guard's directory in which the first leader's unit asks whether it has to wait longer."""
-    return os.path.join(directory, "start")
+    return join(directory, "start")
 
 
 ASKED, ANSWERED = "may it start", "another member leads"

@@ -69,10 +69,10 @@ def _ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
     return getattr(parsed, "ipv4_mapped", None) or parsed
 
 
-def tcp_sockets(proc: str = "/proc") -> Iterator[TcpSocket]:
+def tcp_sockets(proc: TrustedPath = PROC) -> Iterator[TcpSocket]:
     """Yield every TCP socket, of IPv4 and IPv6."""
     for table in ("tcp", "tcp6"):
-        for line in (read_bytes(f"{proc}/net/{table}") or b"").decode("utf-8", "replace").splitlines()[1:]:
+        for line in (read_bytes(join(proc, "net", table)) or b"").decode("utf-8", "replace").splitlines()[1:]:
             fields = line.split()
             if len(fields) > 9:
                 (address, _colon, port), (peer_address, _colon, peer_port) = (end.partition(":") for end in fields[1:3])
@@ -80,7 +80,7 @@ def tcp_sockets(proc: str = "/proc") -> Iterator[TcpSocket]:
                 yield TcpSocket(fields[3], *ports, fields[9], address, peer_address, int(fields[7]))
 
 
-def listening_sockets(proc: str = "/proc") -> dict[int, set[str]]:
+def listening_sockets(proc: TrustedPath = PROC) -> dict[int, set[str]]:
     """Return the TCP ports that something listens on, with the inodes of the sockets."""
     inodes: dict[int, set[str]] = {}
     for sock in tcp_sockets(proc):
@@ -89,7 +89,7 @@ def listening_sockets(proc: str = "/proc") -> dict[int, set[str]]:
     return inodes
 
 
-def having_open(inodes: Collection[str], proc: str = "/proc") -> Iterator[tuple[int, str]]:
+def having_open(inodes: Collection[str], proc: TrustedPath = PROC) -> Iterator[tuple[int, str]]:
     """Yield the processes that have one of these sockets open, with its inode."""
     names = {f"socket:[{inode}]": inode for inode in inodes}
     for pid in filter(str.isdigit, os.listdir(proc) if names else ()):
@@ -99,30 +99,32 @@ def having_open(inodes: Collection[str], proc: str = "/proc") -> Iterator[tuple[
         yield from ((int(pid), names[name]) for name in sorted(names.keys() & found))
 
 
-def listening_at(pid: int | str, proc: str = "/proc") -> list[TcpSocket]:
+def listening_at(pid: int | str, proc: TrustedPath = PROC) -> list[TcpSocket]:
     """Return the sockets at which a process listens, in its own network namespace."""
     inodes = set()
     with contextlib.suppress(OSError):  # it has ended
         for name in os.listdir(f"{proc}/{pid}/fd"):
             inodes.add(read_link(f"{proc}/{pid}/fd/{name}"))
     return [
-        sock for sock in tcp_sockets(f"{proc}/{pid}") if sock.state == LISTEN and f"socket:[{sock.inode}]" in inodes
+        sock
+        for sock in tcp_sockets(join(proc, str(pid)))
+        if sock.state == LISTEN and f"socket:[{sock.inode}]" in inodes
     ]
 
 
-def executable(pid: int | str, proc: str = "/proc") -> Executable:
+def executable(pid: int | str, proc: TrustedPath = PROC) -> Executable:
     """Return the binary of a process; its path is empty if the process has exited."""
     link = read_link(f"{proc}/{pid}/exe") or ""
     # Only at the end: elsewhere it is part of a name, and removing it would turn ".. (deleted)" into "..".
     return Executable(link.removesuffix(_DELETED), link.endswith(_DELETED))
 
 
-def is_replaced(pid: int | str, proc: str = "/proc") -> bool:
+def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
     """Tell whether the file of a running program has been replaced since its start."""
     return executable(pid, proc).is_deleted
 
 
-def status(pid: int | str, proc: str = "/proc") -> dict[str, str]:
+def status(pid: int | str, proc: TrustedPath = PROC) -> dict[str, str]:
     """Return the fields of ``/proc/PID/status``; none if the process has exited."""
     try:
         content = read_bytes(join(proc, str(pid), "status")) or b""
@@ -133,7 +135,7 @@ def status(pid: int | str, proc: str = "/proc") -> dict[str, str]:
     return {name: value.strip() for name, colon, value in lines if colon}
 
 
-def credentials(pid: int | str, proc: str = "/proc") -> Credentials | None:
+def credentials(pid: int | str, proc: TrustedPath = PROC) -> Credentials | None:
     """Return the IDs of a process, None if it has exited. The owner of its files in /proc may be root instead."""
     fields = status(pid, proc)
     try:
@@ -153,7 +155,7 @@ def stat_fields(path: str) -> list[str]:
         return []
 
 
-def children_of(proc: str = "/proc") -> dict[int, list[int]]:
+def children_of(proc: TrustedPath = PROC) -> dict[int, list[int]]:
     """Return the processes that each process has started."""
     children: dict[int, list[int]] = {}
     for name in os.listdir(proc):

@@ -14,7 +14,6 @@ import contextlib
 import hashlib
 import os
 import re
-import shutil
 import stat
 import tarfile
 import tempfile
@@ -22,6 +21,8 @@ import typing as t
 
 from . import as_account, disk, files, systemd
 from .errors import HaError
+from .paths import LIBRARY_DIR
+from .trusted_path import TrustedPath, join, parent, with_suffix
 from .unit_writer import Words
 
 if t.TYPE_CHECKING:
@@ -53,14 +54,14 @@ _FOLDERS = ("dev", "proc", "root", "run", "sys", "tmp", "var/tmp")
 _ESCAPED = re.compile(r"\\([0-7]{3})")
 
 
-def root_of(unit: str) -> str:
+def root_of(unit: str) -> TrustedPath:
     """Return the directory with the files of a program that was moved into a unit."""
-    return f"/usr/local/lib/{unit}/root"
+    return join(LIBRARY_DIR, unit, "root")
 
 
-def unfinished(root: str) -> str:
+def unfinished(root: TrustedPath) -> TrustedPath:
     """Return where a root directory is while it is written: with one half of the files no program would run."""
-    return f"{root}.new"
+    return with_suffix(root, ".new")
 
 
 class ProgramRootError(HaError):
@@ -80,7 +81,7 @@ class _Entry(t.NamedTuple):
 
 def mount_points(pid: int) -> list[str]:
     """Return where a process sees other file systems than its root directory, without those of the kernel."""
-    with open(f"/proc/{pid}/mountinfo", encoding="utf-8", errors="surrogateescape") as lines:
+    with open(f"/proc/{pid}/mountinfo", encoding="utf-8", errors="surrogateescape", newline="\n") as lines:
         fields = [line.split(" ")[4] for line in lines]
     paths = (_ESCAPED.sub(lambda code: chr(int(code[1], 8)), field) for field in fields)
     return sorted({path for path in paths if path != "/" and not path.startswith(_OF_THE_KERNEL)})
@@ -105,14 +106,14 @@ def measure(pid: int, rights: Account, skipped: Collection[str], root: str) -> N
 
 
 def copy(
-    pid: int, rights: Account, skipped: Collection[str], root: str, gid: int, *, host_names: Sequence[str] = ()
+    pid: int, rights: Account, skipped: Collection[str], root: TrustedPath, gid: int, *, host_names: Sequence[str] = ()
 ) -> None:
     """Put the files that a process sees into ``root``, for root and one group; ``skipped`` are left out.
 
     ``host_names`` are names that stand for this host there.
     """
     names = _left_out(skipped)
-    files.make_dirs(os.path.dirname(root), mode=0o755)
+    files.make_dirs(parent(root), mode=0o755)
     with tempfile.TemporaryFile(dir=os.path.dirname(root)) as archive:
         descriptor = archive.fileno()
         as_account.inside(
@@ -148,6 +149,7 @@ def _entries(top: str, skipped: Collection[str] = ()) -> Iterator[_Entry]:
 def _pack(descriptor: int, skipped: Collection[str]) -> None:
     """Write an archive of the current directory. Nothing is asked about accounts: that could run code of the image."""
     linked: dict[tuple[int, int], str] = {}
+    total = 0
     with os.fdopen(os.dup(descriptor), "wb") as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
         for path, status, target in _entries(".", skipped):
             member = tarfile.TarInfo(path)
@@ -159,12 +161,15 @@ def _pack(descriptor: int, skipped: Collection[str]) -> None:
             elif (status.st_dev, status.st_ino) in linked:
                 member.type, member.linkname = tarfile.LNKTYPE, linked[status.st_dev, status.st_ino]
             else:
-                try:
-                    content = open(path, "rb")  # noqa: SIM115  (only what can be opened has a place in the archive)
-                except OSError:
-                    continue  # the program could not read it either
-                with content:
+                with contextlib.ExitStack() as stack:
+                    try:
+                        # The container may have replaced the file with a pipe or a device since it was listed.
+                        content = stack.enter_context(files.open_plain(TrustedPath(path), follow_link=False))
+                    except (OSError, files.FileError):
+                        continue  # the program could not read it either
                     member.size = os.fstat(content.fileno()).st_size
+                    total += member.size
+                    _require_within_limit(total)
                     archive.addfile(member, content)
                 if status.st_nlink > 1:
                     linked[status.st_dev, status.st_ino] = path
@@ -172,8 +177,16 @@ def _pack(descriptor: int, skipped: Collection[str]) -> None:
             archive.addfile(member)
 
 
+def _require_within_limit(size: int) -> None:
+    if size > LARGEST:
+        raise ProgramRootError(
+            f"The files of the image exceed the limit of {LARGEST >> 20} MiB. Use a smaller image, or a statically "
+            "linked binary"
+        )
+
+
 def unpack(
-    descriptor: int, root: str, gid: int, *, host_names: Sequence[str] = (), folders: Sequence[str] = _FOLDERS
+    descriptor: int, root: TrustedPath, gid: int, *, host_names: Sequence[str] = (), folders: Sequence[str] = _FOLDERS
 ) -> None:
     """Put an archive of files into ``root``, in the place of what was there, for root and one group.
 
@@ -181,16 +194,14 @@ def unpack(
     none.
     """
     new = unfinished(root)
-    shutil.rmtree(new, ignore_errors=True)
+    files.remove_tree(new, ignore_errors=True)
     files.make_dirs(new, mode=0o750, gid=gid)
     os.lseek(descriptor, 0, os.SEEK_SET)
-    as_account.as_account(
-        _OWNER, lambda: _extract(descriptor, host_names, folders), root=new, stream=descriptor, limit=_COPY_S
-    )
+    as_account.inside(_OWNER, new, lambda: _extract(descriptor, host_names, folders), stream=descriptor, limit=_COPY_S)
     os.sync()
-    shutil.rmtree(root, ignore_errors=True)
-    os.rename(new, root)
-    files.fsync_dir(os.path.dirname(root))
+    files.remove_tree(root, ignore_errors=True)
+    files.rename(new, root)
+    files.fsync_dir(parent(root))
 
 
 def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str]) -> None:
@@ -199,11 +210,7 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
         for member in archive:
             archive.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             path, total = os.path.normpath(f"/{member.name}"), total + member.size
-            if total > LARGEST:
-                raise ProgramRootError(
-                    f"The files of the image exceed the limit of {LARGEST >> 20} MiB. Use a smaller image, or a "
-                    "statically linked binary"
-                )
+            _require_within_limit(total)
             if path == "/":
                 continue
             os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
@@ -224,8 +231,8 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
         os.makedirs("/etc", mode=0o755, exist_ok=True)
         with contextlib.suppress(FileNotFoundError):
             os.unlink("/etc/hosts")
-        with open("/etc/hosts", "x", encoding="ascii") as hosts:
-            hosts.write(f"127.0.0.1 {' '.join(['localhost', *host_names])}\n::1 localhost\n")
+        with open("/etc/hosts", "xb") as hosts:
+            hosts.write(f"127.0.0.1 {' '.join(['localhost', *host_names])}\n::1 localhost\n".encode())
 
 
 def identity(root: str) -> str:

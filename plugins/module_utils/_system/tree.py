@@ -22,6 +22,7 @@ import typing as t
 from .errors import HaError
 from .files import read_bytes
 from .trust import user_name
+from .trusted_path import TrustedPath
 
 if t.TYPE_CHECKING:
     from collections.abc import Collection, Iterator
@@ -199,10 +200,11 @@ class _Examiner:
 
 def _mount_points() -> frozenset[str]:
     """Return the paths of all mounts; those of files, too, on the same file system or another one."""
-    table = (read_bytes("/proc/self/mountinfo") or b"").splitlines()
+    table = (read_bytes(TrustedPath("/proc/self/mountinfo")) or b"").split(b"\n")
     return frozenset(
         os.fsdecode(re.sub(rb"\\(\d{3})", lambda match: bytes([int(match[1], 8)]), line.split(b" ", 5)[4]))
         for line in table
+        if line
     )
 
 

@@ -8,8 +8,8 @@ The functions of ``files`` accept no other path, so the type checker rejects a `
 container, a file of the service account or a module argument. A ``TrustedPath`` has one of these origins:
 
 * a constant of the collection, such as ``paths.STATE_DIR``;
-* ``join``, ``parent`` or ``with_suffix`` of another one;
-* ``require_trusted``, for a path that root configured;
+* ``join``, ``parent``, ``with_suffix`` or ``resolve`` of another one;
+* ``require_trusted``, for a path that root configured, or ``from_unit``;
 * ``as_account.with_account`` or ``as_account.with_rights_for``, for the duration of their callback.
 
 At run time it is a plain ``str``. The type does not survive JSON, so each module checks its arguments again.
@@ -34,7 +34,10 @@ class UntrustedPathError(HaError):
 
 
 def join(directory: TrustedPath, *names: str) -> TrustedPath:
-    """Return a path below a directory. Each name is a single component, so the result cannot be outside of it."""
+    """Return a path below a directory. Each name is a single component, so the result cannot be outside of it.
+
+    Root must not use it below a directory that an account can write: the name may be a link.
+    """
     for name in names:
         if name == ".." or "/" in name or "\0" in name:
             raise UntrustedPathError(f"{name!r} is not a valid name for a file in {directory}")
@@ -49,6 +52,19 @@ def parent(path: TrustedPath) -> TrustedPath:
 def with_suffix(path: TrustedPath, suffix: str) -> TrustedPath:
     """Return the path of a sibling whose name has a suffix appended."""
     return join(parent(path), os.path.basename(path) + suffix)
+
+
+def resolve(path: TrustedPath) -> TrustedPath:
+    """Return a path without symbolic links."""
+    return TrustedPath(os.path.realpath(path))
+
+
+def from_unit(path: str) -> TrustedPath:
+    """Return the path of a loaded unit file, or a path that one of the collection's units passes to its own service.
+
+    Whoever can change such a path already controls the unit, so there is nothing to check.
+    """
+    return TrustedPath(path)
 
 
 def require_trusted(path: str, account: Account | None = None) -> TrustedPath:
