@@ -72,6 +72,11 @@ options:
     type: bool
     default: false
     version_added: 1.1.0
+  da:
+    description: Whether to read the node's DA heights, and to test a cluster member's access to its DA node.
+    type: bool
+    default: false
+    version_added: 1.1.0
   health:
     description:
       - Whether to also read the configuration of O(unit), which the health of the chain depends on.
@@ -158,6 +163,8 @@ status:
       and C(may_sign) (whether that user can access the signer). The first three that may produce blocks also have
       C(origin), which describes how they were started with C(kind), C(process), C(ancestors), C(unit), C(container) and
       other keys.
+    - If O(da=true), C(da) has the keys of RV(evnode.sequencer_ha.da_info#module:progress), and on a cluster member
+      C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
       C(protection) (V(raft-firewall), V(store-link) or V(dead-connections)), C(reason) and C(remedy).
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If

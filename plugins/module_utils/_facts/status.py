@@ -26,6 +26,7 @@ from .._system.procfs import listening_at
 from .._system.systemd import show
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import dead_end, discovery, protections, strays
+from .da import read_da_status
 from .discovery import start_arguments
 from .wrapper import node_process
 
@@ -67,6 +68,8 @@ class Questions(t.NamedTuple):
     """Whether to ask for the node's part in a cluster."""
     protections: bool = False
     """Whether to look for missing protections, if the host is a cluster member."""
+    da: bool = False
+    """Whether to read the node's DA heights, and to probe the DA node of a cluster member."""
     health: bool = False
     """Whether to read the unit's configuration too, as ``raw``. It has secrets, so the action plugin removes it."""
     details: bool = False
@@ -197,6 +200,10 @@ def collect(
         part("execution", lambda: {"execution": _execution(questions, heights, total, run or _run)})
     if questions.raft_address is not None:
         part("raft_index", lambda: {"raft_index": ask(str(questions.raft_address)).last_index})
+    # Last, because a DA node that hangs would delay the values that are compared between members.
+    if questions.da and not questions.only_the_node and status["height"] is not None:
+        member_unit = questions.unit if status["mode"] == "raft" else None
+        part("da", lambda: {"da": read_da_status(str(questions.rpc_address), member_unit)})
     return status
 
 
@@ -348,5 +355,5 @@ def _execution(questions: Questions, heights: Sequence[int], total: float, run: 
 _FIELDS = (
     "height", "chain_id", "next_proposer", "head_hash", "headers", "namespaces", "leader", "node_id", "raft",
     "p2p_head", "peer_id", "p2p_address", "mode", "unit_active", "unit_since_s", "strays", "execution", "raft_index",
-    "history", "missing_protections", "version", "ready",
+    "history", "missing_protections", "version", "da", "ready",
 )  # fmt: skip

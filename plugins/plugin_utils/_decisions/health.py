@@ -12,7 +12,7 @@ from datetime import datetime, timezone
 from .._model.health import DEGRADED, DOWN, HEALTHY, NOTICE, Health, Reason, reason
 from .._model.running_nodes import block_age_s
 from .._settings.inventory import reason_of
-from . import status_table
+from . import da, status_table
 from .member_health import NOT_RESPONDING, member_problem, other_hosts
 from .membership import fault_tolerance, raft_members
 from .production import SPLIT_BRAIN, UNKNOWN, Hosts, Production, production
@@ -48,6 +48,7 @@ def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _produ
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     protection_reasons,
+    da.health_reasons,
     pending_restarts,
 )
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""

@@ -23,6 +23,7 @@ if t.TYPE_CHECKING:
 _COLUMNS = (
     "member", "role", "height", "behind", "block_age", "raft_index", "client", "unit", "since", "version", "restart",
 )  # fmt: skip
+_DA_COLUMNS = ("member", "da_access", "da_submitted", "da_included")
 # As in /ip4/127.0.0.1/tcp/7676/p2p/12D3KooW…
 _LISTEN_ADDRESS = re.compile(r"/ip[46]/[\w.:]+(/tcp/\d+|/udp/\d+/quic-v1)(?:/p2p/\w+)?")
 _UNIT = {True: "active", False: "not active", None: None}
@@ -54,6 +55,10 @@ def members(statuses: Mapping[str, Status]) -> list[StatusRow]:
             "since": _span(status["unit_since_s"]) if status.get("unit_since_s") is not None else None,
             "version": status.get("version"),
             "restart_pending": False,
+            "da_access": (status.get("da") or {}).get("access", {}).get("result"),
+            # Only Raft tells a follower what the leader has submitted.
+            "da_submitted": None if status.get("mode") == "follower" else (status.get("da") or {}).get("submitted"),
+            "da_included": (status.get("da") or {}).get("included"),
             "trouble": [],
         }
         for name, status in statuses.items()
@@ -82,7 +87,7 @@ def _span(seconds: float) -> str:
 
 
 def table(rows: Sequence[StatusRow]) -> list[str]:
-    """Return the lines of a table with a header. Empty columns are left out."""
+    """Return the lines of a table with a header, and of a second one for the DA layer. Empty columns are left out."""
     values: list[dict[str, object]] = [
         {
             **row,
@@ -91,7 +96,12 @@ def table(rows: Sequence[StatusRow]) -> list[str]:
         }
         for row in rows
     ]
-    shown = [name for name in _COLUMNS if name == "member" or any(row.get(name) is not None for row in values)]
+    has_da = any(row.get("da_submitted") is not None for row in values)
+    return _format(values, _COLUMNS) + (["", *_format(values, _DA_COLUMNS)] if has_da else [])
+
+
+def _format(values: Sequence[Mapping[str, object]], columns: Sequence[str]) -> list[str]:
+    shown = [name for name in columns if name == "member" or any(row.get(name) is not None for row in values)]
     cells = [[name.replace("_", " ") for name in shown]]
     cells += [["-" if row.get(name) is None else str(row.get(name)) for name in shown] for row in values]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]

@@ -53,6 +53,9 @@ class StatusRow(t.TypedDict):
     since: str | None
     version: str | None
     restart_pending: bool
+    da_access: str | None
+    da_submitted: int | None
+    da_included: int | None
     trouble: t.Sequence[str]
 
 

@@ -11,6 +11,7 @@ import typing as t
 from .strays import Beside
 
 if t.TYPE_CHECKING:
+    from .da import DaStatus
     from .profile import Profile
 
 
@@ -81,6 +82,7 @@ class Status(Beside, total=False):
     unit_since_s: float
     execution: ClientStatus
     history: History
+    da: DaStatus
     version: str
     ready: bool
     profile: Profile

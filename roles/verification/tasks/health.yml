@@ -6,6 +6,7 @@
     health: true
     details: "{{ 'status' in evnode_run_tags }}"
     protections: true
+    da: true
     newest: 1
     compare: 20 # beyond what the watch service has compared
     # Only if a block is overdue: long enough for a failover, or for members that this run has just started.

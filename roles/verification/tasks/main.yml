@@ -8,6 +8,7 @@
     unit: "{{ evnode_unit }}"
     newest: 20 # more than members may lie apart, so that all have some of them
     compare: 1000 # beyond what the watch service has compared: a long chain must not delay the run
+    da: true
     grow_by: 1
     grow_timeout: "{{ evnode_patience }}"
   timeout: "{{ evnode_patience | int + 300 }}"

@@ -1,0 +1,92 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Turn the result of probing a member's DA node into a check result. Preflight, status and rollback share this."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
+
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .network import DA_UNREACHABLE
+
+if t.TYPE_CHECKING:
+    from .._model.da import DaAccess
+
+MANUAL = "docs/operate/data-availability.md"
+IN_INVENTORY = "in this member's evnode_config_overrides"
+
+DA_ACCESS = rule("da-access", OK)("The member's DA node accepts its token for submissions, and the account has funds.")
+DA_TOKEN_REJECTED = rule("da-token-rejected", BLOCK, WARN)("""
+    Only the leader submits blocks to the DA layer, so a wrong token would go unnoticed until a failover. Each Celestia
+    node accepts only its own tokens. Evidence: a read call from each member, with its `da.address` and `da.auth_token`.
+    Remedy: create a token on that DA node (celestia light auth write), and set it as da.auth_token in this member's
+    evnode_config_overrides""")
+DA_READ_ONLY = rule("da-read-only", BLOCK, WARN)("""
+    A token without write permission lets a member read the DA layer, but not publish. Evidence: a `blob.Submit` call
+    without blobs, which publishes nothing.
+    Remedy: create a token with write permission (celestia light auth write), and set it as da.auth_token in this
+    member's evnode_config_overrides""")
+DA_UNFUNDED = rule("da-unfunded", BLOCK, WARN)(f"""
+    Every submission costs a fee. Evidence: the balance of the DA node's account, or of those in `da.signing_addresses`
+    or `da.submit_options`. The minimum is {da_client.MIN_BALANCE_UTIA} utia.
+    Remedy: transfer funds to that account. No restart is needed""")
+DA_CANNOT_SUBMIT = rule("da-cannot-submit", BLOCK, WARN)("""
+    Either ev-node does not accept the form of `da.address`, or the Celestia node has no connection to a consensus node.
+    Evidence: `da.address`, and the DA node's response.
+    Remedy: correct da.address, or start the Celestia node with --core.ip""")
+DA_UNCHECKED = rule("da-unchecked", WARN)("""
+    Token and funds can only be tested at a Celestia node that answers JSON-RPC over HTTP. Evidence: the responses to
+    `state.AccountAddress`, `blob.Submit` and `state.Balance`.
+    Remedy: after the migration, transfer leadership to each member once, and check with --tags status that it
+    publishes""")
+
+_CONSEQUENCE = "As the leader, this member would not publish blocks"
+
+
+def access_problem(
+    member: str, access: DaAccess, severity: str, *, consequence: str = _CONSEQUENCE, where: str = IN_INVENTORY
+) -> Verdict | None:
+    """Return why a member could not publish; None if it could, or if that is unknown.
+
+    ``where`` says where the operator has to correct a setting.
+    """
+    node, reason = f"DA node at {access.get('node')}", access.get("reason", "")
+    new_token = f"on that DA node (celestia light auth write), and set it as da.auth_token {where}"
+    rejects = "rejects da.auth_token" if access.get("has_token") else "needs a token, but da.auth_token is not set"
+    problems = {
+        da_client.UNREACHABLE: (
+            DA_UNREACHABLE,
+            f"This host cannot reach the {node} ({reason})",
+            f"check that DA node and the network, or correct da.address {where}",
+        ),
+        da_client.TOKEN_REJECTED: (
+            DA_TOKEN_REJECTED,
+            f"The {node} {rejects} ({reason})",
+            f"create a token {new_token}",
+        ),
+        da_client.READ_ONLY: (
+            DA_READ_ONLY,
+            f"da.auth_token has no write permission on the {node}",
+            f"create a token with write permission {new_token}",
+        ),
+        da_client.UNFUNDED: (DA_UNFUNDED, f"The account that pays at the {node} is out of funds: {reason}", ""),
+        da_client.CANNOT_SUBMIT: (
+            DA_CANNOT_SUBMIT,
+            f"The {node} cannot submit blobs: {reason}" if access.get("node") else f"ev-node cannot connect: {reason}",
+            "start the Celestia node with --core.ip" if access.get("node") else f"correct da.address {where}",
+        ),
+    }
+    if access.get("result") not in problems:
+        return None
+    issue, message, remedy = problems[access["result"]]
+    expected = "a DA node that accepts this member's submissions"
+    return issue(member, expected, reason, remedy, severity=severity, message=f"{message}. {consequence}")
+
+
+def unchecked(member: str, reason: str) -> Verdict:
+    message = f"It was not checked whether this member could publish to the DA layer: {reason}"
+    return DA_UNCHECKED(member, "a Celestia node", reason, message=message)

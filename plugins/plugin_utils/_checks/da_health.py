@@ -1,0 +1,140 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check that a running chain is published to the DA layer, and that every member could take that over."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
+
+from .._model.verdicts import OK, WARN, Verdict, rule
+from .._node_config.effective import SettingError, seconds
+from .da_access import DA_ACCESS, MANUAL, access_problem
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
+    from .._model.da import DaProgress, DaStatus
+    from .._model.status import Status
+
+MIN_SUBMIT_TIMEOUT_S = 60.0
+# For a node that lacks the blocks whose times would give the lag.
+_MAX_LAG_BLOCKS = 600
+_APPLY = "in this member's evnode_config_overrides, then run --tags restart"
+
+DA_NOT_PUBLISHING = rule("da-not-publishing", WARN)(f"""
+    ev-node only logs a failed submission, and keeps producing blocks. Evidence: the time span of the blocks that the
+    leader has not submitted. The limit is the largest of {MIN_SUBMIT_TIMEOUT_S:g} s, ten times `da.block_time` and
+    three times `da.batch_max_delay`. There is none with `da.batching_strategy: size`.
+    Remedy: search the node's journal for 'failed to submit', and check the DA node, its token and its funds. See
+    {MANUAL}#nothing-is-published""")
+DA_PUBLISHING = rule("da-publishing", OK)("The leader has submitted all but the latest blocks to the DA layer.")
+DA_INCLUDED_BEHIND = rule("da-included-behind", WARN)(f"""
+    A member prunes and finalizes blocks only up to its DA-included height, which ev-node can stop advancing. Evidence:
+    the time span of the submitted blocks that the member has not seen included. The limit is twice that of
+    `da-not-publishing`.
+    Remedy: see {MANUAL}#frozen-included-height""")
+DA_UNREAD = rule("da-unread", WARN)("""
+    Without these heights it is unknown whether blocks are published. Evidence: the node's RPC.
+    Message: The node's DA heights could not be read: {found}.
+    Remedy: run --tags status again. If the error persists, check the node's journal""")
+
+
+def submit_timeout_s(settings: Mapping[str, object]) -> float | None:
+    """Return how long a block may wait for its submission, None if ev-node's settings put no limit on that."""
+    if settings.get("da.batching_strategy") == "size":
+        return None
+    timeout_s = MIN_SUBMIT_TIMEOUT_S
+    for key, factor in (("da.block_time", 10), ("da.batch_max_delay", 3)):
+        with contextlib.suppress(SettingError):
+            timeout_s = max(timeout_s, factor * seconds(settings.get(key), key))
+    return timeout_s
+
+
+def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[Verdict]:
+    """Return the results for all members of a cluster. ``settings`` are the node's."""
+    return [
+        verdict
+        for name, status in statuses.items()
+        for verdict in check_node(name, status, settings, is_producer=bool(status.get("leader")))
+    ]
+
+
+def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool) -> Iterator[Verdict]:
+    """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
+    if status.get("height") is None or not (status.get("raft") or is_producer):
+        return
+    da = status.get("da")
+    if not da:
+        if reason := (status.get("reasons") or {}).get("da"):
+            yield DA_UNREAD(name, "the node's DA heights", reason)
+        return
+    is_stalled = is_producer and is_submission_stalled(da, settings)
+    stall = f"Blocks {da['submitted'] + 1} to {da['height']}{_span(da['submit_lag_s'])} have not been submitted"
+    access = da.get("access", {})
+    if is_producer:
+        consequence = stall if is_stalled else "This member is the leader, so blocks are not being published"
+        problem = access_problem(name, access, WARN, consequence=consequence, where=_APPLY)
+    else:
+        problem = access_problem(name, access, WARN, where=_APPLY)
+    if problem:
+        yield problem
+        return
+    if access.get("result") == da_client.OK:
+        yield DA_ACCESS(name, "write permission and funds", f"{access.get('payer')} has {access.get('balance')} utia")
+    if is_stalled:
+        message = f"Nothing is being published to the DA layer. {stall}"
+        yield DA_NOT_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}", message=message)
+    elif is_producer:
+        yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
+    if is_inclusion_behind(da, settings):
+        yield _included_behind(name, status, da)
+
+
+def is_submission_stalled(progress: DaProgress, settings: Mapping[str, object]) -> bool:
+    timeout_s, pending = submit_timeout_s(settings), progress["height"] - progress["submitted"]
+    batch_items = str(settings.get("da.batch_min_items"))
+    if timeout_s is None or (batch_items.isdigit() and pending <= int(batch_items)):
+        return False
+    return _exceeds(progress["submit_lag_s"], pending, timeout_s)
+
+
+def is_inclusion_behind(progress: DaProgress, settings: Mapping[str, object]) -> bool:
+    timeout_s = 2 * (submit_timeout_s(settings) or MIN_SUBMIT_TIMEOUT_S)
+    return _exceeds(progress["include_lag_s"], progress["submitted"] - progress["included"], timeout_s)
+
+
+def _exceeds(lag_s: float | None, blocks: int, timeout_s: float) -> bool:
+    return blocks > _MAX_LAG_BLOCKS if lag_s is None else lag_s > timeout_s
+
+
+def describe_inclusion_lag(progress: DaProgress) -> str:
+    behind = progress["submitted"] - progress["included"]
+    return (
+        f"DA-included height is {progress['included']}, {behind} blocks{_span(progress['include_lag_s'])} behind the "
+        "submitted ones"
+    )
+
+
+def _included_behind(name: str, status: Status, da: DaStatus) -> Verdict:
+    message = f"This member's {describe_inclusion_lag(da)}. It neither prunes nor finalizes the blocks after it"
+    see = f"See {MANUAL}#frozen-included-height"
+    if not status.get("raft"):
+        remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
+    else:
+        # Only a follower reads the DA layer, and the leader restarts as one.
+        start = da.get("included_da_height")
+        pin = f" If that does not help, set da.start_height: {start} {_APPLY}." if start else ""
+        remedy = f"if that height is not advancing, run --tags restart -e evnode_restart={name}.{pin} {see}"
+    expected = f"a DA-included height near {da['submitted']}"
+    return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)
+
+
+def _span(lag_s: float | None) -> str:
+    if lag_s is None:
+        return ""
+    return f" ({lag_s:.0f} s)" if lag_s < 120 else f" ({lag_s / 60:.0f} min)"
