@@ -119,7 +119,7 @@ def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str,
     has_quorum = len(answering) >= chain.quorum
     for member, reason in silent.items():
         if dead_end := ((chain.statuses.get(member) or {}).get("reasons") or {}).get("start"):
-            remedy = f"replace the host, then run with -e evnode_wiped={member}. See docs/operate/members.md"
+            remedy = f"run --tags rebuild -e evnode_rebuild={member}. See docs/operate/members.md#rebuild-a-member"
             message = f"The node cannot start: {dead_end}"
             verdicts.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
         else:
@@ -277,8 +277,8 @@ SECOND_HISTORY = rule("second-history", WARN)("""
     same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is not part
     of the chain. Evidence: on every member, the parent hash of each block, compared with the hash of the previous
     block. The result shows the height, both hashes, and the members that have the canonical block.
-    Remedy: while another member is the leader, wipe this member (delete its node's data, configuration and unit) and
-    run the playbook with evnode_wiped set to its name. See docs/troubleshoot/fork.md#orphaned-block""")
+    Remedy: while another member is the leader, run --tags rebuild with evnode_rebuild set to this member's name.
+    See docs/troubleshoot/fork.md#orphaned-block""")
 HISTORY_UNREAD = rule("history-unread", WARN)("""
     It is unknown whether this member has an orphaned block. Evidence: the same as for `second-history`.
     Message: This member could not be checked for orphaned blocks: {found}.
@@ -322,8 +322,8 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
                 ", ".join(members),
                 f"block {height} with hash {parent_hash[:_SHORT]}, on which the chain continues{source}",
                 f"another block {height}, {block_hash[:_SHORT]} (compared from block {first} on)",
-                f"while another member is the leader, wipe {members[0]} (delete its node's data, configuration and "
-                f"unit), then run with -e evnode_wiped={members[0]}. See docs/troubleshoot/fork.md#orphaned-block",
+                f"while another member is the leader, run --tags rebuild -e evnode_rebuild={members[0]}. "
+                "See docs/troubleshoot/fork.md#orphaned-block",
                 message=f"Block {height} ({block_hash[:_SHORT]}) is orphaned. The chain continues from a different "
                 f"block {height}, {parent_hash[:_SHORT]}{source}. Blocks were compared from height {first}",
             )

@@ -73,6 +73,27 @@ def test_a_leader_that_is_no_member_is_refused(name: str) -> None:
     assert requested("restart", evnode_leader=name) == {"restart"}
 
 
+@pytest.mark.parametrize(
+    ("tag", "settings", "error"),
+    [
+        ("restart", {"evnode_restart": "node-2,node-9"}, "evnode_restart contains 'node-9'"),
+        ("restart", {"evnode_restart": True}, "evnode_restart contains 'True'"),
+        ("rebuild", {}, "evnode_rebuild must name the member"),
+        ("rebuild", {"evnode_rebuild": "all"}, "evnode_rebuild must name the member"),
+    ],
+)
+def test_only_members_are_restarted_or_rebuilt(tag: str, settings: dict[str, t.Any], error: str) -> None:
+    assert requested(tag, evnode_restart="all", evnode_rebuild="node-2") == {tag}
+    with pytest.raises(_request.RequestError, match=error):
+        requested(tag, **settings)
+
+
+def test_a_requested_restart_is_not_ignored_by_a_run_without_tags(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: {"evnode_restart": "all"})
+    with pytest.raises(_request.RequestError, match="Add --tags restart"):
+        requested(evnode_restart="all")
+
+
 def test_the_leader_that_an_earlier_job_has_handed_on_is_no_wish() -> None:
     """AWX sets the variables of an earlier job over those of a later one."""
     handed_on = {"evnode_leader": "node-2", "evnode_summary": "node-2 makes the blocks."}

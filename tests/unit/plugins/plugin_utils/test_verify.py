@@ -183,7 +183,7 @@ def test_a_member_that_can_never_start_again_is_named_with_what_helps(statuses):
     reasons = {"height": "refused the connection", "start": "it has executed a block that the others have not"}
     statuses["node-5"] = {**dict.fromkeys(statuses["node-5"]), "reasons": reasons}
     (verdict,) = (verdict for verdict in verify(chain(statuses)) if verdict.id == "member-silent")
-    assert verdict.found == reasons["start"] and "evnode_wiped=node-5" in verdict.remedy
+    assert verdict.found == reasons["start"] and "evnode_rebuild=node-5" in verdict.remedy
 
 
 def test_less_than_a_quorum_makes_no_block(statuses):
@@ -317,7 +317,7 @@ def test_a_block_of_another_history_is_named_with_the_members_and_the_remedy(sta
         f"Block 7 ({'aa' * 8}) is orphaned. The chain continues from a different block 7, {hash_at(7)[:16]} "
         "(held by node-1, node-3, node-5). Blocks were compared from height 5."
     ) in text
-    assert "-e evnode_wiped=node-2" in text
+    assert "-e evnode_rebuild=node-2" in text
 
 
 def test_nobody_may_have_the_block_of_the_chain(statuses):
