@@ -8,6 +8,7 @@ action_groups:
     - adopt
     - binary_export
     - combined
+    - config_info
     - decide
     - follow_progress
     - handover

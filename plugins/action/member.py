@@ -9,7 +9,11 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import addresses_of
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import mask_environment
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import for_host
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import has_own_unit
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import execute
 
@@ -34,5 +38,24 @@ class ActionModule(ActionBase):
             # secrets.
             "environment": list(for_host(variables, *addresses_of(name, chain["cluster"]["members"]))),
         }
+        if self._task.args.get("state") == "installed":
+            default_args.update(_from_original(inventory, name))
         result.update(execute(self, module_args={**default_args, **self._task.args}, task_vars=task_vars))
         return result
+
+
+def _from_original(inventory: Inventory, name: str) -> dict[str, t.Any]:
+    """Return the options for a member's unit that must not depend on which host is in evnode_sequencer."""
+    readings = sources.cluster_readings(inventory)
+    if not readings:
+        return {}
+    options: dict[str, t.Any] = {}
+    if name in readings and has_own_unit(readings[name]):
+        options["role"] = "sequencer"  # a joiner's unit would replace the operator's
+    try:
+        original = sources.original_of(inventory)
+    except HaError:
+        return options  # the check of the configuration has reported it
+    options["environment"] = list(for_host(original.environment, original.address, inventory.addresses[name]))
+    options["profile"] = {**inventory.chain["sequencer"], "environment": mask_environment(original.environment)}
+    return options

@@ -11,15 +11,40 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, RESTART_DELAY
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
+    APPLIED_CONFIG,
+    CONFIG_DIR,
+    ORIGINAL_CONFIG,
+    RESTART_DELAY,
+    STATE_DIR,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import parse_environment_file
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import (
+    arguments_file,
+    environment_file,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.compare import (
+    pending_keys,
+    restart_reason,
+    with_pending,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.desired import (
+    Applied,
+    Inputs,
+    single_arguments,
+    single_yaml,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.member_files import (
     Request,
     build,
     has_long_timeouts,
     redacted,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import Original, has_own_unit
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import Snapshot, differing_keys
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.timings import (
     FIRST_LEASE_MS,
     lasting_trip_ms,
@@ -30,6 +55,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vaul
 
 if t.TYPE_CHECKING:
     from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import MemberFacts
+    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.config import ModeTexts, OnDisk
+    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
 
 _SPEC: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "dict", "required": True},
@@ -51,30 +78,44 @@ class ActionModule(ActionBase):
         _validation, options = self.validate_argument_spec(argument_spec=_SPEC)
         inventory, variables = Inventory(task_vars), task_vars or {}
         profile, name = inventory.chain["sequencer"], str(variables["inventory_hostname"])
-        material = (inventory.registered("node_config_material", inventory.sequencer) or {})["material"]
-        cluster = options["cluster"]
-        round_trip_ms = options["round_trip_ms"]
-        if inventory.chain["state"] == "cluster":
-            round_trip_ms = lasting_trip_ms(round_trip_ms, float(profile.get("round_trip_ms") or 0))
         with secrets_hidden(inventory):
-            request = Request(
-                profile=profile,
-                base=base64.b64decode(material["base"]),
-                arguments=_member_files.read_arguments(material["arguments"]),
-                member=name,
-                members=_member_files.members_from(self._known(cluster["members"], options["peer_ids"])),
-                raft_port=cluster["port"],
-                raft_dir=cluster["raft_dir"],
-                round_trip_ms=round_trip_ms,
-                stage=options["stage"],
-                leases_ms={} if options["after_restart"] else _leases_ms(inventory),
-                extra_peers=inventory.setting("evnode_extra_peers"),
-                overrides=inventory.setting("evnode_config_overrides"),
-                application_flags=inventory.setting("evnode_application_flags", name) or None,
-            )
-            mode_files = build(request, options["modes"])
-        files_to_write = [{**file, "keep_time": options["keep_time"]} for file in _wanted(profile, mode_files)]
-        before = self._before([file["path"] for file in files_to_write], variables) if self._task.diff else {}
+            on_disk: OnDisk | None = None
+            if options["stage"] == "final":
+                on_disk = call(self, "config_info", {"unit": profile["unit"]}, variables)["config"]
+            original = sources.original_of(inventory, {name: on_disk} if on_disk else None)
+            inputs = sources.inputs_of(inventory, name, original)
+            modes = _modes(options["modes"], on_disk)
+            snapshots = _operators_single(inventory, name, original, inputs, on_disk) if "single" in modes else None
+            generated = [mode for mode in modes if mode != "single" or snapshots is None]
+            snapshots, delays, long_timeouts = snapshots or {}, {}, False
+            if generated:
+                request = self._request(inventory, name, original, inputs, options)
+                long_timeouts = has_long_timeouts(request)
+                for mode, built in build(request, generated).items():
+                    snapshots[mode] = Snapshot(built.yaml, built.arguments, inputs.environment)
+                    delays[mode] = built.restart_delay_s
+            texts = {mode: _texts(snapshot) for mode, snapshot in snapshots.items()}
+            changed_keys = _changed_keys(on_disk, texts["raft"]) if "raft" in texts else []
+        mode_files = [
+            # The time of these files tells whether the node needs a restart.
+            {**file, "keep_time": options["keep_time"] or (mode == "raft" and bool(on_disk) and not changed_keys)}
+            for mode in texts
+            for file in _mode_files(profile, mode, texts[mode], delays.get(mode, 0))
+        ]
+        changed_keys = [] if options["keep_time"] else changed_keys
+        files_to_write = list(mode_files)
+        if on_disk or "raft" in texts:
+            # First: without the record, a later run would take the files of the mode single for the original.
+            files_to_write.insert(0, _record(profile, ORIGINAL_CONFIG, original.to_json()))
+        pending = []
+        if on_disk:
+            pending = with_pending(on_disk, changed_keys) if changed_keys else pending_keys(on_disk)
+        if "raft" in texts:
+            applied = Applied(texts["raft"], inputs, on_disk["process"] if on_disk else "", pending)
+            if on_disk and not changed_keys and (earlier := Applied.of(on_disk)):
+                applied = applied._replace(process=earlier.process, pending=earlier.pending)
+            files_to_write.append(_record(profile, APPLIED_CONFIG, applied.to_json()))
+        before = self._before([file["path"] for file in mode_files], variables) if self._task.diff else {}
         # The store's path in these files has to exist before a node starts with them.
         store = {"store": profile["db_path"], **{key: profile[key] for key in ("user", "group", "unit")}}
         files = call(self, "secret_files", {"files": files_to_write, **store}, variables)["files"]
@@ -83,12 +124,36 @@ class ActionModule(ActionBase):
             changed=bool(changed),
             files=[{"path": file["path"], "changed": file["changed"]} for file in files],
             modes=options["modes"],
-            long_timeouts=has_long_timeouts(request),
+            long_timeouts=long_timeouts,
+            restart_reason=restart_reason(on_disk, pending) if on_disk else "",
         )
         if before and changed:
-            changed_files = [file for file in files_to_write if file["path"] in changed]
+            changed_files = [file for file in mode_files if file["path"] in changed]
             result["diff"] = [_diff(file, before[file["path"]], inventory.hide) for file in changed_files]
         return result
+
+    def _request(
+        self, inventory: Inventory, name: str, original: Original, inputs: Inputs, options: dict[str, t.Any]
+    ) -> Request:
+        profile, cluster, round_trip_ms = inventory.chain["sequencer"], options["cluster"], options["round_trip_ms"]
+        if inventory.chain["state"] == "cluster":
+            round_trip_ms = lasting_trip_ms(round_trip_ms, float(profile.get("round_trip_ms") or 0))
+        return Request(
+            profile=profile,
+            base=original.yaml,
+            arguments=original.arguments,
+            origin_address=original.address,
+            member=name,
+            members=_member_files.members_from(self._known(cluster["members"], options["peer_ids"])),
+            raft_port=cluster["port"],
+            raft_dir=cluster["raft_dir"],
+            round_trip_ms=round_trip_ms,
+            stage=options["stage"],
+            leases_ms={} if options["after_restart"] else _leases_ms(inventory),
+            extra_peers=inputs.extra_peers,
+            overrides=inputs.overrides,
+            application_flags=inputs.application_flags or None,
+        )
 
     def _known(self, members: t.Sequence[MemberFacts], peer_ids: dict[str, str]) -> list[MemberFacts]:
         """Return the members with their peer IDs, in check mode with placeholders for node keys still to be made."""
@@ -113,24 +178,78 @@ def _leases_ms(inventory: Inventory) -> dict[str, float]:
     return {name: float(profile.get("lease_ms") or 0) for name, profile in inventory.profiles.items()}
 
 
-def _wanted(
-    profile: t.Mapping[str, t.Any], mode_files: t.Mapping[str, _member_files.ModeFiles]
-) -> list[dict[str, str]]:
-    """Return the files of each mode in the format of the module secret_files."""
-    folder = f"{CONFIG_DIR}/{profile['unit']}"
-    files = []
-    for mode, content in mode_files.items():
-        arguments = arguments_file(content.arguments).encode("utf-8", "surrogateescape")
-        group = str(profile["group"])
-        for name, data, file_mode, readers in (
-            ("args.env", arguments, "0600", "root"),
-            ("evnode.yaml", content.yaml, "0640", group),
-            (RESTART_DELAY, f"{content.restart_delay_s}\n".encode(), "0644", "root"),
-        ):
-            text = base64.b64encode(data).decode()
-            owner = {"owner": "root", "group": readers, "mode": file_mode, "parents_mode": "0755"}
-            files.append({"path": f"{folder}/{mode}/{name}", "content": text, **owner})
-    return files
+def _modes(requested: list[str], on_disk: OnDisk | None) -> list[str]:
+    """Return the modes to write. A member's settings go into all its modes, so that none keeps an old token."""
+    if not on_disk or "raft" not in requested:
+        return requested
+    has_single = on_disk["single"] is not None and on_disk["mode"] not in ("single", "unmanaged")
+    return [mode for mode in _member_files.MODES if mode != "single" or has_single or mode in requested]
+
+
+def _operators_single(
+    inventory: Inventory, name: str, original: Original, inputs: Inputs, on_disk: OnDisk | None
+) -> dict[str, Snapshot] | None:
+    """Return the mode single if it consists of the operator's own files, None if the collection generates it."""
+    if on_disk:
+        if not has_own_unit(on_disk) and (name != inventory.sequencer or on_disk["provisioned"]):
+            return None
+        arguments = single_arguments(original, inputs, on_disk["unit_arguments"])
+        return {"single": Snapshot(single_yaml(original, inputs.overrides), arguments, {})}
+    # An aborted cutover restarts exactly what runs now. In a membership change, the rollback has written that.
+    if sources.cluster_readings(inventory):
+        return {}
+    running = sources.running_sequencer(inventory)
+    single = sources.readings_of(inventory).get(name, {}).get("single")
+    is_generated = single and inventory.chain["sequencer"].get("provisioned")
+    environment = Snapshot.from_texts(single).environment if single and is_generated else {}
+    return {"single": Snapshot(running.yaml, running.arguments, environment)}
+
+
+def _texts(snapshot: Snapshot) -> ModeTexts:
+    arguments = arguments_file(snapshot.arguments)
+    written = parse_environment_file(arguments)
+    variables = {name: value for name, value in snapshot.environment.items() if name not in written}
+    return {"arguments": arguments + environment_file(variables), "yaml": base64.b64encode(snapshot.yaml).decode()}
+
+
+def _changed_keys(on_disk: OnDisk | None, texts: ModeTexts) -> list[str]:
+    """Return what the new files of the mode raft change for the node. Comments and the order of flags do not count."""
+    if not on_disk:
+        return []
+    try:
+        before = Snapshot.from_texts(on_disk["raft"]).values() if on_disk["raft"] else None
+    except HaError:
+        before = None
+    return differing_keys(before, Snapshot.from_texts(texts).values()) if before else ["the configuration files"]
+
+
+def _mode_files(profile: Profile, mode: str, texts: ModeTexts, restart_delay_s: int) -> list[dict[str, t.Any]]:
+    """Return the files of a mode in the format of the module secret_files."""
+    directory = f"{CONFIG_DIR}/{profile['unit']}/{mode}"
+    return [
+        {
+            "path": f"{directory}/{name}",
+            "content": content,
+            "owner": "root",
+            "group": group,
+            "mode": permissions,
+            "parents_mode": "0755",
+        }
+        for name, content, permissions, group in (
+            ("args.env", _encoded(texts["arguments"]), "0600", "root"),
+            ("evnode.yaml", texts["yaml"], "0640", str(profile["group"])),
+            (RESTART_DELAY, _encoded(f"{restart_delay_s}\n"), "0644", "root"),
+        )
+    ]
+
+
+def _record(profile: Profile, name: str, text: str) -> dict[str, t.Any]:
+    owner = {"owner": "root", "group": "root", "mode": "0600", "parents_mode": "0700"}
+    return {"path": f"{STATE_DIR}/{profile['unit']}/{name}", "content": _encoded(text), **owner}
+
+
+def _encoded(text: str) -> str:
+    return base64.b64encode(text.encode("utf-8", "surrogateescape")).decode()
 
 
 def _diff(file: dict[str, str], before: str, hide: Hider) -> dict[str, str]:

@@ -29,6 +29,7 @@ options:
     type: str
     required: true
     choices:
+      - config_info
       - handover
       - host_info
       - member
@@ -62,6 +63,7 @@ from ..module_utils._modules.call import MODULE
 if t.TYPE_CHECKING:
     # Ansible packs what it finds here. On the host, only the module that is called gets imported.
     from ..module_utils._modules import (  # noqa: F401
+        config_info,
         handover,
         host_info,
         member,
@@ -77,6 +79,7 @@ if t.TYPE_CHECKING:
     )
 
 MODULES = (
+    "config_info",
     "handover",
     "host_info",
     "member",

@@ -38,6 +38,8 @@ options:
       - V(restarted) summarizes a rolling restart, including the longest observed gap between blocks.
       - V(raft_ports) determines the source addresses that the Raft firewall of each member has to accept.
       - V(verify) checks that all members continue the same chain.
+      - V(config) validates the inventory's settings, and lists the changes, drift and pending restarts of each member.
+        V(config_applied) lists the restarts afterwards, and V(rollback_config) the settings that a rollback changes.
       - V(rollback) checks whether a rollback is possible.
       - V(outage) determines which stopped members may start while another host is down.
       - V(health) computes the health of the chain, and builds the status table.
@@ -46,6 +48,8 @@ options:
     choices:
       - back
       - chain
+      - config
+      - config_applied
       - cutover
       - drill
       - health
@@ -63,6 +67,7 @@ options:
       - restart_steps
       - restarted
       - rollback
+      - rollback_config
       - rollback_steps
       - start
       - verify

@@ -16,8 +16,9 @@ description:
     roles.
   - Writes a command line (C(args.env)) and an C(evnode.yaml) for each mode under C(/etc/evnode-ha). The files of a mode
     are not used until the node is switched to that mode.
-  - Mode V(single) is the sequencer's original configuration, byte for byte. Mode V(follower) runs the node as a full
-    node, and mode V(raft) as a cluster member.
+  - Mode V(single) is the sequencer's original configuration, byte for byte until the cluster runs, and then with the
+    inventory's overrides. Mode V(follower) runs the node as a full node, and mode V(raft) as a cluster member.
+  - Also records the original configuration and the applied one under C(/var/lib/evnode-ha).
   - All existing configuration keys are preserved, including unknown ones. The node's own flags are moved from the
     command line to the file, because a flag would silently override the file. Application flags are not changed.
   - The files are generated on the controller and written on the member. Secrets are omitted from diffs.
@@ -43,7 +44,7 @@ options:
     required: true
     choices: [first, final]
   modes:
-    description: The modes to write.
+    description: The modes to write. With O(stage=final), V(raft) includes all other modes that the member has.
     type: list
     elements: str
     required: true
@@ -95,6 +96,10 @@ modes:
   returned: success
   type: list
   elements: str
+restart_reason:
+  description: Why the member's node needs a restart after this task, or an empty string.
+  returned: success
+  type: str
 long_timeouts:
   description:
     - Whether the followers' timeouts are longer than the RTT requires, because of the leader lease of a running node.

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import time
 import typing as t
@@ -162,3 +163,12 @@ def restart_reason(
     if os.lstat(link_path(config_dir, unit)).st_mtime > started:
         return "the mode was switched since the node started"
     return ""
+
+
+def require_restart(config_dir: str, unit: str, loaded_since: float, *, run: Runner = _run) -> None:
+    """Make ``restart_reason`` ask for a restart if the node started after ``loaded_since``."""
+    facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic"], run=run)
+    uptime = time.clock_gettime(time.CLOCK_MONOTONIC) - int(facts.get("ExecMainStartTimestampMonotonic") or 0) / 1e6
+    if facts.get("ActiveState") == "active" and loaded_since < time.time() - uptime:
+        with contextlib.suppress(FileNotFoundError):
+            os.utime(os.path.join(config_dir, unit, "raft", "evnode.yaml"))

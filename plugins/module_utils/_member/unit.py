@@ -29,7 +29,7 @@ from .._system.files import (
     switch_link,
     write_atomic,
 )
-from .._system.paths import DROP_IN, MARK, written_by_us
+from .._system.paths import DROP_IN, MARK, ORIGINAL_CONFIG, written_by_us
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.unit_writer import environment_file, variables_from
@@ -104,6 +104,10 @@ def _put(plan: Member, check: bool, run: Runner) -> Outcome:
     for path in unit_changes:
         make_dirs(os.path.dirname(path), mode=0o755)
         write_atomic(path, texts[path].encode(), mode=0o644)
+    if link_changes and link_before and _mode.current(plan.config_dir, plan.unit) == "raft":
+        # The node may have started with the file that has replaced the link.
+        replaced_at = _at_home(plan, lambda: os.lstat(plan.yaml_path).st_ctime)
+        _mode.require_restart(plan.config_dir, plan.unit, replaced_at, run=run)
     if link_changes:
         _at_home(plan, lambda: switch_link(plan.yaml_path, plan.yaml_target))
     return Outcome(True, bool(unit_changes), diffs, warnings)
@@ -270,6 +274,8 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
             f"{plan.config_dir}/{plan.unit}/single/evnode.yaml to {plan.yaml_path} by hand and run the playbook again"
         )
     yaml_saved = (record or {}).get("yaml")
+    if plan.role == "sequencer":
+        yaml_saved = _with_carried_settings(plan, yaml_saved)
     unit_saved = (record or {}).get("unit")
     diffs = []
     if yaml_is_managed:
@@ -291,6 +297,31 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
     if remove_files([record_path]):
         fsync_dir(plan.saved_dir)
     return Outcome(True, needs_reload, diffs, [])
+
+
+def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict[str, t.Any] | None:
+    """Return the evnode.yaml to restore: that of the mode single, if the inventory's settings were carried into it."""
+    path = os.path.join(plan.config_dir, plan.unit, "single", "evnode.yaml")
+    content = read_bytes(path)
+    if content is None:
+        return saved
+    if saved and "content" in saved:
+        before = saved["content"]
+    else:
+        # The operator's file is a link, whose target is left as it is, or there was no file.
+        try:
+            before = json.loads(read_bytes(os.path.join(plan.state, ORIGINAL_CONFIG)) or b"")["yaml"]
+        except (ValueError, LookupError, TypeError):
+            return saved
+    if base64.b64decode(before) == content:
+        return saved
+    owner = service_account(plan.profile, may_be_missing=True)
+    attributes = saved if saved and "content" in saved else {"mode": 0o600, "uid": owner.uid, "gid": owner.gid}
+    # The file may have had no secret before.
+    mode = attributes["mode"] & ~0o007 if attributes["uid"] == owner.uid else 0o640
+    group = attributes["gid"] if attributes["uid"] == owner.uid else owner.gid
+    text = base64.b64encode(content).decode()
+    return {**attributes, "content": text, "mode": mode, "gid": group, "changed": os.stat(path).st_mtime_ns}
 
 
 def _record(path: str) -> dict[str, t.Any] | None:

@@ -308,16 +308,20 @@ def _raft_port(member: Member) -> RaftPort:
 
 def left(member: Member, check: bool) -> Done:
     """Remove what a dissolved cluster has left on this host."""
+    from .._system.files import remove_files
+    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
+    from .._system.trusted_path import join
     from . import watch_service
     from .leave import leave
 
     changes = [*leave(member, check=check), *opened(member, check).changes]
     if not member.watch_port:
         changes += watch_service.remove(member, check=check)  # there is no leadership to hand on
-    if member.role == "joiner":
-        return Done(changes)
-    done = unmanaged(member, check)
-    return done._replace(changes=[*changes, *done.changes])
+    done = Done([]) if member.role == "joiner" else unmanaged(member, check)
+    # They contain secrets, and the next migration records the configuration anew.
+    records = [join(member.state, name) for name in (APPLIED_CONFIG, ORIGINAL_CONFIG)]
+    records = [path for path in records if os.path.exists(path)] if check else remove_files(records)
+    return done._replace(changes=[*changes, *done.changes, *(f"remove {path}" for path in records)])
 
 
 def absent(member: Member, check: bool) -> Done:

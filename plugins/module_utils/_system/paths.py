@@ -21,6 +21,10 @@ MARK = "# Written by evnode.sequencer_ha"
 RUNTIME_DIR = TrustedPath("/run/evnode-ha")
 MODE_FILES = ("args.env", "evnode.yaml")
 """What a member has for each mode in which its node can start."""
+ORIGINAL_CONFIG = "original-config.json"
+"""The record, in a member's state directory, of the sequencer's configuration before the migration."""
+APPLIED_CONFIG = "applied-config.json"
+"""The record of the configuration that the collection wrote last, against which drift is detected."""
 PATIENCE_S = 5
 """Seconds without a leader after which members stand for election, at most three times that, until ``finalize``."""
 ELECTED_S = 5 * PATIENCE_S  # Longest time until the other members have elected a leader, a second attempt included.

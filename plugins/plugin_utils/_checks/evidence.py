@@ -55,6 +55,9 @@ class Options(t.TypedDict, total=False):
     joining: Sequence[str]
     profiles: Mapping[str, Profile]
     overrides: Mapping[str, object]
+    member_overrides: Mapping[str, Mapping[str, object]]
+    environments: Mapping[str, Mapping[str, object]]
+    starts_members: bool
     settings: Mapping[str, str] | None
     numbers: Mapping[str, float]
     intake_ports: Sequence[int]

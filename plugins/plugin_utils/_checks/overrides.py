@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check ``evnode_config_overrides`` for values that the node would refuse or silently ignore."""
+"""Check ``evnode_config_overrides`` and ``evnode_environment`` for values that the node would refuse or ignore."""
 
 from __future__ import annotations
 
@@ -10,9 +10,16 @@ import difflib
 import re
 import typing as t
 
-from .._model.verdicts import BLOCK, Verdict, rule
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import (
+    ARGUMENTS_VARIABLE,
+    VARIABLE_NAME,
+)
+
+from .._model.verdicts import BLOCK, WARN, Verdict, rule
 from .._node_config import effective as _effective
 from .._node_config.member_files import override_problems
+from .._node_config.timings import TimingError, timings
 from .._node_config.unfit import BAD_SETTING, unfit
 
 if t.TYPE_CHECKING:
@@ -20,29 +27,138 @@ if t.TYPE_CHECKING:
 
     from .evidence import Evidence
 
-# Settings of evnode.yaml that have no flag.
-_FILE_ONLY = frozenset({"instrumentation.namespace"})
+# Settings of evnode.yaml that have no flag, or one that --help hides.
+_FILE_ONLY = frozenset({"da.start_height", "instrumentation.namespace"})
 _LISTENER = re.compile(r"/(ip4|ip6)/[^/]+/(tcp|udp)/[0-9]+")
+# Settings that may differ between members. All others define the chain, or how members find each other.
+_PER_HOST = re.compile(
+    r"da\.(address|auth_token|signing_addresses|start_height|submit_options)|(log|instrumentation)\..+"
+)
+_RESERVED_VARIABLES = frozenset({ARGUMENTS_VARIABLE, "DB_PATH", "LIBP2P_TCP_REUSEPORT"})
 
 
-CONFIG_OVERRIDE = rule("config-override", BLOCK)("""
+CONFIG_OVERRIDE = rule("config-override", BLOCK, WARN)("""
     The override would have no effect, or the node would reject it. Either the collection manages this key itself, or
     the key is a whole section, is misspelled, or has a value of the wrong type, such as a duration without a unit.
-    Evidence: `evnode_config_overrides`, compared with the `--help` output of the sequencer's binary.
+    Or it differs between members although it has to be the same. A run that starts stopped members only warns.
+    Evidence: `evnode_config_overrides` and `evnode_environment`, compared with the `--help` output of the sequencer's
+    binary.
     Message: Invalid value in evnode_config_overrides: {found}.
     Remedy: correct or remove the key in evnode_config_overrides""")
 
 
 def overrides(evidence: Evidence) -> Iterator[Verdict]:
-    """Check that every override is a setting of the sequencer's program, with a valid value."""
-    override_values = evidence.options.get("overrides") or {}
+    """Check that every override is a setting of the sequencer's binary, with a valid value."""
+    options, profile = evidence.options, evidence.sequencer
+    shared = options.get("overrides") or {}
+    settings = {key: entry["value"] for key, entry in (profile.get("effective") or {}).items()}
+    verdicts = list(
+        _check_members(
+            options.get("member_overrides") or {"all": shared},
+            options.get("environments") or {},
+            options.get("settings") or {},
+            settings,
+            (profile.get("namespaces") or {}).get("header"),
+        )
+    )
+    # An address without a valid port is already a problem of the sequencer.
+    has_port = (profile.get("ports") or {}).get("p2p") is not None
+    if profile and (has_port or "p2p.listen_address" in shared):
+        verdicts += _listen_address(settings, shared)
+    for verdict in verdicts:
+        only_warns = options.get("starts_members") and verdict.rule is CONFIG_OVERRIDE
+        yield verdict._replace(severity=WARN) if only_warns else verdict
+
+
+def check_inputs(
+    member_overrides: Mapping[str, Mapping[str, object]],
+    environments: Mapping[str, Mapping[str, object]],
+    types: Mapping[str, str],
+    original: Mapping[str, object] | None,
+    namespace: str | None,
+    rtt_ms: float | None,
+) -> list[Verdict]:
+    """Check the inventory for a run without preflight.
+
+    ``original``: the settings before the overrides. ``rtt_ms``: the RTT for the Raft timeouts. Either may be unknown.
+    """
+    verdicts = list(_check_members(member_overrides, environments, types, original or {}, namespace))
+    shared = next(iter(member_overrides.values()), {})
+    if verdicts:
+        return verdicts
+    try:
+        if rtt_ms:
+            timings(rtt_ms, shared)
+    except TimingError as exc:
+        verdicts.append(CONFIG_OVERRIDE("all", "Raft timeouts that a member accepts", exc.message))
+    return verdicts + (_listen_address({}, shared) if "p2p.listen_address" in shared else [])
+
+
+def _check_members(
+    member_overrides: Mapping[str, Mapping[str, object]],
+    environments: Mapping[str, Mapping[str, object]],
+    types: Mapping[str, str],
+    original: Mapping[str, object],
+    namespace: str | None,
+) -> Iterator[Verdict]:
+    """Check each member. A result that applies to all of them is reported once."""
+    by_member = {
+        name: [*_check_values(values, types, original, namespace), *_check_variables(environments.get(name) or {})]
+        for name, values in member_overrides.items()
+    }
+    for index, (name, verdicts) in enumerate(by_member.items()):
+        for verdict in verdicts:
+            if not all(verdict in others for others in by_member.values()):
+                yield verdict._replace(member=name)
+            elif index == 0:
+                yield verdict
+    if not any(by_member.values()):
+        yield from _check_same(member_overrides)
+
+
+def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterator[Verdict]:
+    (first, expected), *others = member_overrides.items()
+    for name, values in others:
+        keys = sorted(key for key in {*expected, *values} if expected.get(key) != values.get(key))
+        if shared := ", ".join(key for key in keys if not _PER_HOST.fullmatch(key)):
+            yield CONFIG_OVERRIDE(
+                name,
+                "the same value on all members",
+                shared,
+                "set it once, in group_vars/evnode_members.yml. A dictionary in host_vars replaces the one in "
+                "group_vars, so use a variable for a value that may differ",
+                message=f"In evnode_config_overrides, {shared} must be the same on all members, as on {first}",
+            )
+
+
+def _check_variables(environment: Mapping[str, object]) -> Iterator[Verdict]:
+    for name, value in environment.items():
+        if not VARIABLE_NAME.match(str(name)):
+            # The name may be a whole NAME=secret.
+            finding, remedy = "has an invalid name", "use only letters, digits and underscores"
+            name = str(name).partition("=")[0]
+        elif name in _RESERVED_VARIABLES:
+            finding, remedy = "is managed by the collection", "remove it"
+        elif not isinstance(value, (str, int, float)) or not str(value).isprintable():
+            finding, remedy = "needs a value of one line", "set it to a string or a number"
+        else:
+            continue
+        message = f"The variable {name} in evnode_environment {finding}"
+        yield CONFIG_OVERRIDE("all", "valid variables in evnode_environment", name, remedy, message=message)
+
+
+def _check_values(
+    override_values: Mapping[str, object],
+    types: Mapping[str, str],
+    original: Mapping[str, object],
+    namespace: str | None,
+) -> Iterator[Verdict]:
     without_effect = override_problems(override_values)
     for key, remedy in without_effect.items():
         message = f"The key {key} in evnode_config_overrides would have no effect"
         yield CONFIG_OVERRIDE(
             "all", "keys in evnode_config_overrides that have an effect", key, remedy, message=message
         )
-    types = evidence.options.get("settings") or {}
     value_problems = {}
     for key, value in override_values.items():
         if key in without_effect:
@@ -56,12 +172,12 @@ def overrides(evidence: Evidence) -> Iterator[Verdict]:
             value_problems[key] = problem
             yield CONFIG_OVERRIDE("all", "a value that the node accepts", *problem)
     if not value_problems:
-        yield from _together(evidence, override_values)
+        yield from _together(original, override_values, namespace)
 
 
 def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str] | None:
     """Return the problem of a value and its remedy, None if it is valid; ``kind``: its type in the program's help."""
-    shown, correct = f"{key}: {value!r}", "correct it in evnode_config_overrides"
+    shown, correct = f"{key}: {flags.shown(key, value)!r}", "correct it in evnode_config_overrides"
     try:
         if kind == "duration":
             if isinstance(value, (int, float)) and not isinstance(value, bool) and value:
@@ -83,27 +199,28 @@ def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str]
     return None
 
 
-def _together(evidence: Evidence, override_values: Mapping[str, object]) -> Iterator[Verdict]:
+def _together(
+    original: Mapping[str, object], override_values: Mapping[str, object], namespace: str | None
+) -> Iterator[Verdict]:
     """Check the sequencer's settings with the overrides applied, and report the problems that the overrides add."""
-    sequencer_settings = evidence.sequencer.get("effective") or {}
-    settings = {key: _effective.Setting(entry["value"], entry["origin"]) for key, entry in sequencer_settings.items()}
-    settings = {**_effective.effective({}, {}), **settings}
-    changed = {**settings, **{key: _effective.Setting(value, "yaml") for key, value in override_values.items()}}
-    namespace = (evidence.sequencer.get("namespaces") or {}).get("header")
+    settings = _effective.effective({}, original)
+    changed = _effective.effective({}, {**original, **override_values})
     earlier_problems = set(unfit(settings, namespace))
     for problem in unfit(changed, namespace):
         if problem not in earlier_problems:
             remedy = "correct evnode_config_overrides, which applies to every member"
             message = f"With evnode_config_overrides applied, the configuration is invalid. {problem.found}"
             yield CONFIG_OVERRIDE("all", "valid settings for a member", problem.found, remedy, message=message)
-    listen = str(changed["p2p.listen_address"].value)
-    # An address without a valid port is already a problem of the sequencer.
-    has_port = (evidence.sequencer.get("ports") or {}).get("p2p") is not None
-    if evidence.sequencer and (has_port or "p2p.listen_address" in override_values) and not _LISTENER.match(listen):
-        issue = CONFIG_OVERRIDE if "p2p.listen_address" in override_values else BAD_SETTING
-        remedy = "set p2p.listen_address to a multiaddress such as /ip4/0.0.0.0/tcp/7676"
-        message = (
-            f"The members' P2P addresses cannot be derived from p2p.listen_address, which is {listen!r} instead of a "
-            "multiaddress with an IP address and a port"
-        )
-        yield issue("all", "a P2P multiaddress with an IP address and a port", listen, remedy, message=message)
+
+
+def _listen_address(original: Mapping[str, object], override_values: Mapping[str, object]) -> list[Verdict]:
+    listen = str(_effective.effective({}, {**original, **override_values})["p2p.listen_address"].value)
+    if _LISTENER.match(listen):
+        return []
+    issue = CONFIG_OVERRIDE if "p2p.listen_address" in override_values else BAD_SETTING
+    remedy = "set p2p.listen_address to a multiaddress such as /ip4/0.0.0.0/tcp/7676"
+    message = (
+        f"The members' P2P addresses cannot be derived from p2p.listen_address, which is {listen!r} instead of a "
+        "multiaddress with an IP address and a port"
+    )
+    return [issue("all", "a P2P multiaddress with an IP address and a port", listen, remedy, message=message)]

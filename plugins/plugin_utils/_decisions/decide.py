@@ -25,6 +25,7 @@ from .._settings.inventory import cluster_suffix, host_receipts, unreadable
 from .._settings.rules import RULES
 from .._settings.specs import specs
 from . import chain as _chain
+from . import config as _config
 from . import outcome as _outcome
 from . import plan as _plan
 from . import plan_text as _plan_text
@@ -93,6 +94,9 @@ def preflight(inventory: Inventory) -> Preflight:
                 "joining": chain["joining"],
                 "profiles": inventory.profiles,
                 "overrides": inventory.setting("evnode_config_overrides"),
+                "member_overrides": _config.by_member(inventory, "evnode_config_overrides"),
+                "environments": _config.by_member(inventory, "evnode_environment"),
+                "starts_members": bool(chain.get("starting")),
                 "settings": (inventory.registered("host", inventory.sequencer) or {}).get("settings"),
                 "numbers": {name: inventory.setting(name) for name, rules in RULES.items() if rules.limits},
                 "intake_ports": inventory.setting("evnode_intake_ports"),
@@ -155,6 +159,7 @@ def plan(inventory: Inventory) -> Planned:
         "choices": inventory.hide(
             {
                 **{rules.planned: inventory.setting(name) for name, rules in RULES.items() if rules.planned},
+                **_config.planned_choices(inventory),
                 "application_flags": inventory_flags(inventory),
                 "seed": " from ".join(filter(None, (chain["seed"], inventory.setting("evnode_seed_from")))),
             }
@@ -501,6 +506,8 @@ def _last_block(inventory: Inventory, status: str) -> LastBlock:
 DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "back": back,
     "chain": _chain.describe,
+    "config": _config.check,
+    "config_applied": _config.applied,
     "cutover": cutover,
     "drill": _running.drill,
     "health": closing,
@@ -515,6 +522,7 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "replace": _running.replace,
     "request": _request.request,
     "rollback": rollback,
+    "rollback_config": _config.rollback_check,
     "restart_steps": _rolling_restart.restart_order,
     "restart_scope": _rolling_restart.restart_scope,
     "restarted": _rolling_restart.restart_report,

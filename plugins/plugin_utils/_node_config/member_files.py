@@ -39,6 +39,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
 from . import effective as _effective
 from . import node_yaml as _node_yaml
 from . import timings as _timings
+from .snapshot import LISTENERS
 from .unfit import unfit
 
 if t.TYPE_CHECKING:
@@ -76,7 +77,6 @@ _MADE = {
 NODE_ID = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*\Z")
 # Settings that the node refuses beside others on a command line, or that are no settings of the file.
 _FILE_ONLY = frozenset({"clear_cache", "node.catchup_timeout", "node.light"})
-_LISTENERS = ("rpc.address", "instrumentation.prometheus_listen_addr", "instrumentation.pprof_listen_addr")
 
 
 class MemberConfigError(HaError):
@@ -109,6 +109,8 @@ class Request:
     extra_peers: Sequence[str] = ()
     overrides: Mapping[str, object] = dataclasses.field(default_factory=dict)
     application_flags: Sequence[str] | None = None
+    origin_address: str | None = None
+    """The address of the host that ``base`` and ``arguments`` were written for, by default the sequencer's."""
 
 
 class ModeFiles(t.NamedTuple):
@@ -229,13 +231,14 @@ def override_problems(overrides: Mapping[str, object]) -> dict[str, str]:
 
 
 def build(request: Request, modes: Sequence[str] = MODES) -> dict[str, ModeFiles]:
-    """Return the files of each requested mode. Raises MemberConfigError, which names the invalid setting."""
+    """Return the files of each requested mode. Raises MemberConfigError, which names the invalid setting.
+
+    The mode ``single`` is for a host with the collection's unit. For the operator's own unit, see ``desired``.
+    """
     builder = _Builder(request)
     mode_files = {}
     for mode in modes:
-        if mode == "single" and not builder.is_member():
-            mode_files[mode] = ModeFiles(list(request.arguments), request.base)
-        elif mode == "single":
+        if mode == "single":
             mode_files[mode] = ModeFiles(builder.single_arguments(), builder.yaml(builder.single_settings(), mode))
         elif mode == "follower":
             mode_files[mode] = ModeFiles(builder.follower_arguments(), builder.yaml(builder.follower_settings(), mode))
@@ -258,7 +261,7 @@ class _Builder:
             ) from exc
         self.members = list(request.members)
         self.me = self._member(request.member)
-        self.sequencer = next(member for member in self.members if member.sequencer)
+        self.origin = request.origin_address or next(member.address for member in self.members if member.sequencer)
         for key, remedy in override_problems(request.overrides).items():
             raise MemberConfigError(f"{key} in evnode_config_overrides would have no effect; {remedy}")
         settings = {**_effective.file_settings(self.line.flags), **request.overrides}
@@ -305,7 +308,7 @@ class _Builder:
         """Return the application's flags: those that the operator chose for this member, or the sequencer's."""
         if self.request.application_flags is not None:
             return list(self.request.application_flags)
-        return list(for_host(self.line.application, self.sequencer.address, self.me.address))
+        return list(for_host(self.line.application, self.origin, self.me.address))
 
     def _signer_flags(self) -> list[str]:
         path = self.request.profile.get("passphrase_file") or self.line.flags.get(flags.PASSPHRASE_FLAG)
@@ -313,10 +316,6 @@ class _Builder:
 
     def follower_arguments(self) -> list[str]:
         return [*self._start(self.follower_settings()), *self._application()]
-
-    def is_member(self) -> bool:
-        """Whether the input is the configuration of a cluster member, as that of the single sequencer is lost."""
-        return str(self._value("raft.enable")).lower() == "true"
 
     def single_arguments(self) -> list[str]:
         return [*self._start(self.single_settings()), *self._signer_flags(), *self._application()]
@@ -327,11 +326,9 @@ class _Builder:
     # --- files -------------------------------------------------------------------------------------------------------
 
     def yaml(self, settings: Mapping[str, object], mode: str) -> bytes:
-        unit = self.request.profile.get("unit")
         head = (
             f"# Written by evnode.sequencer_ha for {self.me.name}, mode {mode}, from the sequencer's evnode.yaml.\n"
-            "# Changes here are overwritten. "
-            f"The original is kept on {self.sequencer.name} as {unit}/single/evnode.yaml.\n"
+            "# Changes here are overwritten. Set evnode_config_overrides in the inventory instead.\n"
         )
         if mode == "raft":
             head += f"{FOR_TRIPS} {max(self.request.round_trip_ms, _timings.NEAR_MS):g} ms.\n"
@@ -425,10 +422,10 @@ class _Builder:
     def _of_this_host(self) -> dict[str, object]:
         """Return the settings that hold an address or path of the sequencer's host, adapted to this member."""
         host_settings: dict[str, object] = {"p2p.listen_address": self._listen_address()}
-        for key in _LISTENERS:
+        for key in LISTENERS:
             setting = self.settings.get(key)
-            if setting is not None and holds_address(str(setting.value), self.sequencer.address):
-                host_settings[key] = with_address(str(setting.value), self.sequencer.address, self.me.address)
+            if setting is not None and holds_address(str(setting.value), self.origin):
+                host_settings[key] = with_address(str(setting.value), self.origin, self.me.address)
         if str(self._value("signer.signer_type")) == "file":
             path = (self.request.profile.get("signer") or {}).get("path")
             if path:
@@ -488,7 +485,8 @@ def redacted(text: str, hide: Hide = _unchanged) -> str:
             shown = flags.mask_arguments(hide(unit_file.read_arguments_file(text)))
         except HaError:
             return "(an arguments file that cannot be read)\n"
-        return "\n".join(shown) + "\n"
+        names = unit_file.parse_environment_file(text).keys() - {unit_file.ARGUMENTS_VARIABLE}
+        return "\n".join([*shown, *(f"{name}={flags.HIDDEN}" for name in sorted(names))]) + "\n"
     try:
         document = _node_yaml.load(text)
     except HaError:

@@ -13,6 +13,7 @@ The node's account may write the file, and the controller parses it, so size, de
 from __future__ import annotations
 
 import codecs
+import json
 import re
 import typing as t
 
@@ -21,7 +22,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterator, Mapping
 
 
 # The node itself writes fewer than 100 settings, about 8 KiB with their comments, on four levels.
@@ -197,6 +198,35 @@ def with_settings(document: Mapping[str, object], settings: Mapping[str, object]
             parent = inner
         parent[name] = value
     return merged
+
+
+def edited(source: bytes, settings: Mapping[str, object]) -> bytes:
+    """Return a file with ``settings`` changed. Its comments and layout are kept if it already has all these keys."""
+    expected = with_settings(load(source), settings)
+    text = _decode(source)
+    loader = _Loader(text)
+    try:
+        spans = dict(_value_spans(loader.get_node() if loader.check_node() else None, ""))
+    finally:
+        loader.dispose()
+    for key in sorted(settings.keys() & spans.keys(), key=spans.__getitem__, reverse=True):
+        start, end = spans[key]
+        value = json.dumps(_copy(settings[key]), ensure_ascii=False, default=str)
+        text = f"{text[:start]}{' ' if start == end else ''}{value}{text[end:]}"
+    try:
+        is_correct = flatten(load(text)) == flatten(expected)
+    except NodeYamlError:
+        is_correct = False
+    return (text if is_correct else dump(expected)).encode("utf-8")
+
+
+def _value_spans(node: yaml.Node | None, prefix: str) -> Iterator[tuple[str, tuple[int, int]]]:
+    for key, value in node.value if isinstance(node, yaml.MappingNode) else ():
+        dotted = f"{prefix}{key.value}".lower()
+        if isinstance(value, yaml.MappingNode):
+            yield from _value_spans(value, f"{dotted}.")
+        else:
+            yield dotted, (value.start_mark.index, value.end_mark.index)
 
 
 def _copy(value: object) -> object:

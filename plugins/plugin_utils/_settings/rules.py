@@ -32,11 +32,12 @@ RULES = {
     "evnode_application_flags": Rules(planned="application_flags"),
     "evnode_approved_plan": Rules(alike=True, listed=False),
     "evnode_close_raft_ports": Rules(alike=True),
-    "evnode_config_overrides": Rules(alike=True, planned="config"),
+    "evnode_config_overrides": Rules(planned="config"),  # only some keys may differ, see _checks/overrides.py
     "evnode_copy_bandwidth": Rules(limits=_NOT_NEGATIVE),
     "evnode_copy_port": Rules(limits=_PORT),
     "evnode_copy_timeout": Rules(limits=_NOT_NEGATIVE),
     "evnode_drill_budget": Rules(),
+    "evnode_environment": Rules(planned="environment"),
     "evnode_execution_service": Rules(alike=True, planned="execution_service"),
     "evnode_extra_peers": Rules(alike=True, planned="peers"),
     "evnode_fail_on_degraded": Rules(listed=False),

@@ -38,7 +38,13 @@ argument_specs:
         default: true
       evnode_config_overrides:
         description: Keys of C(evnode.yaml) for the cluster, in dotted form. They replace the sequencer's values, and
-          the Raft settings that the collection chooses.
+          the Raft settings that the collection chooses. C(da.address), C(da.auth_token), C(da.signing_addresses),
+          C(da.start_height), C(da.submit_options), C(log.*) and C(instrumentation.*) may differ between members.
+        type: dict
+        default: {}
+      evnode_environment:
+        description: Environment variables for the node, in addition to those of the sequencer's unit. They may differ
+          between members.
         type: dict
         default: {}
       evnode_application_flags:

@@ -12,6 +12,7 @@ evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member'
 evnode_raft_port: 5001 # the next port is used too
 evnode_close_raft_ports: true # block non-members from the unauthenticated Raft port; false leaves that to your firewall
 evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}
+evnode_environment: {} # environment variables for the node: {GOMEMLIMIT: 2GiB}
 evnode_application_flags: [] # per host: application flags to use instead of the sequencer's
 evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
 evnode_wiped: "" # a member to replace, after its old host has been wiped or destroyed

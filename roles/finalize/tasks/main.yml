@@ -11,6 +11,12 @@
     node_config_modes: "{{ finalize_modes }}"
   when: not evnode_sources_known
 
+- name: Check the inventory's settings
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: check.yml
+  when: discovery_chain.state != 'single' and node_config_checked is not defined
+
 - name: Write the followers' final peers and Raft timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
@@ -26,7 +32,8 @@
   # The leader is not restarted, but may still keep clients out.
   when: >-
     evnode_intake_ports | length > 0 if finalize_leads else
-    discovery_self.sequencer.restart | length > 0 or (node_config_written is changed and not ansible_check_mode)
+    discovery_self.sequencer.restart | length > 0
+    or ((node_config_written is changed or node_config_written.restart_reason | length > 0) and not ansible_check_mode)
 
 # Last: if its node ended while the others still had long time-outs, it could be back before they have elected a leader.
 - name: Write the leader's final configuration (no restart)
@@ -36,6 +43,12 @@
     node_config_modes: "{{ finalize_modes }}"
     node_config_stage: final
   when: finalize_leads
+
+- name: Report the restarts
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: report.yml
+  when: discovery_chain.state != 'single' and not ansible_check_mode
 
 - name: Install the watch and guard services
   evnode.sequencer_ha.member:

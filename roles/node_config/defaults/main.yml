@@ -5,3 +5,5 @@ node_config_modes: "{{ ['single', 'follower', 'raft'] if evnode_is_sequencer els
 node_config_stage: first
 node_config_after_restart: false # whether this run has restarted every node
 node_config_keep_time: false # whether the running node needs no restart for what is written
+# Whether invalid settings fail the run. They must not keep it from starting stopped members.
+node_config_strict: "{{ discovery_chain.starting | length == 0 }}"

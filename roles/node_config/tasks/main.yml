@@ -4,6 +4,11 @@
     file: sources.yml
   when: not evnode_sources_known
 
+- name: Check the inventory's settings in a run without preflight
+  ansible.builtin.include_tasks:
+    file: check.yml
+  when: node_config_checked is not defined and preflight_judged is not defined
+
 - name: Write the member's evnode.yaml and command line
   evnode.sequencer_ha.member_config:
     cluster: "{{ node_config_cluster }}"

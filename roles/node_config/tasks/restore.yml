@@ -4,6 +4,11 @@
   ansible.builtin.import_tasks:
     file: live.yml
 
+- name: Check the inventory's settings
+  ansible.builtin.include_tasks:
+    file: check.yml
+  when: node_config_checked is not defined
+
 - name: Recreate missing configuration files
   ansible.builtin.include_tasks:
     file: lost.yml

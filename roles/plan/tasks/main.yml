@@ -1,4 +1,10 @@
 ---
+- name: Compare the cluster's configuration with the inventory
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: check.yml
+  when: discovery_chain.state not in ['single', 'unknown']
+
 - name: Build the plan
   evnode.sequencer_ha.decide:
     about: plan

@@ -28,6 +28,7 @@
 - name: Write the configuration from the inventory
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
+    tasks_from: apply.yml
   vars:
     node_config_modes: [raft]
     node_config_stage: final

@@ -17,3 +17,8 @@
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
   run_once: true
   register: rollback_check
+
+- name: Check the settings for after the rollback
+  ansible.builtin.include_tasks:
+    file: settings.yml
+  when: discovery_chain.state != 'single' and raft_bootstrap_outcome is not defined

@@ -4,9 +4,31 @@
     name: evnode.sequencer_ha.node_config
   vars:
     node_config_cluster: "{{ rollback_cluster }}"
-    node_config_modes: "{{ ['single', 'follower'] if evnode_is_sequencer else ['follower'] }}"
+    node_config_modes: "{{ rollback_modes }}"
     node_config_stage: final
   when: rollback_unprepared
+
+# The member already has files that can start, so a failure only warns. The mode single needs no other host's peer ID.
+- name: Update the configuration for after the rollback
+  evnode.sequencer_ha.member_config:
+    cluster: "{{ rollback_cluster }}"
+    peer_ids: "{{ evnode_peer_ids }}"
+    round_trip_ms: "{{ evnode_round_trip_ms }}"
+    stage: final
+    modes: ["{{ item }}"]
+  loop: "{{ rollback_modes }}"
+  register: rollback_updated
+  no_log: "{{ evnode_secure_logging and not ansible_diff_mode }}" # the module masks the diff itself
+  ignore_errors: true
+  when: not rollback_unprepared and raft_bootstrap_outcome is not defined and inventory_hostname in discovery_chain.acting
+- name: Warn about a configuration that was not updated
+  ansible.builtin.debug:
+    msg: >-
+      WARNING: {{ inventory_hostname }} may start with outdated settings in mode {{ rollback_outdated | map(attribute='item')
+      | join(' and ') }}, because its files could not be updated: {{ rollback_outdated[0].msg | default('no message') }}
+  vars:
+    rollback_outdated: "{{ rollback_updated.results | default([]) | select('failed') | list }}"
+  when: rollback_outdated | length > 0
 
 - name: List the steps that check mode skips
   evnode.sequencer_ha.decide:

@@ -1,6 +1,11 @@
 ---
 # The membership of a cluster is fixed when it is made, so other members are another cluster: back to the single sequencer,
 # and from there to the members that the inventory names.
+- name: Check the inventory's settings for the new cluster
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: check.yml
+  when: node_config_checked is not defined
 - name: Check that a rollback is possible
   ansible.builtin.include_tasks:
     file: check.yml

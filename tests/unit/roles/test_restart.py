@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import base64
 from pathlib import Path
 
 import pytest
@@ -18,7 +19,9 @@ def test_the_host_of_the_controller_is_not_booted(tmp_path: Path, boots: bool) -
     hosts, answers = level_members(leader="node-2", evnode_reboot=boots)
     for name, host in hosts.items():
         host["lock_taken"] = {"runs_controller": name == "node-3"}
-    answers.update(sequencer_info={"material": {}}, rtt_info={"rtt": []}, member_config={"long_timeouts": False})
+    answers.update(rtt_info={"rtt": []}, member_config={"long_timeouts": False})
+    material = {"base": "", "arguments": base64.b64encode(b'["start"]').decode()}
+    answers.update(sequencer_info={"material": material}, config_info={"config": {}})
     run = played(tmp_path, [role("restart")], hosts, answers, "--check", code=2 if boots else 0)
     assert ("running on the member node-3" in " ".join(run.shown.split())) is boots
 

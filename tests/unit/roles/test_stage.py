@@ -38,11 +38,3 @@ def test_a_run_on_some_members_is_refused_by_its_limit(tmp_path: Path) -> None:
     hosts = {f"node-{number}": {"ansible_host": f"127.0.0.{number}"} for number in (1, 2, 3)}
     shown = play(tmp_path, [], hosts, "--limit", "node-2", begin=True, code=2)
     assert "--limit node-2 is not supported" in shown
-
-
-def test_a_setting_that_differs_between_members_is_named_without_its_value(tmp_path: Path) -> None:
-    hosts: dict[str, dict[str, object]] = {f"node-{number}": {"evnode_service": "none"} for number in (1, 2, 3)}
-    hosts["node-3"]["evnode_config_overrides"] = {"da.auth_token": "canary-7d1e90"}
-    shown = " ".join(play(tmp_path, [], hosts, "-vvv", begin=True, code=2).split())
-    assert "evnode_config_overrides differs between node-3 and node-1." in shown
-    assert "canary" not in shown

@@ -439,10 +439,10 @@ def test_settings_of_the_chain_are_the_same_on_all_members() -> None:
     hosts = selves(node_1=PROFILE, node_2={}, node_3={})
     hosts["node-1"]["evnode_seed"] = "follow"  # as it is where nobody has said anything
     assert decided("chain", hosts)["state"] == "single"
-    hosts["node-3"] |= {"evnode_seed": "copy", "evnode_config_overrides": {"da.auth_token": "canary"}}
+    hosts["node-3"] |= {"evnode_seed": "copy", "evnode_config_overrides": {"da.auth_token": "may differ"}}
     said = decided("chain", hosts)["msg"]
     assert 'evnode_seed is "copy" on node-3 and "follow" on node-1.' in said
-    assert "evnode_config_overrides differs between node-3 and node-1." in said and "canary" not in said
+    assert "evnode_config_overrides" not in said
 
 
 def test_members_that_cannot_be_read_are_named_together() -> None:

@@ -20,6 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.action import member_config
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings import remote as _remote
+from tests.unit.plugins.action.simulated_cluster import Host
 from tests.unit.plugins.conftest import USER, systemd_tells
 
 BASE = b"node: {block_time: 1s}\nda: {address: http://da, namespace: lab, auth_token: hush}\n"
@@ -40,6 +41,8 @@ class Member:
         self.hidden.append(action._task.no_log is True and action._connection._play_context.no_log is True)
         if module_args.get("state") == "read":
             return {"files": [self._read(path) for path in module_args["paths"]]}
+        if module_args["module"] == "config_info":
+            return {"config": Host(2, "follower").config_info()}
         assert module_args["module"] == "secret_files"
         files = [{"path": file["path"], "changed": self._written(file)} for file in module_args["files"]]
         changed = any(file["changed"] for file in files)
@@ -119,6 +122,8 @@ def test_files_are_written_with_mode_and_group(member: Member) -> None:
         "/etc/evnode-ha/chain/raft/args.env": ("0600", "root"),
         "/etc/evnode-ha/chain/raft/evnode.yaml": ("0640", "chaind"),
         "/etc/evnode-ha/chain/raft/restart-delay": ("0644", "root"),
+        "/var/lib/evnode-ha/chain/applied-config.json": ("0600", "root"),
+        "/var/lib/evnode-ha/chain/original-config.json": ("0600", "root"),
     }
     text = member.files["/etc/evnode-ha/chain/raft/args.env"][0].decode()
     assert "--evnode.raft.enable=true" in unit_file.read_arguments_file(text)

@@ -100,7 +100,7 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
         "cluster": "{{ discovery_chain.cluster }}",
         "peer_ids": {name: f"P{name[-1]}" for name in NAMES},
         "round_trip_ms": 0.4,
-        "stage": "final",
+        "stage": "first",
         "modes": ["raft"],
     }
     arrived = [

@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 import re
 import stat
+import time
 import typing as t
 from pathlib import Path
 
@@ -17,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from tests.unit.plugins.conftest import GROUP, USER, write_program
+from tests.unit.plugins.conftest import GROUP, USER, systemd_tells, write_program
 
 LIVE = b"# by hand\nnode:\n  block_time: 1s\n"
 
@@ -398,3 +399,30 @@ def test_a_path_writes_no_setting_into_a_unit(tree: Tree, setting: str) -> None:
     tree.profile[setting] = "/srv/node\nUser=root"
     with pytest.raises(HaError, match=r"(ExecStart|WorkingDirectory)= of a unit contains a line break"):
         member_unit.unit_text(tree.plan("joiner"))
+
+
+def test_a_rollback_restores_evnode_yaml_with_the_carried_settings(sequencer: Tree) -> None:
+    plan, carried = sequencer.plan("sequencer"), LIVE + b"da: {auth_token: new}\n"
+    sequencer.yaml.chmod(0o644)
+    member_unit.put(plan)
+    sequencer.stage("single", carried)
+    member_unit.remove(plan, active=False)
+    assert not sequencer.yaml.is_symlink() and sequencer.yaml.read_bytes() == carried
+    assert stat.S_IMODE(sequencer.yaml.stat().st_mode) == 0o640
+
+
+@pytest.mark.parametrize("started_with_it", [True, False])
+def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
+    sequencer: Tree, started_with_it: bool
+) -> None:
+    plan, generated = sequencer.plan("sequencer"), sequencer.root / "etc" / "chain" / "raft" / "evnode.yaml"
+    member_unit.put(plan)
+    sequencer.stage("raft")
+    _mode.switch(plan.config_dir, plan.unit, "raft")
+    os.utime(generated, (0, 0))
+    sequencer.yaml.unlink()
+    sequencer.yaml.write_bytes(LIVE)
+    started = time.clock_gettime(time.CLOCK_MONOTONIC) + 3600 if started_with_it else 0
+    unit = {"ExecMainStartTimestampMonotonic": int(started * 1e6)}
+    member_unit.put(plan, run=lambda argv, **_more: systemd_tells(argv, unit))
+    assert (generated.stat().st_mtime > 0) == started_with_it

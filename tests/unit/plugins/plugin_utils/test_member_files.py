@@ -69,11 +69,6 @@ def settings(number: int = 2, mode: str = "raft", **changes: t.Any) -> dict[str,
     return _node_yaml.flatten(_node_yaml.load(files.build(request(number, **changes))[mode].yaml.decode()))
 
 
-def test_single_is_byte_for_byte_what_runs_today() -> None:
-    made = files.build(request(1), ["single"])
-    assert made["single"] == (ARGUMENTS, BASE, 0)
-
-
 @pytest.mark.parametrize(
     ("mode", "passphrase"), [("raft", " --evnode.signer.passphrase_file=/etc/pass"), ("follower", "")]
 )
@@ -329,7 +324,7 @@ def test_secrets_and_who_a_url_lets_in_are_in_the_files_and_not_in_what_is_shown
     url = "https://account:canary@10.0.0.1:26658/"
     made = files.build(request(1, arguments=[*ARGUMENTS, f"--evnode.da.address={url}", "--db-url", url]))
     assert made["raft"].arguments[-1] == url
-    for text in (made["raft"].yaml.decode(), unit_writer.arguments_file(made["single"].arguments)):
+    for text in (made["raft"].yaml.decode(), unit_writer.arguments_file([*ARGUMENTS, url]) + "NAME=hush\n"):
         shown = files.redacted(text)
         assert "hush" in text and url in text
         assert "hush" not in shown and "canary" not in shown

@@ -1,0 +1,15 @@
+---
+- name: Check the inventory's settings
+  ansible.builtin.include_tasks:
+    file: check.yml
+  vars:
+    node_config_strict: true
+
+- name: Restore the unit, drop-ins and links (no restart)
+  evnode.sequencer_ha.member:
+    state: installed
+  when: node_config_checked.states[inventory_hostname].drift | default([]) | length > 0
+
+- name: Write the configuration
+  ansible.builtin.include_tasks:
+    file: main.yml

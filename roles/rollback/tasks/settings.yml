@@ -1,0 +1,19 @@
+---
+# Nothing here fails: a rollback is the emergency exit.
+- name: Read the members' configuration
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: read.yml
+
+- name: Compare the cluster's settings with the single sequencer's
+  evnode.sequencer_ha.decide:
+    about: rollback_config
+    needs: { chain: discovery_chain }
+  run_once: true
+  register: node_config_checked # noqa: var-naming[no-role-prefix] the role node_config uses it in place of its own check
+
+- name: List the settings that the rollback keeps or changes
+  ansible.builtin.debug:
+    msg: "{{ node_config_checked.lines }}"
+  run_once: true
+  when: node_config_checked.lines | length > 0

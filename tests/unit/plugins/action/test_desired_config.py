@@ -1,0 +1,396 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The configuration of a cluster is the recorded original plus the inventory, and every difference is reported."""
+
+from __future__ import annotations
+
+import json
+import random
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.config import config_states
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml, sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import Original
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import is_generated
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
+from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, CONFIG, RECORD, YAML, Cluster
+
+# What the code of each released commit builds from YAML and ARGUMENTS, with the settings of ``released``.
+RELEASED = json.loads(Path(__file__).with_name("released_member_files.json").read_text())
+TOKEN = {"da.auth_token": "token-new"}
+
+
+@pytest.fixture
+def cluster() -> Cluster:
+    migrated = Cluster().migrate()
+    migrated.apply(restarts_leader=True)
+    return migrated
+
+
+def edit(cluster: Cluster, name: str, old: bytes, new: bytes) -> None:
+    host, path = cluster.hosts[name], f"{CONFIG}/raft/evnode.yaml"
+    assert host.write(path, host.files[path].replace(old, new))
+
+
+def test_every_member_records_the_same_original() -> None:
+    cluster = Cluster()
+    cluster.set(evnode_config_overrides=TOKEN)
+    (record,) = {host.files[RECORD] for host in cluster.migrate().hosts.values()}
+    original = Original.from_json(record.decode())
+    assert (original.yaml, original.arguments, original.derived) == (YAML, ARGUMENTS, False)
+
+
+def test_an_aborted_cutover_restarts_exactly_what_ran_before() -> None:
+    cluster = Cluster()
+    cluster.set(evnode_config_overrides=TOKEN, evnode_environment={"GOGC": 50})
+    cluster.read("single")
+    cluster.stage()
+    single = cluster.hosts["m1"].snapshot("single")
+    assert (single.yaml, single.arguments, "GOGC" in single.environment) == (YAML, ARGUMENTS, False)
+
+
+def test_the_first_leaders_timeouts_need_no_restart_and_a_second_run_changes_nothing() -> None:
+    cluster = Cluster().migrate()
+    assert cluster.apply() == "The configuration of m1, m2, m3 matches the inventory."
+    assert not any(variables["node_config_written"]["changed"] for variables in cluster.registered.values())
+    state = config_states(cluster.inventory())["m1"]
+    assert (state["restart_reason"], state["restart_optional"]) == ("the Raft timeouts or peers changed", True)
+
+
+def test_a_run_without_tags_reports_the_diff_the_restarts_and_the_pending_leader() -> None:
+    cluster = Cluster().migrate()
+    cluster.set(evnode_config_overrides={"log.level": "debug", **TOKEN}, evnode_environment={"API_URL": "hush"})
+    assert cluster.apply().splitlines() == [
+        "Configuration changes:",
+        "  m1, m2, m3: da.auth_token: <hidden> -> <hidden>",
+        "  m1, m2, m3: log.level: info -> debug",
+        "  m1, m2, m3: variable API_URL: (not set) -> <hidden>",
+        "This takes a restart of m1, m2, m3. A run without tags restarts only followers, without downtime. To restart "
+        "the leader too, run: RESTART",
+        "Restarted:",
+        "  m2, m3: da.auth_token, log.level, variable API_URL changed",
+        "Restart pending:",
+        "  m1: da.auth_token, log.level, variable API_URL changed",
+        "To complete the change with a rolling restart, run: RESTART",
+    ]
+    assert cluster.running("log.level") == ["info", "debug", "debug"]
+    assert "Restart pending:\n  m1: da.auth_token" in cluster.plan()
+    assert "Restart pending" not in cluster.apply(restarts_leader=True).partition("Restarted:")[2]
+    assert cluster.running("variable API_URL") == ["hush"] * 3
+
+
+def test_a_change_of_a_raft_setting_is_in_the_diff(cluster: Cluster) -> None:
+    cluster.set(evnode_config_overrides={"raft.trailing_logs": 20000})
+    assert "m1, m2, m3: raft.trailing_logs: (not set) -> 20000" in cluster.plan()
+
+
+def test_a_new_token_reaches_every_member_and_mode(cluster: Cluster) -> None:
+    for name in cluster.hosts:
+        cluster.settings[name]["evnode_config_overrides"] = {"da.auth_token": f"token-{name}", "da.address": name}
+    cluster.apply(restarts_leader=True)
+    assert cluster.running("da.address") == ["m1", "m2", "m3"]
+    for name, host in cluster.hosts.items():
+        modes = [mode for mode in ("single", "follower", "raft") if host.texts(mode)]
+        assert [host.snapshot(mode).values()["da.auth_token"] for mode in modes] == [f"token-{name}"] * len(modes)
+        assert len(modes) == (3 if name == "m1" else 2)
+        assert sources.desired_settings(cluster.inventory(), name)["da.auth_token"] == f"token-{name}"
+
+
+def test_a_removed_override_is_restored_after_the_first_sequencer_was_replaced(cluster: Cluster) -> None:
+    cluster.set(evnode_config_overrides={"log.level": "debug", "log.format": "json"})
+    cluster.apply(restarts_leader=True)
+    cluster.replace("m1")
+    cluster.set(evnode_config_overrides={})
+    assert "log.format: json -> (not set)" in cluster.apply(restarts_leader=True)
+    assert (cluster.running("log.level"), cluster.running("log.format")) == (["info"] * 3, [None] * 3)
+
+
+def test_another_host_in_evnode_sequencer_changes_no_file(cluster: Cluster) -> None:
+    cluster.sequencer = "m3"
+    cluster.apply()
+    assert not any(variables["node_config_written"]["changed"] for variables in cluster.registered.values())
+
+
+@pytest.mark.parametrize(
+    ("host", "settings", "message"),
+    [
+        (None, {"evnode_config_overrides": {"log.levle": "info"}}, "Did you mean log.level?"),
+        (None, {"evnode_config_overrides": {"node.block_time": 2}}, "Add a unit: 2s"),
+        (None, {"evnode_config_overrides": {"raft.heartbeat_timeout": "1ms"}}, "must be at least 5 ms"),
+        (None, {"evnode_config_overrides": {"da.auth_token": ["hush"]}}, "Use a single string"),
+        (None, {"evnode_environment": {"A=hush": "1"}}, "The variable A in evnode_environment has an invalid name"),
+        (None, {"evnode_environment": {"A": "hush\nB=1"}}, "needs a value of one line"),
+        (None, {"evnode_environment": {"DB_PATH": "/tmp"}}, "is managed by the collection"),
+        ("m3", {"evnode_config_overrides": {"node.block_time": "2s", "da.auth_token": "hush"}}, "time must be the sa"),
+    ],
+)
+def test_invalid_settings_fail_with_one_error(
+    cluster: Cluster, host: str | None, settings: dict[str, t.Any], message: str
+) -> None:
+    for name in [host] if host else cluster.hosts:
+        cluster.settings[name].update(settings)
+    with pytest.raises(HaError) as caught:
+        cluster.plan()
+    error, last = caught.value.message.splitlines()
+    assert message in error and "hush" not in error and last == "The configuration was not changed."
+
+
+def test_invalid_settings_only_warn_when_members_start_or_roll_back(cluster: Cluster) -> None:
+    cluster.set(evnode_config_overrides=TOKEN)
+    cluster.apply(restarts_leader=True)
+    cluster.set(evnode_config_overrides={"da.auth_tokn": "token-new"})
+    assert "WARNING: The inventory's settings are invalid" in cluster.apply(strict=False)
+    assert not any(variables["node_config_written"]["changed"] for variables in cluster.registered.values())
+    assert "Did you mean da.auth_token?" in cluster.rollback()
+    assert cluster.running("da.auth_token") == ["token-new"] * 3
+
+
+def test_an_edit_to_evnode_yaml_is_drift_with_the_setting_that_keeps_it(cluster: Cluster) -> None:
+    edit(cluster, "m2", b"attempts: 30", b"attempts: 55")
+    shown = cluster.plan()
+    assert "Configuration changes" not in shown
+    assert f"m2: {CONFIG}/raft/evnode.yaml was edited (da.max_submit_attempts: 30 -> 55)" in shown
+    assert "To keep it, set da.max_submit_attempts in evnode_config_overrides." in shown
+    cluster.set(evnode_config_overrides={"da.max_submit_attempts": 55})
+    assert "Drift" not in cluster.apply(restarts_leader=True)
+    assert cluster.running("da.max_submit_attempts") == ["55"] * 3
+
+
+def test_a_file_in_place_of_the_link_is_drift(cluster: Cluster) -> None:
+    cluster.hosts["m3"].foreign_yaml = YAML.replace(b"info", b"warn")
+    drift = [line for line in cluster.plan().splitlines() if line.startswith("  m3")]
+    assert len(drift) == 2 and "no longer a link" in drift[0] and "(log.level: info -> warn)" in drift[1]
+
+
+def test_edits_to_the_unit_are_drift_until_the_inventory_has_them(cluster: Cluster) -> None:
+    host = cluster.hosts["m1"]
+    host.unit_arguments, host.variables = [*ARGUMENTS, "--evnode.log.format=json"], {"GOMEMLIMIT": "hush"}
+    shown = cluster.plan()
+    assert "(log.format: (not set) -> json)" in shown and "set log.format in evnode_config_overrides" in shown
+    assert "set GOMEMLIMIT in evnode_environment" in shown and "hush" not in shown and "restart" not in shown
+    cluster.set(evnode_config_overrides={"log.format": "json"}, evnode_environment={"GOMEMLIMIT": "hush"})
+    assert "Drift" not in cluster.plan()
+
+
+def test_a_vaulted_value_stays_masked_after_it_has_left_the_inventory(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with monkeypatch.context() as vault:
+        vault.setattr(Inventory, "hide", Hider(["https://da/hush"]))
+        cluster.set(evnode_config_overrides={"da.address": "https://da/hush"})
+        cluster.apply(restarts_leader=True)
+    cluster.set(evnode_config_overrides={})
+    assert "da.address: <hidden> -> <hidden>" in cluster.plan()
+
+
+def test_a_rollback_carries_the_token_into_the_operators_own_file(cluster: Cluster) -> None:
+    cluster.set(evnode_config_overrides={**TOKEN, "raft.trailing_logs": 20000, "node.catchup_timeout": "0s"})
+    cluster.apply(restarts_leader=True)
+    assert cluster.rollback() == "The single sequencer on m1 keeps these overrides: da.auth_token."
+    single = cluster.hosts["m1"].running
+    assert (single.yaml, single.arguments) == (YAML.replace(b"token-old", b'"token-new"'), ARGUMENTS)
+
+
+def test_a_rollback_without_overrides_restores_the_original_bytes(cluster: Cluster) -> None:
+    assert cluster.rollback() == ""
+    assert cluster.hosts["m1"].own_yaml == YAML
+
+
+def test_a_rollback_lists_what_it_cannot_carry_over() -> None:
+    cluster = Cluster([*ARGUMENTS, "--evnode.da.auth_token=flag-old"]).migrate()
+    cluster.set(evnode_config_overrides=TOKEN, evnode_environment={"GOGC": 50}, evnode_application_flags=["--kv=1"])
+    cluster.apply(restarts_leader=True)
+    edit(cluster, "m1", b"attempts: 30", b"attempts: 55")
+    cluster.read()
+    assert sources.rollback_settings(cluster.inventory())["da.auth_token"] == "flag-old"
+    heading, flags, token, attempts, variable = cluster.decide("rollback_config").splitlines()
+    assert heading == "WARNING: These settings change when m1 becomes the single sequencer:"
+    assert "application flags: --kv=1 -> --kv-endpoint 10.0.0.1:9090" in flags
+    assert "da.auth_token: <hidden> -> <hidden>. The flag in chain.service overrides evnode.yaml" in token
+    assert "da.max_submit_attempts: 55 -> 30. To keep it" in attempts
+    assert "variable GOGC: <hidden> -> (not set). Add it to chain.service" in variable
+
+
+@pytest.mark.parametrize(
+    ("edited", "token"),
+    [([], "token-new"), (["--evnode.da.auth_token=token-new"], "token-new"), (["--evnode.da.typo=1"], "flag-old")],
+)
+def test_a_rollback_starts_the_edited_unit_only_if_it_agrees_with_the_inventory(edited: list[str], token: str) -> None:
+    cluster = Cluster([*ARGUMENTS, "--evnode.da.auth_token=flag-old"]).migrate()
+    cluster.set(evnode_config_overrides=TOKEN)
+    cluster.apply(restarts_leader=True)
+    cluster.hosts["m1"].unit_arguments = [*ARGUMENTS, *edited]
+    assert ("WARNING" in cluster.rollback()) == (token == "flag-old")
+    assert cluster.running("da.auth_token")[0] == token
+
+
+def test_a_membership_change_keeps_the_original_and_a_new_migration_records_it_anew(cluster: Cluster) -> None:
+    cluster.set(evnode_config_overrides=TOKEN)
+    cluster.change_members()
+    assert cluster.running("da.auth_token") == ["token-new"] * 3
+    assert Original.from_json(cluster.hosts["m2"].files[RECORD].decode()).yaml == YAML
+    cluster.rollback()
+    cluster.set(evnode_config_overrides={})
+    assert cluster.migrate().running("da.auth_token") == ["token-new"] * 3
+
+
+def test_a_damaged_record_is_repaired_from_another_member_and_refused_if_there_is_none(cluster: Cluster) -> None:
+    intact = cluster.hosts["m1"].files[RECORD]
+    cluster.hosts["m1"].files[RECORD] = intact[:40]
+    cluster.apply()
+    assert cluster.hosts["m1"].files[RECORD] == intact
+    for host in cluster.hosts.values():
+        host.files[RECORD] = intact[:40]
+    with pytest.raises(HaError, match="on m1, m2, m3 is damaged"):
+        cluster.plan()
+    assert cluster.decide("rollback_config").startswith("WARNING: The rollback may revert settings")
+
+
+def released(commit: str) -> Cluster:
+    cluster = Cluster()
+    cluster.set(evnode_config_overrides={"log.level": "debug"}, evnode_extra_peers=["/ip4/10.0.0.8/tcp/7676/p2p/EXTRA"])
+    for name, host in cluster.hosts.items():
+        for path, text in RELEASED[commit][name].items():
+            # cc0d223 gave a joiner the application's address on the sequencer, which the operator had to correct.
+            host.write(f"{CONFIG}/{path}", text.replace("10.0.0.1:9090", f"10.0.0.{host.number}:9090").encode())
+        host.cluster, host.peer_id = 1, f"P{host.number}"
+        host.start("raft")
+    return cluster
+
+
+def operator_values(cluster: Cluster) -> list[dict[str, str]]:
+    """What each node runs with, apart from the settings that depend on the state of the cluster."""
+    adapted = ("rpc.address", "p2p.peers")
+    return [
+        {key: value for key, value in host.running.values().items() if not is_generated(key) or key in adapted}
+        for host in cluster.hosts.values()
+    ]
+
+
+@pytest.mark.parametrize("sequencer", ["m1", "m2"])
+@pytest.mark.parametrize("commit", RELEASED)
+def test_a_released_cluster_gets_its_original_from_the_first_sequencer(commit: str, sequencer: str) -> None:
+    cluster = released(commit)
+    cluster.sequencer, before = sequencer, operator_values(cluster)
+    assert cluster.plan() == "The configuration of m1, m2, m3 matches the inventory."
+    shown = cluster.apply(restarts_leader=True)
+    (record,) = {host.files[RECORD] for host in cluster.hosts.values()}
+    assert Original.from_json(record.decode())[2:4] == (YAML, ARGUMENTS)
+    assert operator_values(cluster) == before
+    # Older commits also get the Raft settings and the block store path of this version.
+    assert ("Restarted" in shown) == (commit != "0b49b61")
+
+
+@pytest.mark.parametrize("commit", RELEASED)
+def test_a_released_cluster_without_its_first_sequencer_derives_the_original(commit: str) -> None:
+    cluster = released(commit)
+    before = operator_values(cluster)
+    shown = cluster.replace("m1")
+    assert "derived from the member m2" in shown and "Removing log.level from the inventory" in shown
+    assert "derived" not in cluster.apply(restarts_leader=True)
+    for values in before:
+        values["p2p.peers"] = values["p2p.peers"].replace("/P1,", f"/{cluster.hosts['m1'].peer_id},")
+    assert operator_values(cluster) == before
+    cluster.rollback()
+    assert cluster.running("raft.enable") == ["false"] * 3 and cluster.running("db_path")[1] == "/srv/n/data"
+
+
+@pytest.mark.parametrize("commit", RELEASED)
+def test_a_released_cluster_rolls_back_with_its_settings_if_the_inventory_is_invalid(commit: str) -> None:
+    cluster = released(commit)
+    cluster.set(evnode_config_overrides={"log.levle": "debug"})
+    cluster.rollback()
+    assert cluster.running("log.level") == ["debug"] * 3
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        (b"a:\n  b: x # note\n  c:\n", b'a:\n  b: "1" # note\n  c: [2]\n'),
+        (b"A.B: x\na: {c: 'y'}\n", b'A.B: "1"\na: {c: [2]}\n'),
+        (b"a:\n  b: x # note\n", b'a:\n  b: "1"\n  c:\n  - 2\n'),
+        (b"", b'a:\n  b: "1"\n  c:\n  - 2\n'),
+    ],
+)
+def test_an_edit_keeps_comments_if_the_file_has_every_key(before: bytes, after: bytes) -> None:
+    assert node_yaml.edited(before, {"a.b": "1", "a.c": [2]}) == after
+
+
+ORIGINAL_VALUES = {
+    "da.address": "http://da:7980", "da.auth_token": "token-old", "da.max_submit_attempts": "30",
+    "da.mempool_ttl": "5", "da.namespace": "lab", "log.level": "info", "node.block_time": "1s",
+}  # fmt: skip
+
+
+def change_inventory(cluster: Cluster, rng: random.Random) -> None:
+    shared = {
+        "da.max_submit_attempts": [7, 55],
+        "da.mempool_ttl": [9],
+        "log.format": ["json"],
+        "node.block_time": ["2s"],
+    }
+    per_host = {"da.auth_token": ["a", "b"], "da.address": ["http://a", "http://b"], "log.level": ["debug"]}
+
+    def some(choices: t.Mapping[str, t.Sequence[object]]) -> dict[str, object]:
+        return {key: rng.choice(values) for key, values in choices.items() if rng.random() < 0.5}
+
+    overrides = some(shared)
+    for variables in cluster.settings.values():
+        variables["evnode_config_overrides"] = {**overrides, **some(per_host)}
+        variables["evnode_environment"] = some({"GOGC": [50, 200]})
+        variables["evnode_application_flags"] = rng.choice([[], [], ["--kv-endpoint=0.0.0.0:1"]])
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_the_settings_depend_only_on_the_original_and_the_final_inventory(seed: int) -> None:
+    rng, cluster = random.Random(seed), Cluster()
+    change_inventory(cluster, rng)
+    cluster.migrate()
+    original, application = dict(ORIGINAL_VALUES), "--kv-endpoint {address}:9090"
+    steps = rng.choices(["apply", "restart", "replace", "move", "regroup", "rollback"], [3, 3, 2, 2, 2, 1], k=7)
+    for step in steps:
+        if rng.random() < 0.7:
+            change_inventory(cluster, rng)
+        if step in ("apply", "restart"):
+            cluster.apply(restarts_leader=step == "restart")
+        elif step == "replace":
+            cluster.replace(rng.choice(list(cluster.hosts)))
+        elif step == "move":
+            cluster.sequencer = rng.choice(list(cluster.hosts))
+        elif step == "regroup":
+            cluster.change_members()
+        else:
+            cluster.rollback()
+            host, settings = cluster.hosts[cluster.sequencer], cluster.settings[cluster.sequencer]
+            # The single sequencer keeps the overrides, except where a flag of the operator's own unit wins.
+            original |= {key: str(value) for key, value in settings["evnode_config_overrides"].items()}
+            if not host.provisioned:
+                original["da.mempool_ttl"] = "5"
+            elif settings["evnode_application_flags"]:
+                application = settings["evnode_application_flags"][0]
+            assert original.items() <= host.running.values().items(), steps
+            cluster.migrate()
+    cluster.apply(restarts_leader=True)
+    for name, host in cluster.hosts.items():
+        settings, address = cluster.settings[name], f"10.0.0.{host.number}"
+        expected = {
+            **original,
+            **{key: str(value) for key, value in settings["evnode_config_overrides"].items()},
+            **{f"variable {key}": str(value) for key, value in settings["evnode_environment"].items()},
+            "application flags": " ".join(settings["evnode_application_flags"]) or application.format(address=address),
+        }
+        for values in (host.running.values(), host.snapshot("follower").values()):
+            assert {key: value for key, value in values.items() if not is_generated(key)} == expected, steps
+            assert values["rpc.address"] == f"{address}:7331"
+            others = [
+                f"/ip4/10.0.0.{o.number}/tcp/7676/p2p/{o.peer_id}" for o in cluster.hosts.values() if o is not host
+            ]
+            assert values["p2p.peers"].split(",") == [*others, "/ip4/10.0.0.9/tcp/7676/p2p/FULL"], steps
+    assert cluster.plan() == "The configuration of m1, m2, m3 matches the inventory."
