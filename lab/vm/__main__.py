@@ -10,6 +10,7 @@ import contextlib
 import dataclasses
 import os
 import re
+import shlex
 import shutil
 import sys
 import time
@@ -27,6 +28,7 @@ from lab.vm.guest import PACKAGES, QEMU, XFS_MOUNT, Guest
 
 PLAYBOOK_TIMEOUT_S = 3600
 SYNC_TIMEOUT_S = 900
+EMULATED_WATCHDOG_S = 120
 ENVIRONMENT_FILE = f"{XFS_MOUNT}/node.env"
 _SETTINGS = {"evnode_health_timeout": 600}
 _AVC = re.compile(
@@ -84,6 +86,8 @@ class Trial:
         self.guest.create()
         self._kvm = self.guest.has_kvm()
         self.boot()
+        if not self._kvm:
+            self.extend_watchdog()
         # After the boot, so that the emulated node has few blocks to catch up with.
         self.log("Start the sequencer")
         chain.start(self.lab)
@@ -93,6 +97,12 @@ class Trial:
         self.guest.boot(kvm=self._kvm)
         self.require("SELinux mode", "getenforce", "Enforcing")
         self.require("file system", f"findmnt --noheadings --output FSTYPE {XFS_MOUNT}", "xfs")
+
+    def extend_watchdog(self) -> None:
+        """An emulated CPU takes about as long to import the handover's code as its watchdog allows."""
+        directory = f"/etc/systemd/system/evnode-handover-{self.lab.layout.unit}.service.d"
+        drop_in = f"[Service]\nWatchdogSec={EMULATED_WATCHDOG_S}\n"
+        self.guest.execute(f"mkdir -p {directory}; printf %s {shlex.quote(drop_in)} > {directory}/lab-vm.conf; sync")
 
     def require(self, subject: str, script: str, expected: str) -> None:
         found = self.guest.execute(script)
