@@ -208,8 +208,8 @@ class ActionModule(ActionBase):
                 checks.record(answer.get("status") or {}, at_tip=follow.reached, now=now)
                 source = checks.block_source(now)
                 is_compared = is_compared or _is_pruned(answer, args["target_height"])
-            if source == "da":
-                result.update(failed=True, msg=_da_only_message(name, args["unit"]))
+            if checks and source == "da":
+                result.update(failed=True, msg=_da_only_message(name, args["unit"], checks.unlinked_heights))
                 break
             if (follow.reached and is_compared and source != "pending") or self._task.check_mode:
                 if source == "unknown":
@@ -248,7 +248,13 @@ class ActionModule(ActionBase):
         return send(self, module_name="node_status_info", module_args=questions, task_vars=task_vars)
 
 
-def _da_only_message(name: str, unit: str) -> str:
+def _da_only_message(name: str, unit: str, unlinked_heights: set[int]) -> str:
+    if unlinked_heights:
+        return (
+            f"{name} holds a different history: its block {max(unlinked_heights)} is not the parent of the next block, "
+            f"and it receives blocks only from the DA layer. On {name}, run `systemctl stop {unit}.service`. Then run "
+            "the playbook again with -e evnode_seed=copy, which replaces the block store of a stopped joiner."
+        )
     return (
         f"{name} receives blocks only from the DA layer, not from its peers, so it would miss the last block of a "
         f"cutover. On {name}, run `systemctl stop {unit}.service`. If the sequencer was unreachable when that node "

@@ -39,6 +39,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
 from . import effective as _effective
 from . import node_yaml as _node_yaml
 from . import timings as _timings
+from .raft_log import RETENTION
 from .snapshot import LISTENERS
 from .unfit import unfit
 
@@ -62,8 +63,6 @@ RAFT_SETTINGS = frozenset(
 )  # fmt: skip
 FOR_TRIPS = "# Its timings are for round trips of up to"
 """Comment in a member's evnode.yaml that records the round trip, so that later runs need not measure it."""
-# Raft log retention. One block is three entries.
-_RAFT_LOG = {"raft.snap_count": 3, "raft.snapshot_threshold": 5000, "raft.trailing_logs": 18000}
 # Settings that evnode_config_overrides cannot set because the collection does, with the remedy for each.
 _MADE = {
     "db_path": "remove it: every member uses the same data directory as the sequencer",
@@ -406,7 +405,7 @@ class _Builder:
             "raft.heartbeat_timeout": timings["heartbeat_timeout"],
             "raft.leader_lease_timeout": timings["leader_lease_timeout"],
             "raft.election_timeout": timings["election_timeout"],
-            **{key: request.overrides.get(key, value) for key, value in _RAFT_LOG.items()},
+            **{key: request.overrides.get(key, value) for key, value in RETENTION.items()},
             "p2p.peers": self._serving(other_members) if first and self.me.sequencer else self._peers(other_addresses),
         }
 

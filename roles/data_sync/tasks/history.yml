@@ -6,6 +6,7 @@
     heights: "{{ data_sync_unlinked_heights }}"
     ask_raft: false
   register: data_sync_reference
+  timeout: 300
   when: evnode_is_sequencer
 
 - name: Check that the new member has the sequencer's blocks

@@ -88,6 +88,7 @@ BY_AN_ACTION = {
     "run_lock.controller",
     "sequencer_info.probe",
     "node_status_info.ask_raft",
+    "node_status_info.block_source",
     "node_status_info.heights",
     "member.name",
     "member.run",

@@ -47,6 +47,12 @@ def test_a_follower_of_the_da_layer_fails(monkeypatch: pytest.MonkeyPatch, sourc
     assert "systemctl stop ev-node.service" in result["msg"] and "evnode_seed=copy" in result["msg"]
 
 
+def test_a_fork_is_reported_as_the_cause_of_following_the_da_layer(monkeypatch: pytest.MonkeyPatch) -> None:
+    forked = {"block_source": "da", "history": {"forks": [{"height": 40}]}}
+    result, _bench = sync(monkeypatch, lambda poll, _args: {"height": 100 + poll, **forked})
+    assert "node-3 holds a different history: its block 40" in result["msg"]
+
+
 def test_catching_up_from_the_da_layer_is_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
     result, _bench = sync(
         monkeypatch, lambda poll, _args: {"height": poll, "block_source": "da" if poll < 110 else "p2p"}
