@@ -13,14 +13,14 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import preflight, verify
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import da_health, preflight, verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import OK, RULES, sentence
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
 
 DOCS = Path(__file__).parents[1] / "docs"
 _BEGIN, _END = re.compile(r"<!-- `make docs` writes .*? -->\n"), "<!-- end -->\n"
 # These modules declare the rules when they are imported.
-DECLARED_BY = (preflight, verify)
+DECLARED_BY = (da_health, preflight, verify)
 
 
 def checks() -> Iterator[str]:

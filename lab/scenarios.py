@@ -33,6 +33,7 @@ _EXTENDED = (
     "alternative",
     "chaos",
     "copy",
+    "da",
     "evm",
     "hosts",
     "images",

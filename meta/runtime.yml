@@ -9,6 +9,7 @@ action_groups:
     - binary_export
     - combined
     - config_info
+    - da_info
     - decide
     - follow_progress
     - handover

@@ -30,6 +30,7 @@ options:
     required: true
     choices:
       - config_info
+      - da_info
       - handover
       - host_info
       - member
@@ -64,6 +65,7 @@ if t.TYPE_CHECKING:
     # Ansible packs what it finds here. On the host, only the module that is called gets imported.
     from ..module_utils._modules import (  # noqa: F401
         config_info,
+        da_info,
         handover,
         host_info,
         member,
@@ -80,6 +82,7 @@ if t.TYPE_CHECKING:
 
 MODULES = (
     "config_info",
+    "da_info",
     "handover",
     "host_info",
     "member",

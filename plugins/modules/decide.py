@@ -28,6 +28,8 @@ options:
       - V(cutover) and V(back) determine the outcome of the handover to the cluster and to the single sequencer,
         respectively.
       - V(margin) checks whether the cluster can tolerate the loss of one member.
+      - V(da_access) checks the DA settings before a restart, and V(da_rollback) warns about those after a rollback.
+        V(da_drill) and V(da_published) check that a drill can, and does, keep publishing to the DA layer.
       - V(drill) reports the result and the downtime of a failover drill.
       - V(replace) checks whether a wiped member may rejoin, V(others) whether a member may be restarted, and V(lead)
         whether leadership may be transferred to a member.
@@ -51,6 +53,10 @@ options:
       - config
       - config_applied
       - cutover
+      - da_access
+      - da_drill
+      - da_published
+      - da_rollback
       - drill
       - health
       - lead

@@ -19,6 +19,7 @@ if t.TYPE_CHECKING:
     from urllib.parse import SplitResult
 
     from .._model.chain import MemberFacts
+    from .._model.da import DaReading
     from .._model.host_facts import HostFacts, PortAnswer, RoundTrips
     from .._model.profile import Profile
     from .._model.verdicts import Verdict
@@ -75,7 +76,7 @@ class Evidence(t.NamedTuple):
     returned by member, or the failed/unreachable result. ``members``: name, node_id, address, peer_id of each member.
     ``sequencers``/``joiners``: names in the two groups. ``rtt``, ``ports``: what each member measured, by member; a
     port has ``opened`` if a listener was started there for the probe. ``unmeasured``: why a member has no
-    measurements, by member. ``outside``: the ports as probed from the controller.
+    measurements, by member. ``outside``: the ports as probed from the controller. ``da``: what ``da_info`` returned.
     """
 
     sequencer: Profile
@@ -88,6 +89,7 @@ class Evidence(t.NamedTuple):
     options: Options
     outside: Sequence[PortAnswer] = ()
     unmeasured: Mapping[str, str] = MappingProxyType({})
+    da: Mapping[str, DaReading] = MappingProxyType({})
 
     @property
     def migrated(self) -> bool:
@@ -161,9 +163,9 @@ def endpoint(address: str) -> SplitResult:
 
 def host_and_port(address: str) -> tuple[str, int] | tuple[()]:
     """Return where a URL, or a bare host:port, is reached; nothing if it has no host or no port."""
-    parsed = endpoint(address)
+    parsed = endpoint(address.strip())
     try:
-        port = parsed.port or {"http": 80, "https": 443}.get(parsed.scheme)
+        port = parsed.port or {"http": 80, "https": 443, "ws": 80, "wss": 443}.get(parsed.scheme)
     except ValueError:
         port = None
     return (parsed.hostname, port) if parsed.hostname and port else ()

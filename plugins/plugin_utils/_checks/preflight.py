@@ -11,6 +11,7 @@ import typing as t
 from .._model.verdicts import OK, joined, worst_first
 from . import (
     capabilities,
+    da_preflight,
     distance,
     execution,
     hosts,
@@ -54,6 +55,7 @@ _CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
 _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
     sequencer.sequencer,
     own_addresses.own_addresses,
+    da_preflight.check_da,
     capabilities.privileged_ports,
     producer.places,
     hosts.disk_speed,

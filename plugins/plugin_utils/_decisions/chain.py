@@ -138,7 +138,7 @@ def describe(inventory: Inventory) -> ChainFacts:
     }
     chain["secrets"] = secret_files(chain["sequencer"])
     chain["secret_sources"] = sources(chain["sequencer"])
-    chain["endpoints"] = _da_node(inventory, chain["sequencer"])
+    chain["endpoints"] = {name: _da_node(inventory, chain["sequencer"], name) for name in inventory.names}
     chain["starting"] = _starting(chain["state"], {name: profiles[name] for name in profiles if name not in down})
     recorded = {name: _availability.recorded_peer_id(inventory.addresses[name], profiles) for name in down}
     chain["peer_ids"] = {**chain["peer_ids"], **recorded}
@@ -364,8 +364,8 @@ def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainF
         )
 
 
-def _da_node(inventory: Inventory, profile: Profile) -> list[Endpoint]:
-    """Return the endpoint of the chain's DA node, empty if its address has no host or no port."""
-    overrides = inventory.setting("evnode_config_overrides") or {}
+def _da_node(inventory: Inventory, profile: Profile, name: str) -> list[Endpoint]:
+    """Return the endpoint of a member's DA node, empty if its address has no host or no port."""
+    overrides = inventory.setting("evnode_config_overrides", name) or {}
     place = host_and_port(str(overrides.get("da.address") or value(profile, "da.address") or ""))
     return [{"name": DA, "address": place[0], "port": place[1]}] if place else []

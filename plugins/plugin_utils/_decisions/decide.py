@@ -13,6 +13,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags im
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 from .._checks.client import clients
+from .._checks.da_health import check_da_health
 from .._checks.preflight import Evidence, judge
 from .._checks.verify import Chain, producing, standstill, verify
 from .._model import members as _members
@@ -26,6 +27,7 @@ from .._settings.rules import RULES
 from .._settings.specs import specs
 from . import chain as _chain
 from . import config as _config
+from . import da as _da
 from . import outcome as _outcome
 from . import plan as _plan
 from . import plan_text as _plan_text
@@ -76,6 +78,7 @@ def preflight(inventory: Inventory) -> Preflight:
             rtt=_round_trips(inventory),
             unmeasured=unreadable(inventory.results("connections"), "rtt"),
             ports=_reached_ports(inventory),
+            da=_da.readings(inventory),
             outside=[
                 port
                 for result in inventory.results("connections").values()
@@ -351,6 +354,8 @@ def verified(inventory: Inventory) -> Verified:
         quorum=_members.quorum(len(inventory.names)),
     )
     verdicts = worst_first([*verify(chain), *standstill(chain, earlier, _longest_interval_s(inventory))])
+    da_settings = _da.node_settings(inventory, inventory.chain.get("sequencer") or {})
+    verdicts = worst_first([*verdicts, *check_da_health(statuses, da_settings)])
     members = _status_table.members(statuses)
     producer_sentence = producing(chain, earlier)
     return {
@@ -509,6 +514,10 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "config": _config.check,
     "config_applied": _config.applied,
     "cutover": cutover,
+    "da_access": _da.require_access,
+    "da_drill": _da.before_drill,
+    "da_published": _da.after_fault,
+    "da_rollback": _da.rollback_warnings,
     "drill": _running.drill,
     "health": closing,
     "lead": _running.lead,

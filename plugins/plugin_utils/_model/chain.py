@@ -100,4 +100,4 @@ class ChainFacts(t.TypedDict, total=False):
     execution_rpc: t.Mapping[str, str]
     secrets: t.Sequence[t.Mapping[str, object]]
     secret_sources: t.Sequence[str]
-    endpoints: t.Sequence[Endpoint]
+    endpoints: t.Mapping[str, t.Sequence[Endpoint]]

@@ -53,3 +53,21 @@
   run_once: true
   register: drill_ended
   when: not ansible_check_mode
+
+- name: Wait until the new leader has submitted its latest block
+  evnode.sequencer_ha.da_info:
+    submission_timeout: "{{ drill_da.timeout_s }}"
+  timeout: "{{ drill_da.timeout_s | int + 300 }}"
+  register: drill_submission
+  # During an election any member can tell, because Raft carries the submitted height.
+  when: not ansible_check_mode and drill_da.timeout_s > 0 and (drill_after.status.leader or not drill_ended.faults[-1].leads)
+
+- name: Check that publishing has continued
+  evnode.sequencer_ha.decide:
+    about: da_published
+    needs: { submission: drill_submission }
+    values:
+      kind: "{{ drill_kind }}"
+      timeout_s: "{{ drill_da.timeout_s }}"
+  run_once: true
+  when: not ansible_check_mode and drill_da.timeout_s > 0

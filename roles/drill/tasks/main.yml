@@ -14,6 +14,20 @@
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
 
+- name: Read the member's DA access and heights
+  evnode.sequencer_ha.node_status_info:
+    unit: "{{ evnode_unit }}"
+    da: true
+  timeout: 300
+  register: drill_da_status
+
+- name: Check that every member could publish to the DA layer
+  evnode.sequencer_ha.decide:
+    about: da_drill
+    needs: { chain: discovery_chain, status: drill_da_status }
+  run_once: true
+  register: drill_da
+
 - name: Inject each kind of leader failure
   ansible.builtin.include_tasks:
     file: fault.yml
@@ -28,6 +42,6 @@
     fail_msg: >-
       The longest downtime was {{ drill_ended.longest_s }} s, which exceeds evnode_drill_budget ({{ evnode_drill_budget
       }} s). Check the members' journals to see what delayed the failover, or raise the budget.
-    success_msg: "{{ drill_ended.lines }}"
+    success_msg: "{{ drill_ended.lines + [drill_da.sentence] }}"
   run_once: true
   when: not ansible_check_mode

@@ -5,6 +5,11 @@
   vars:
     node_config_strict: true
 
+- name: Check the DA settings
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: da_access.yml
+
 - name: Restore the unit, drop-ins and links (no restart)
   evnode.sequencer_ha.member:
     state: installed

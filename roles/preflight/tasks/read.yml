@@ -34,7 +34,7 @@
     interval: 0.015
     port: "{{ evnode_cluster.port }}"
     ports: "{{ preflight_raft_ports + preflight_node_ports }}"
-    endpoints: "{{ discovery_chain.endpoints + preflight_copy_endpoints }}"
+    endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) + preflight_copy_endpoints }}"
     from_controller:
       name: "{{ inventory_hostname }}"
       address: "{{ evnode_me.address }}"
@@ -50,3 +50,17 @@
   register: preflight_closed
   changed_when: false
   ignore_errors: true # they are closed after half a minute anyway
+
+- name: Read the DA settings
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: live.yml
+    apply:
+      ignore_errors: true # other checks report why the configuration cannot be used
+
+- name: Test the member's DA token, funds and start height
+  evnode.sequencer_ha.da_info:
+    mode: raft
+  timeout: 300
+  register: preflight_da
+  ignore_errors: true # it is reported as unchecked

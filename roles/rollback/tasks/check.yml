@@ -4,7 +4,8 @@
     unit: "{{ evnode_unit }}"
     newest: 1
     # After a cutover that failed the chain stands still, and nothing is refused any more.
-    endpoints: "{{ [] if raft_bootstrap_outcome is defined else discovery_chain.endpoints }}"
+    # Only the sequencer's own DA node can delay its first block.
+    endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if evnode_is_sequencer and raft_bootstrap_outcome is not defined else [] }}"
   timeout: 300
   register: rollback_status
   ignore_errors: true # a member that cannot be read is a reason, not the end

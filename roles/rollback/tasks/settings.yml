@@ -17,3 +17,7 @@
     msg: "{{ node_config_checked.lines }}"
   run_once: true
   when: node_config_checked.lines | length > 0
+
+- name: Check the single sequencer's DA access
+  ansible.builtin.include_tasks:
+    file: da_access.yml

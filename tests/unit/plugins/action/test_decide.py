@@ -473,7 +473,7 @@ def test_where_the_da_node_is(address: str, overrides: dict[str, str], found: li
     hosts = selves(node_1={**PROFILE, "effective": {"da.address": {"value": address, "origin": "yaml"}}})
     for name in NAMES:
         hosts.setdefault(name, {})["evnode_config_overrides"] = overrides
-    endpoints = decided("chain", hosts)["endpoints"]
+    endpoints = decided("chain", hosts)["endpoints"]["node-2"]
     assert [(end["address"], end["port"]) for end in endpoints] == found
 
 

@@ -106,7 +106,7 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
     arrived = [
         "discovery_chain.cluster.port == 5111",
         "discovery_chain.cluster.raft_dir == '/srv/S3' ~ 'CR3T/raft'",
-        "discovery_chain.endpoints[0].port == 7980",
+        "discovery_chain.endpoints['node-1'][0].port == 7980",
     ]
     tasks = [
         decide("chain"),

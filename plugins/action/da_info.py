@@ -1,0 +1,64 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Controller side of da_info: selects the DA settings with which this host's node would start."""
+
+from __future__ import annotations
+
+import base64
+import json
+import typing as t
+
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.sources import (
+    desired_settings,
+    rollback_settings,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import call, secrets_hidden
+
+_RETURNED = ("access", "current_access", "progress", "submission")
+
+
+class ActionModule(ActionBase):
+    _requires_connection = True
+    _supports_check_mode = True
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result: dict[str, t.Any] = super().run(tmp, task_vars)
+        inventory, variables = Inventory(task_vars), task_vars or {}
+        name, arguments = str(variables["inventory_hostname"]), dict(self._task.args)
+        with secrets_hidden(inventory):
+            if mode := arguments.get("mode"):
+                arguments = {**_probe_arguments(inventory, name, mode), **arguments}
+            arguments.setdefault("rpc_address", _rpc_address(inventory, name))
+            answer = call(self, "da_info", arguments, variables)
+        # Not the invocation, which holds the token.
+        result.update({key: inventory.hide(answer[key]) for key in _RETURNED if key in answer})
+        return {**result, "changed": False}
+
+
+def _probe_arguments(inventory: Inventory, name: str, mode: str) -> dict[str, object]:
+    chain = inventory.chain
+    settings = rollback_settings(inventory) if mode == "single" else desired_settings(inventory, name)
+    da_settings = DaSettings.from_node_settings(settings)
+    arguments: dict[str, object] = {}
+    if da_settings.address:  # another check reports a missing address
+        arguments["settings"] = base64.b64encode(json.dumps(da_settings._asdict()).encode()).decode()
+    if mode == "raft":
+        override = str(settings.get("da.start_height"))
+        arguments["start_height"] = (override.isdigit() and int(override)) or chain["sequencer"].get("da_start_height")
+    return arguments
+
+
+def _rpc_address(inventory: Inventory, name: str) -> str | None:
+    """Return where this host's node responds. None on a new host, where that port may belong to another chain."""
+    chain = inventory.chain
+    has_node = name == inventory.sequencer or inventory.profiles.get(name, {}).get("mode") in ("follower", "raft")
+    if not chain or not has_node:
+        return None
+    return profile_of(name, chain["sequencer"], chain["cluster"]["members"]).get("rpc_address")

@@ -1,0 +1,86 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: da_info
+short_description: Test whether a member could publish to the DA layer
+version_added: 1.1.0
+author: The evnode.sequencer_ha authors (@evnode)
+description:
+  - Tests the token, the write permission and the funds at a Celestia node, from this host. Nothing is published.
+  - The module does not fail if a test fails. RV(access) has the result, which never contains the token.
+extends_documentation_fragment:
+  - evnode.sequencer_ha._attributes.info
+options:
+  mode:
+    description:
+      - Test the configuration with which this host's node would start in this mode. The action plugin derives
+        O(settings) and O(start_height) from it, after the sequencer's configuration has been read.
+    type: str
+    choices: [raft, single]
+  settings:
+    description: The DA node's C(address), the C(token) and the paying accounts, as base64-encoded JSON.
+    type: str
+  unit:
+    description: The systemd unit of a cluster member. If the test fails, its configuration on disk is tested too.
+    type: str
+  start_height:
+    description: A DA height that the DA node has to serve. If set, the WebSocket handshake is tested too.
+    type: int
+  rpc_address:
+    description: RPC address of this host's node, as C(host:port). By default, the one that discovery has read.
+    type: str
+  submission_timeout:
+    description: Wait up to this many seconds until the latest block of the node at O(rpc_address) has been submitted.
+    type: float
+"""
+
+EXAMPLES = r"""
+- name: Test the member's access to its DA node
+  evnode.sequencer_ha.da_info:
+    mode: raft
+  register: member_da
+
+- name: Wait until the latest block has been submitted
+  evnode.sequencer_ha.da_info:
+    rpc_address: 127.0.0.1:7331
+    submission_timeout: 60
+  register: member_submission
+"""
+
+RETURN = r"""
+access:
+  description:
+    - C(result) is V(ok), V(unchecked), V(unreachable), V(token rejected), V(read-only), V(unfunded) or
+      V(cannot submit), and C(reason) explains it. C(node) is the DA node's host and port.
+    - As far as they could be read, C(network) is the DA chain ID, C(account) the DA node's default account, C(payer)
+      the paying account with the lowest C(balance) in utia, and C(tail) the oldest height that the DA node serves.
+    - C(start_served) and C(websocket) are the results for O(start_height).
+  returned: if O(mode) or O(settings) is set
+  type: dict
+current_access:
+  description: The same as RV(access), for the member's configuration on disk.
+  returned: if O(unit) is set and the test of O(settings) has failed
+  type: dict
+progress:
+  description:
+    - The node's C(height), and the heights up to which blocks were C(submitted) and C(included).
+    - C(submit_lag_s) and C(include_lag_s) are the time spans of the blocks that are waiting for each.
+    - C(first_da_height) and C(included_da_height) are the DA heights of the first and the latest included block.
+  returned: if the node responds at O(rpc_address)
+  type: dict
+submission:
+  description: The C(height) that was waited for, the height that was C(submitted), and whether the wait is C(done).
+  returned: if O(submission_timeout) is set
+  type: dict
+"""
+
+from ..module_utils._modules.da_info import main
+
+if __name__ == "__main__":
+    main()
