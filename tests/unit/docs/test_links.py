@@ -92,7 +92,7 @@ def test_qualified_playbook_runs_in_a_clone_and_an_action_replaces_the_last_play
         argv = [str(binary), "-i", "inventory.example", "evnode.sequencer_ha.migrate", "--list-tasks", *options]
         shown = subprocess.run(argv, cwd=CHECKOUT, capture_output=True, text=True, timeout=600, check=False)
         assert shown.returncode == 0, shown.stderr
-        return shown.stdout.rpartition("play #")[2].splitlines()[0].partition(": ")[2]
+        return shown.stdout.split("play #")[-2].splitlines()[0].partition(": ")[2]  # before the health check
 
     assert last_play("--tags", "rollback") != last_play()
 

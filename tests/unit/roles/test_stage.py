@@ -10,6 +10,7 @@ from pathlib import Path
 
 import yaml
 
+from .played import played
 from .runs import CHECKOUT, play
 from .test_time_limits import tasks_in
 
@@ -29,7 +30,8 @@ def test_a_failed_stage_asks_who_makes_blocks(tmp_path: Path) -> None:
     chain = {"state": "single", "sequencer": {}, "joining": [], "cluster": {"members": []}}
     stage = {"file": str(CHECKOUT / "playbooks" / "tasks" / "stage.yml")}
     tasks = [{"include_tasks": stage, "vars": {"stage_role": "there_is_none", "discovery_chain": chain}}]
-    said = play(tmp_path, tasks, {"node-1": {"evnode_service": "no-such-unit"}}, code=2)
+    stopped = {"node_status_info": {"status": {"mode": "unmanaged", "unit_active": False}}}
+    said = played(tmp_path, tasks, {"node-1": {}}, stopped, code=2).shown
     assert "Health: down. Block production has stopped." in said
 
 

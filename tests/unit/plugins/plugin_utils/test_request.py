@@ -204,7 +204,7 @@ def test_every_action_is_imported_by_its_tag_alone() -> None:
 @pytest.mark.parametrize("name", sorted(_request.VERBS | {"plan", "preflight", "verify"}))
 def test_a_playbook_asks_for_the_same_as_its_tag(name: str) -> None:
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
-    settings = {member: {"evnode_leader": "node-2"} for member in NAMES}
+    settings = {member: {"evnode_leader": "node-2", "evnode_rebuild": "node-2"} for member in NAMES}
     variables = {
         "groups": {"evnode_members": NAMES},
         "hostvars": settings,
@@ -214,7 +214,7 @@ def test_a_playbook_asks_for_the_same_as_its_tag(name: str) -> None:
     tags = ["plan", "preflight"] if name == "plan" else [name]
     assert _request.request(Inventory(variables))["tags"] == tags
     assert [play["ansible.builtin.import_playbook"] for play in others] == [
-        f"parts/{tag}.yml" for tag in sorted(tags)[::-1]
+        f"parts/{tag}.yml" for tag in [*sorted(tags)[::-1], *([] if name == "status" else ["health"])]
     ]
 
 
