@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: binary_export
-short_description: Export a binary of the sequencer for the controller to fetch
+short_description: Export a binary of the sequencer, and install it on a new member
 version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
@@ -27,22 +27,27 @@ attributes:
       - The export is temporary and is never reported as a change.
 options:
   state:
-    description: V(present) creates a new export and removes earlier ones for O(unit). V(absent) removes all of them.
+    description:
+      - V(present) creates a new export and removes earlier ones for O(unit). V(absent) removes all of them.
+      - V(installed) verifies the file C(/var/lib/evnode-ha-UNIT.upload) and moves it to O(path).
     type: str
-    choices: [present, absent]
+    choices: [present, installed, absent]
     default: present
   unit:
     description: Name of the node's systemd unit, without the C(.service) suffix. Used in the file name of the export.
     type: str
     required: true
   path:
-    description: Path of the binary or directory. Required if O(state=present).
+    description: Path of the binary, directory or archive. Required unless O(state=absent).
+    type: str
+  sha256:
+    description: The RV(sha256) of the export. Required if O(state=installed).
     type: str
   reader_uid:
     description: User ID of the SSH user, who will own the export. Required if O(state=present).
     type: int
   binary:
-    description: Details of the binary at O(path). If omitted, O(path) must be a directory.
+    description: Details of the binary at O(path). If omitted, O(path) must be a directory or its archive.
     type: dict
     suboptions:
       sha256:
@@ -78,6 +83,10 @@ export:
   returned: if O(state=present)
   type: str
   sample: /var/tmp/evnode-ha-ev-node.k2j4x9ab
+sha256:
+  description: SHA-256 checksum of the temporary file.
+  returned: if O(state=present)
+  type: str
 libraries:
   description: The directory of shared libraries next to the binary, or V(null) if there is none.
   returned: if O(binary) is set
@@ -88,7 +97,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._steps.binary_export import export_directory, export_file, remove_exports
+from ..module_utils._steps.binary_export import export_directory, export_file, install, remove_exports
 from ..module_utils._system import own_libraries
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account
@@ -97,16 +106,17 @@ from ..module_utils._system.service_account import service_account
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+            "state": {"type": "str", "choices": ["present", "installed", "absent"], "default": "present"},
             "unit": {"type": "str", "required": True},
             "path": {"type": "str"},
+            "sha256": {"type": "str"},
             "reader_uid": {"type": "int"},
             "binary": {
                 "type": "dict",
                 "options": {name: {"type": "str", "required": True} for name in ("sha256", "unit", "user", "group")},
             },
         },
-        required_if=[("state", "present", ["path", "reader_uid"])],
+        required_if=[("state", "present", ["path", "reader_uid"]), ("state", "installed", ["path", "sha256"])],
     )
     params = module.params
     path, binary, unit, reader_uid = params["path"], params["binary"], params["unit"], params["reader_uid"]
@@ -114,13 +124,16 @@ def main() -> None:
         if params["state"] == "absent":
             remove_exports(unit)
             module.exit_json(changed=False)
+        if params["state"] == "installed":
+            install(path, service_account(binary) if binary else None, params["sha256"], unit=unit)
+            module.exit_json(changed=True)
         if binary is None:
-            module.exit_json(changed=False, export=export_directory(path, unit=unit, reader_uid=reader_uid))
+            module.exit_json(changed=False, **export_directory(path, unit=unit, reader_uid=reader_uid)._asdict())
         export = export_file(path, service_account(binary), binary["sha256"], unit=unit, reader_uid=reader_uid)
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
     libraries = own_libraries.folder_of(path)
-    module.exit_json(changed=False, export=export, libraries=libraries if os.path.lexists(libraries) else None)
+    module.exit_json(changed=False, libraries=libraries if os.path.lexists(libraries) else None, **export._asdict())
 
 
 if __name__ == "__main__":

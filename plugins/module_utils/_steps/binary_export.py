@@ -5,12 +5,14 @@
 """Export a binary or a directory of the sequencer to a temporary file that the controller can fetch.
 
 Ansible fetches a file over SFTP only if the SSH user can read it. With ``become`` it would load the whole file into
-memory and return it as Base64.
+memory and return it as Base64. On a new member, Ansible uploads the file to a fixed path, and ``install`` verifies it
+and moves it into place.
 """
 
 from __future__ import annotations
 
 import hashlib
+import mmap
 import os
 import re
 import tarfile
@@ -19,7 +21,7 @@ import typing as t
 
 from .._system.as_account import with_account
 from .._system.errors import HaError
-from .._system.files import LARGEST_PROGRAM, open_plain, remove_files
+from .._system.files import LARGEST_PROGRAM, open_plain, remove_files, sha256_file, write_atomic
 from .._system.trust import exposure
 from .._system.trusted_path import TrustedPath, join, require_trusted
 
@@ -27,6 +29,7 @@ if t.TYPE_CHECKING:
     from .._system.as_account import Account
 
 EXPORT_DIR = TrustedPath("/var/tmp")
+_UPLOAD_DIR = TrustedPath("/var/lib")
 _COPY_TIMEOUT_S = 300
 
 
@@ -34,8 +37,15 @@ class ExportError(HaError):
     """A binary or a directory cannot be exported."""
 
 
-def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_uid: int) -> str:
-    """Copy a file with the rights of the account that runs it, and return the path of the copy."""
+class Export(t.NamedTuple):
+    """The temporary file, and its checksum from before the SSH user became its owner."""
+
+    export: str
+    sha256: str
+
+
+def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_uid: int) -> Export:
+    """Copy a file with the rights of the account that runs it, and return the copy."""
 
     def write(fd: int) -> None:
         found = with_account(account, path, lambda own: _copy(own, fd), limit=_COPY_TIMEOUT_S, stream=fd)
@@ -48,8 +58,8 @@ def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_u
     return _export(path, write, unit, reader_uid)
 
 
-def export_directory(path: str, *, unit: str, reader_uid: int) -> str:
-    """Archive a directory that only root can change, and return the path of the archive."""
+def export_directory(path: str, *, unit: str, reader_uid: int) -> Export:
+    """Archive a directory that only root can change, and return the archive."""
     return _export(path, lambda fd: _archive(_require_root_only(path), fd), unit, reader_uid)
 
 
@@ -61,6 +71,30 @@ def _archive(directory: TrustedPath, fd: int) -> None:
 
     with open(fd, "wb", closefd=False) as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
         archive.add(os.path.join(directory, "."), ".", filter=check)
+
+
+def upload_path(unit: str) -> TrustedPath:
+    """Return where the role provision uploads an export on a new member."""
+    return join(_UPLOAD_DIR, f"{_prefix(unit)}upload")
+
+
+def install(path: str, account: Account | None, sha256: str, *, unit: str) -> None:
+    """Move an upload to its path: the binary of an account, or an archive without one."""
+    _require_plain_path(path)
+    upload = upload_path(unit)
+    try:
+        with open_plain(upload) as file:
+            content = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if os.path.getsize(upload) else b""
+        if hashlib.sha256(content).hexdigest() != sha256:
+            raise ExportError(f"The copy of {path} was changed on its way to this host. Run the playbook again.")
+        if account and account.uid != 0 and exposure(os.path.dirname(path), account):
+            # In the account's home. The forked child inherits the mapping.
+            with_account(account, path, lambda own: write_atomic(own, content, mode=0o755), limit=_COPY_TIMEOUT_S)
+        else:
+            directory, name = os.path.split(path)
+            write_atomic(join(require_trusted(directory), name), content, mode=0o755 if account else 0o600)
+    finally:
+        remove_files([upload])
 
 
 def remove_exports(unit: str) -> list[TrustedPath]:
@@ -79,16 +113,21 @@ def _prefix(unit: str) -> str:
     return f"evnode-ha-{unit}."
 
 
-def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: int) -> str:
+def _require_plain_path(path: str) -> None:
     # New members install the copy at the same path, where ".." can lead to another directory than it does here.
     if not os.path.isabs(path) or ".." in path.split("/"):
         raise ExportError(f"Cannot copy {path} to the new members. Use an absolute path without '..' in the unit.")
+
+
+def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: int) -> Export:
+    _require_plain_path(path)
     remove_exports(unit)
     try:
         fd, name = tempfile.mkstemp(prefix=_prefix(unit), dir=EXPORT_DIR)
         export = join(EXPORT_DIR, os.path.basename(name))
         try:
             write(fd)
+            sha256 = sha256_file(export, most=2 * LARGEST_PROGRAM)
             os.fchown(fd, reader_uid, -1)
         except BaseException:
             remove_files([export])
@@ -100,7 +139,7 @@ def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: in
             f"Cannot copy {path} to {EXPORT_DIR}: {exc.strerror}. Check that the service account can read it and that "
             f"{EXPORT_DIR} has free space."
         ) from exc
-    return export
+    return Export(export, sha256)
 
 
 def _copy(path: TrustedPath, fd: int) -> str:

@@ -41,13 +41,23 @@
         ansible_become: false
       changed_when: false
       when: evnode_is_sequencer
-    - name: Install the binary or directory on the new members
+    - name: Upload the binary or directory to the new members
       ansible.builtin.copy:
         src: "{{ provision_directory.path }}/program"
-        dest: "{{ provision_dest }}"
+        dest: /var/lib/evnode-ha-{{ evnode_unit }}.upload
         owner: root
         group: root
-        mode: "{{ '0755' if provision_binary | default(none, true) is not none else '0600' }}"
+        mode: "0600"
+      changed_when: false
+      when: evnode_joins and provision_is_missing
+    - name: Install the binary or directory on the new members
+      evnode.sequencer_ha.binary_export:
+        state: installed
+        unit: "{{ evnode_unit }}"
+        path: "{{ provision_dest }}"
+        sha256: "{{ hostvars[evnode_sequencer_host].provision_export.sha256 }}"
+        binary: "{{ provision_binary | default(omit, true) }}"
+      timeout: 600
       when: evnode_joins and provision_is_missing
   always:
     # The controller comes first: this cleanup must not depend on a member that has become unreachable.

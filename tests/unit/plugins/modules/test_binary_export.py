@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import pwd
 import shutil
 import tarfile
 from pathlib import Path
@@ -80,3 +81,36 @@ def test_directory_that_the_account_can_redirect_or_change_is_refused(export, pu
     (public_dir / "bin/evnode-libs").symlink_to(public_dir / "private")
     shutil.chown(public_dir / owned, CHAIN_USER)
     assert f"{public_dir / owned} belongs to" in export(public_dir / "bin/evnode-libs")["msg"]
+
+
+@pytest.fixture
+def install(run_module, public_dir, monkeypatch):
+    """Upload a file and run the module; the upload never stays."""
+    monkeypatch.setattr(exporting, "_UPLOAD_DIR", str(public_dir))
+    (public_dir / "bin").mkdir()
+
+    def call(content="content", **arguments):
+        upload = Path(exporting.upload_path("chain"))
+        upload.write_text(content)
+        upload.chmod(0o600)
+        options = {"state": "installed", "unit": "chain", "path": f"{public_dir}/bin/node", "sha256": BINARY["sha256"]}
+        result = run_module(binary_export, {**options, **arguments})
+        assert not upload.exists()
+        return result
+
+    return call
+
+
+def test_an_upload_gets_its_name_only_after_its_checksum_was_verified(install, public_dir):
+    node = public_dir / "bin" / "node"
+    assert "was changed on its way" in install("other", binary=BINARY)["msg"]
+    assert not node.exists()
+    assert install(binary=BINARY)["changed"]
+    assert (node.read_text(), node.stat().st_uid, node.stat().st_mode & 0o777) == ("content", 0, 0o755)
+
+
+def test_root_installs_nothing_in_a_directory_of_the_account(install, public_dir):
+    shutil.chown(public_dir / "bin", CHAIN_USER)
+    assert "Refusing to use" in install()["msg"]
+    assert install(binary=BINARY)["changed"]
+    assert (public_dir / "bin" / "node").stat().st_uid == pwd.getpwnam(CHAIN_USER).pw_uid
