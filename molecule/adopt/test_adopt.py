@@ -43,7 +43,11 @@ def test_the_client_has_moved_too_and_containers_that_stay_find_it(sequencer: Se
     if not sequencer.has_client:
         pytest.skip("this chain has no execution client")
     assert sequencer.client(sequencer.host)[0] >= len(sequencer.blocks)
-    ask = "docker run --rm --add-host execution:host-gateway --entrypoint /usr/bin/geth sequencer:1 attach --exec"
+    network = "$(docker network ls --quiet --filter label=com.docker.compose.project)"
+    ask = (
+        f"docker run --rm --network {network} --add-host execution:host-gateway --entrypoint /usr/bin/geth "
+        "sequencer:1 attach --exec"
+    )
     said = container.sh(sequencer.lab, sequencer.host, f"{ask} eth.blockNumber http://execution:{execution.ETH_PORT}")
     assert int(said.strip()) >= len(sequencer.blocks)
 

@@ -21,7 +21,7 @@ from .._system.trusted_path import join
 from .._system.unit_writer import Command
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
 
     from .._system.process import Runner
 
@@ -38,17 +38,21 @@ def _proxy() -> str | None:
     return next((path for path in _PROXIES if os.path.exists(path)), None)
 
 
-def install(unit: str, forwards: Mapping[str, str], *, run: Runner) -> None:
-    """Pass connections on from each address to the other one; both are ``host:port``."""
+def install(unit: str, forwards: Mapping[str, str], subnets: Sequence[str], *, run: Runner) -> None:
+    """Pass connections on from each address to the other one; both are ``host:port``.
+
+    Only this host and ``subnets`` may connect. The record of an earlier version has none, and admits every container.
+    """
     refuse_missing(forwards)
     proxy = str(_proxy())
+    allowed = [("IPAddressDeny", "any"), *(("IPAddressAllow", name) for name in ("localhost", *subnets))]
     for address, target in forwards.items():
         name = f"{_prefix(unit)}{address.rpartition(':')[2]}"
         socket = unit_writer.unit(
             {
                 "Unit": [("Description", f"Socket for connections from containers to {unit}")],
                 # Docker may make its network later.
-                "Socket": [("ListenStream", address), ("FreeBind", "yes")],
+                "Socket": [("ListenStream", address), ("FreeBind", "yes"), *(allowed if subnets else [])],
                 "Install": [("WantedBy", "sockets.target")],
             }
         )

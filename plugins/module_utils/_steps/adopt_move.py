@@ -212,7 +212,7 @@ class Move:
 
     def _open_for_containers(self) -> None:
         try:
-            adopt_forwards.install(self.adoption.unit, self.adoption.forwards, run=self.run)
+            adopt_forwards.install(self.adoption.unit, self.adoption.forwards, self.adoption.subnets, run=self.run)
         except (HaError, OSError) as exc:
             sys.stderr.write(f"{exc}\n")  # the sequencer goes on all the same
 

@@ -63,6 +63,8 @@ class Plan(Moving):
     """For containers that stay: where they reach the ports that have moved, and where these are."""
     compose: Sequence[str]
     client: ClientPlan | None = None
+    subnets: Sequence[str] = ()
+    """The networks of the old containers, from which the forwards may be used."""
 
 
 def from_options(unit: str, plan: Mapping[str, t.Any], secrets: Mapping[str, str]) -> Plan:
@@ -130,6 +132,7 @@ def prepare(plan: Plan, folder: TrustedPath, *, run: Runner = _run) -> Adoption:
         files=written,
         client=client,
         forwards=plan.forwards,
+        subnets=tuple(plan.subnets),
         compose=tuple(plan.compose),
     )
 

@@ -165,6 +165,8 @@ class Adoption:
     client: OldClient | None = None
     forwards: t.Mapping[str, str] = dataclasses.field(default_factory=dict)
     """Addresses for containers that stay, and where the units listen."""
+    subnets: t.Sequence[str] = ()
+    """The networks of the old containers, from which these addresses may be used."""
     compose: tuple[str, ...] = ()
     """What has to be added to a Compose file: a sentence, and the lines."""
 
@@ -190,6 +192,7 @@ def load(path: TrustedPath) -> Adoption | None:
             **_parts(values),
             "block": Block(**block) if block else None,
             "client": _client(client) if client else None,
+            "subnets": tuple(values.get("subnets", ())),
             "compose": tuple(values.get("compose", ())),
         }
     )

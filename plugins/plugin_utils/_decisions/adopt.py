@@ -41,7 +41,7 @@ if t.TYPE_CHECKING:
 
     from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Variable
 
-    from .._model.adoption import AdoptFacts, MoveEnd, OtherContainer
+    from .._model.adoption import AdoptFacts, MoveEnd, NetworkFacts, OtherContainer
     from .._model.strays import Container, Origin
     from .._node_config.effective import Setting
 
@@ -131,6 +131,12 @@ def _compose_override(facts: AdoptFacts, client: Client | None, staying: Sequenc
     return override(moved, dependents, [entry["service"] for entry in staying if entry["service"]])
 
 
+def _networks(facts: AdoptFacts, client: Client | None) -> list[NetworkFacts]:
+    """Return the networks of the containers that move."""
+    networks = [facts.get("network"), (facts["client"] or {}).get("network") if client else None]
+    return [network for network in networks if network]
+
+
 def _staying(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
     """Return the containers in the networks of what moves that stay there."""
     container = facts["origin"]["container"]
@@ -138,9 +144,8 @@ def _staying(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
         *([container["name"]] if container else []),
         *(program.name for program in (client.programs if client else ())),
     }
-    networks = [facts.get("network"), (facts["client"] or {}).get("network") if client else None]
     # Without that address they could not reach the units anyway.
-    reaching = [network for network in networks if network and network["host_gateway"]]
+    reaching = [network for network in _networks(facts, client) if network["host_gateway"]]
     found = {entry["name"]: entry for network in reaching for entry in network["containers"]}
     return [entry for name, entry in found.items() if name not in moved]
 
@@ -210,6 +215,7 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     changed = _compose_override(facts, client, staying)
     compose = [changed.sentence(), *changed.lines] if changed else []
     forwards = _forwards(command) if staying else {}
+    subnets = sorted({subnet for network in _networks(facts, client) for subnet in network["subnets"]})
     steps = [
         (
             f"Create the account {target.user}, install the running binary as {command.program} with the unit "
@@ -228,7 +234,10 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
         *filter(None, [command.client_stays]),
         f"If the unit produces no block, roll back and restart {old} with the same block store.",
         *(
-            [f"Forward connections from the remaining containers to the new units, at {', '.join(forwards)}."]
+            [
+                f"Forward connections from the remaining containers to the new units, at {', '.join(forwards)}. "
+                f"Only {', '.join(['this host', *subnets])} may connect."
+            ]
             if forwards
             else []
         ),
@@ -257,6 +266,7 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
         "patience_s": target.health_timeout + interval,
         "client": client.request(command.client_url) if client else None,
         "forwards": forwards,
+        "subnets": subnets,
         "compose": compose,
     }
     programs = client.programs if client else ()

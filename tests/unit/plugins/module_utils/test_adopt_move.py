@@ -265,5 +265,6 @@ def test_the_record_of_an_earlier_version_is_read(tmp_path: Path) -> None:
         "old": {**EARLIER_PROCESS, "engine": "docker", "started_by": ""},
         "client": None,
         "forwards": {},
+        "subnets": [],
         "compose": [],
     }

@@ -264,6 +264,7 @@ def test_the_node_uses_the_new_addresses_and_what_stays_reaches_both() -> None:
     assert re.search(r"^After=.* ev-node-client\.service$", plan.unit_text, re.MULTILINE)
     assert plan.request["client"]["url"] == "http://127.0.0.1:18545"  # type: ignore[index]
     assert plan.request["targets"] == [], "nothing answers there before the move"
+    assert plan.request["subnets"] == ["172.18.0.0/16"]
     assert plan.request["forwards"] == {
         "172.17.0.1:7331": "127.0.0.1:7331",
         "172.17.0.1:8545": "127.0.0.1:18545",
