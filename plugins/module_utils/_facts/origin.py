@@ -262,7 +262,8 @@ def read_cgroup(path: TrustedPath) -> Cgroup:
                 unit=units[-1] if units else None,
                 container_id=container["id"] if container else None,
                 engine=_ENGINES.get(engine, engine),
-                user_id=int(managers[-1][1]) if managers else None,
+                # The outermost one: an account can create a cgroup named after another account's manager.
+                user_id=int(managers[0][1]) if managers else None,
             )
     return Cgroup("no unit", None, None, "", None)
 

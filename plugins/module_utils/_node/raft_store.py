@@ -40,8 +40,8 @@ _LARGEST_PAGE = 256 << 20
 # blocks: protobuf with the height as its first field, JSON in old versions.
 _COMMAND = b"\xa4Type\x00"
 _TIME = re.compile(  # after the height: two heights of the DA layer, and the hash
-    rb"\x08[\x80-\xff]*[\x00-\x7f](?:\x10[\x80-\xff]*[\x00-\x7f])?(?:\x18[\x80-\xff]*[\x00-\x7f])?"
-    rb"\x22\x20.{32}\x28([\x80-\xff]*[\x00-\x7f])",
+    rb"\x08[\x80-\xff]{0,9}[\x00-\x7f](?:\x10[\x80-\xff]{0,9}[\x00-\x7f])?(?:\x18[\x80-\xff]{0,9}[\x00-\x7f])?"
+    rb"\x22\x20.{32}\x28([\x80-\xff]{0,9}[\x00-\x7f])",
     re.DOTALL,
 )
 _TERM = re.compile(rb"\xa4Term(?:([\x00-\x7f])|\xcc(.)|\xcd(..)|\xce(.{4})|\xcf(.{8}))\xa4Type.\Z", re.DOTALL)
@@ -51,7 +51,7 @@ _TICKS_NS = 50_000_000
 """Several ticks of any kernel."""
 _HEIGHT = re.compile(
     rb"\xa4Data(?:[\xa0-\xbf]|[\xc4\xd9].|[\xc5\xda]..|[\xc6\xdb]....)"
-    rb"(?:\x08(?P<varint>[\x80-\xff]*[\x00-\x7f])|\{\"height\":(?P<json>\d+))",
+    rb"(?:\x08(?P<varint>[\x80-\xff]{0,9}[\x00-\x7f])|\{\"height\":(?P<json>\d{1,20}))",
     re.DOTALL,
 )
 
@@ -210,12 +210,13 @@ def _opened(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
 
 def _entries(fd: int) -> Iterator[tuple[bytes, bytes]]:
     size, root, _transaction = _root(os.pread(fd, _FARTHEST_META, 0))
-    bucket = next((value for key, value in _leaves(fd, size, root, 0) if key == b"logs"), None)
+    visited: set[int] = set()
+    bucket = next((value for key, value in _leaves(fd, size, root, 0, visited) if key == b"logs"), None)
     if bucket is None:
         return
     (page, _sequence) = _BUCKET.unpack_from(bucket)
     # A bucket this small lives inside its parent's value, as a page of its own after the header.
-    yield from _leaves(fd, size, page, 0) if page else _items(bucket[_BUCKET.size :])
+    yield from _leaves(fd, size, page, 0, visited) if page else _items(bucket[_BUCKET.size :])
 
 
 def _root(data: bytes) -> tuple[int, int, int]:
@@ -226,35 +227,41 @@ def _root(data: bytes) -> tuple[int, int, int]:
         if len(data) < offset + _PAGE.size + _META.size:
             continue
         magic, version, size, _flags, root, _sequence, _free, _high, txid = _META.unpack_from(data, offset + _PAGE.size)
-        if magic == _MAGIC and version == 2 and offset in (0, size):
+        if magic == _MAGIC and version == 2 and offset in (0, size) and size in sizes:
             best = max(best, (txid, size, root))
     if best[0] < 0:
         raise ValueError("no valid meta page")
     return best[1], best[2], best[0]
 
 
-def _leaves(fd: int, size: int, number: int, depth: int) -> Iterator[tuple[bytes, bytes]]:
+def _leaves(fd: int, size: int, number: int, depth: int, visited: set[int]) -> Iterator[tuple[bytes, bytes]]:
     """Yield key and value of each item below a page, the greatest key first."""
-    if depth > _DEEPEST:
+    if depth > _DEEPEST or number in visited:
         raise ValueError("the page tree is too deep or has a cycle")
+    visited.add(number)
     _id, flags, count, overflow = _PAGE.unpack(os.pread(fd, _PAGE.size, number * size))
     if (overflow + 1) * size > _LARGEST_PAGE:
         raise ValueError(f"a page is too large: {overflow + 1} times {size} bytes")
-    page = os.pread(fd, (overflow + 1) * size, number * size)
     if not flags & _IS_BRANCH:
-        yield from _items(page)
+        yield from _items(os.pread(fd, min((overflow + 1) * size, os.fstat(fd).st_size), number * size))
         return
+    # Without the keys, so that only one large page is in memory at a time.
+    page = os.pread(fd, _PAGE.size + count * _BRANCH.size, number * size)
     for index in reversed(range(count)):
         _pos, _ksize, child = _BRANCH.unpack_from(page, _PAGE.size + index * _BRANCH.size)
-        yield from _leaves(fd, size, child, depth + 1)
+        yield from _leaves(fd, size, child, depth + 1, visited)
 
 
 def _items(page: bytes) -> Iterator[tuple[bytes, bytes]]:
     _id, flags, count, _overflow = _PAGE.unpack_from(page)
     if not flags & _IS_LEAF:
         raise ValueError(f"a page with flags {flags:#x} where a leaf should be")
+    total = 0
     for index in reversed(range(count)):
         start = _PAGE.size + index * _LEAF.size
         _kind, pos, ksize, vsize = _LEAF.unpack_from(page, start)
+        total += ksize + vsize
+        if total > len(page):
+            raise ValueError("the items of a page overlap or exceed it")
         key = page[start + pos : start + pos + ksize]
         yield key, page[start + pos + ksize : start + pos + ksize + vsize]

@@ -19,7 +19,8 @@ _MAX_DIGITS = 40
 
 def parse_json(body: bytes) -> t.Any:
     """Return the value of a JSON text; ValueError where it is broken or beyond the limits."""
-    if body.count(b",") > _MAX_VALUES:
+    # Every value but the first follows one of these. Those inside strings count too.
+    if sum(map(body.count, (b",", b"[", b"{"))) > _MAX_VALUES:
         raise ValueError(f"it has more than {_MAX_VALUES} values")
     try:
         value = json.loads(body.decode("utf-8"), parse_int=_int, parse_float=_float, parse_constant=_float)

@@ -72,7 +72,7 @@ def _ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
 def tcp_sockets(proc: TrustedPath = PROC) -> Iterator[TcpSocket]:
     """Yield every TCP socket, of IPv4 and IPv6."""
     for table in ("tcp", "tcp6"):
-        for line in (read_bytes(join(proc, "net", table)) or b"").decode("utf-8", "replace").splitlines()[1:]:
+        for line in (read_bytes(join(proc, "net", table)) or b"").decode("utf-8", "replace").split("\n")[1:]:
             fields = line.split()
             if len(fields) > 9:
                 (address, _colon, port), (peer_address, _colon, peer_port) = (end.partition(":") for end in fields[1:3])

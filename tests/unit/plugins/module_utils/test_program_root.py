@@ -6,17 +6,19 @@
 
 from __future__ import annotations
 
+import encodings
 import os
 import shutil
 import stat
 import subprocess
+import sys
 import tarfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import program_root
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account, files, program_root
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from tests.unit.plugins.conftest import Commands
 
@@ -141,3 +143,40 @@ def test_failed_call_reports_the_output_of_the_program(commands: Commands) -> No
         program_root.call("/image", ["/geth", "init"], "geth", run=commands)
     identifier = commands.asked[-1][-1].removeprefix("--identifier=")
     assert f"--property=SyslogIdentifier={identifier}" in commands.starting_with("systemd-run")[0]
+
+
+def test_a_file_that_has_become_a_pipe_is_not_opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "file").touch()
+    listed = list(program_root._entries(str(tmp_path)))
+    (tmp_path / "file").unlink()
+    os.mkfifo(tmp_path / "file")
+    writer = os.open(tmp_path / "file", os.O_RDWR)  # so that opening it would succeed instead of blocking
+    monkeypatch.setattr(program_root, "_entries", lambda *_arguments: listed)
+    monkeypatch.chdir(tmp_path)
+    with open(tmp_path / "archive", "wb") as archive:
+        program_root._pack(archive.fileno(), ())
+    os.close(writer)
+    with tarfile.open(tmp_path / "archive") as packed:
+        assert packed.getnames() == []
+
+
+def test_an_image_that_has_grown_is_not_packed_beyond_the_limit(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(program_root, "LARGEST", 1 << 20)
+    with open(tmp_path / "hole", "wb") as hole:
+        hole.truncate(16 << 20)
+    monkeypatch.chdir(tmp_path)
+    with open(tmp_path / "archive", "wb") as archive, pytest.raises(program_root.ProgramRootError, match="limit"):
+        program_root._pack(archive.fileno(), ["archive"])
+    assert (tmp_path / "archive").stat().st_size < 1 << 20
+
+
+def test_no_python_module_is_imported_from_an_image(public_dir: Path) -> None:
+    codecs = public_dir / encodings.__path__[0].lstrip("/")
+    codecs.mkdir(parents=True)
+    (codecs / "of_image.py").write_text("open('/ran', 'wb').close()")
+    assert "encodings.of_image" not in sys.modules
+    with pytest.raises(files.FileError, match="unknown encoding"):
+        as_account.inside(Account(0, 0), str(public_dir), lambda: "text".encode("of_image"))
+    assert not (public_dir / "ran").exists()
