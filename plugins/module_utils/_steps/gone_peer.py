@@ -29,9 +29,11 @@ if t.TYPE_CHECKING:
 
 FILE = "gone"
 _SCRIPT = (
-    '[ -r "$0" ] || exit 0; { read -r gone; read -r ends; } <"$0"; raft=$2; ports="sport = :$1 or dport = :$1"; '
+    # The watch service may have put a link or a pipe there.
+    'dd if="$0" iflag=nofollow,nonblock bs=4096 count=1 2>/dev/null | { read -r gone; read -r ends; '
+    'raft=$2; ports="sport = :$1 or dport = :$1"; '
     '[ -z "$ends" ] || ports="$ports or sport = :$raft or dport = :$raft"; shift 2; while [ $# -gt 1 ]; do '
-    'case " $gone " in *" $1 "*) ss --kill --no-header dst "$2" "( $ports )";; esac; shift 2; done'
+    'case " $gone " in *" $1 "*) ss --kill --no-header dst "$2" "( $ports )";; esac; shift 2; done; }'
 )
 """Its arguments: the file, the ports for P2P and Raft, and name and address of each other member."""
 
@@ -80,6 +82,7 @@ def _service_text(member: Member) -> str:
                 ("ProtectSystem", "strict"),
                 ("ProtectHome", "yes"),
                 ("PrivateTmp", "yes"),
+                ("TimeoutStartSec", "10"),
                 ("LogLevelMax", "notice"),  # without a quorum it is started every other second
             ],
         },

@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import socket
 import sys
 import typing as t
@@ -22,7 +23,7 @@ from .._member.mode import current, link_path
 from .._node.raft_probe import RaftProbeError, ask
 from .._system import files as _files
 from .._system import systemd, unit_writer
-from .._system.errors import HaError
+from .._system.errors import HaError, printable
 from .._system.intake import delete_table, load_rules, opening, replacing
 from .._system.paths import CONFIG_DIR, MARK, UNITS
 from .._system.process import run as _run
@@ -44,6 +45,7 @@ _UNDO_S = 90
 """Seconds after which a timer opens the port again if this process has died meanwhile."""
 _RESTORED_EVERY_S = 30
 _CALLS_S = 600
+_ADDRESS = re.compile(r"[0-9A-Fa-f:.]+")
 # Restores the table where somebody has removed it, and removes it from a host that has left its cluster.
 _RESTORE = (
     '[ "$(readlink "$2")" = raft ] || { nft delete table inet "$1" 2>/dev/null; exit 0; }; '
@@ -351,6 +353,10 @@ def _still_open(me: Peer, reason: str, remedy: str = "run the same command again
 def _script(port: RaftPort, rules: Rules) -> str:
     """Return the nft script of the rules."""
     lines = ['iifname "lo" accept']
+    for address in rules.accepted:
+        # Other members report them, and nft would run anything else as commands.
+        if not _ADDRESS.fullmatch(address):
+            raise HaError(f"A member reported '{printable(address)}' as its IP address. Check the network of that host")
     for family, addresses in (
         ("ip", [address for address in rules.accepted if ":" not in address]),
         ("ip6", [address for address in rules.accepted if ":" in address]),

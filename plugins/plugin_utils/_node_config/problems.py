@@ -128,7 +128,7 @@ def _unit(reading: Reading, probed: Probed) -> None:
         finding = f"{unit}.service is {properties['ActiveState']}"
         reading.add_problem(UNIT_INACTIVE, finding)
     if not reading.is_node:
-        program = " ".join([raw["binary"] or "nothing", *reading.arguments[:1]])
+        program = " ".join([raw["binary"] or "nothing", *flags.mask_arguments(reading.arguments[:1])])
         reading.add_problem(
             NOT_EVNODE,
             f"{unit}.service runs {program}, which is not an ev-node start command and does not start a node",

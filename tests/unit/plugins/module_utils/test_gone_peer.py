@@ -62,3 +62,16 @@ def test_only_other_members_are_let_go(
 def test_nobody_is_let_go_before_somebody_is_named(command: list[str]) -> None:
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)
     assert (done.returncode, done.stdout) == (0, "")
+
+
+@pytest.mark.parametrize("kind", ["link", "pipe"])
+def test_root_neither_follows_a_link_nor_waits_at_a_pipe(command: list[str], tmp_path: Path, kind: str) -> None:
+    write_program(tmp_path / "bin" / "ss", 'echo "$@"')
+    (tmp_path / "private").write_text("1-2\n")
+    if kind == "link":
+        (tmp_path / "gone").symlink_to("private")
+    else:
+        os.mkfifo(tmp_path / "gone")
+    path = f"{tmp_path}/bin:{os.environ['PATH']}"
+    done = subprocess.run(command, env={"PATH": path}, capture_output=True, text=True, check=True, timeout=60)
+    assert done.stdout == ""

@@ -18,6 +18,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps import raft_ports
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.raft_ports import Peer, RaftPort, Rules
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import ProcessError, Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as run_command
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.systemd import isolated_network
@@ -218,3 +219,9 @@ def test_the_rules_let_members_and_the_host_itself_in(tmp_path):
         finally:
             peer.kill()
             peer.wait()
+
+
+def test_an_address_that_a_member_reports_cannot_add_nft_commands() -> None:
+    peer = Peer("node-2", "10.0.0.2:5001", ("10.0.0.2", "10.0.0.9 } accept\nflush ruleset\n#"))
+    with pytest.raises(HaError, match="as its IP address"):
+        raft_ports._script(RaftPort("chain"), Rules(5001, [peer]))

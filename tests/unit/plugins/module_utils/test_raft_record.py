@@ -134,3 +134,9 @@ def test_without_a_record_there_is_no_index(tmp_path: Path) -> None:
 def test_the_path_is_that_of_the_services_state(folder: Path) -> None:
     assert raft_record.record_path("chain", str(folder.parent)) == str(folder / "raft-logs.json")
     assert raft_record.record_path("chain").startswith("/var/lib/evnode-watch-chain/")
+
+
+def test_root_does_not_follow_a_link_of_the_watch_service(folder: Path) -> None:
+    (folder.parent / "other").write_text('{"cluster": 3, "members": {"a": {"index": 5, "at": 1}}}')
+    (folder / "raft-logs.json").symlink_to(folder.parent / "other")
+    assert highest(folder) == {}
