@@ -1,0 +1,121 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Code that can use root's privileges on a path exists only in the places listed in ``privileged_code.txt``.
+
+The type checker keeps unchecked paths out of ``_system/files.py``. These tests list the ways around it. Before you add
+a line to that file, read "Rules for contributors" in ``docs/design/security.md``.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+PLUGINS = Path(__file__).parents[3] / "plugins"
+HOST_CODE = sorted([*PLUGINS.glob("module_utils/*/*.py"), *PLUGINS.glob("modules/*.py")])
+# These implement the checks and the operations that the other files have to use.
+PRIMITIVES = ("_system/as_account.py", "_system/files.py", "_system/process.py", "_system/trusted_path.py")
+_DIRECT = re.compile(
+    r"open|io\.open|tarfile\.open|(?:subprocess|tempfile)\.\w+|shutil\.(?!which|disk_usage)\w+"
+    r"|os\.(?:open|rename\w*|replace|remove\w*|unlink|rmdir|mk\w+|makedirs|l?chown|l?chmod|symlink|link|truncate|utime"
+    r"|setxattr|chroot|system|popen|exec\w+|spawn\w+|posix_spawn\w*)"
+)
+_PATHLIB = {"read_text", "read_bytes", "write_text", "write_bytes", "unlink", "mkdir", "touch", "symlink_to", "chmod"}
+# These decide that root may use a path, or act on a path of any origin.
+_GRANTS = {"require_trusted", "from_unit", "with_rights_for", "rights_for", "rights_in", "hand_over", "run_bounded"}
+_TYPES = {"TrustedPath", "ConfiguredBinary", "OwnData"}
+
+
+def name_of(path: Path) -> str:
+    return f"{path.parent.name}/{path.name}"
+
+
+def _privileged_call(call: ast.Call) -> str | None:
+    name = ast.unparse(call.func)
+    receiver, _dot, last = name.rpartition(".")
+    first = call.args[0] if call.args else None
+    if _DIRECT.fullmatch(name):
+        return name
+    if last in _PATHLIB and receiver and not receiver.endswith("files") and not (last == "unlink" and not call.args):
+        return f"Path.{last}"
+    if last in _TYPES and not isinstance(first, ast.Constant):
+        return last
+    if last == "cast" and first and any(type_ in ast.unparse(first) for type_ in _TYPES):
+        return "cast"
+    if last == "Account" and first and ast.unparse(first) in ("0", "os.geteuid()"):
+        return "Account(root)"
+    # A Runner, which executes as root. A UserRunner has the user as its second argument.
+    if last in ("run", "_run") and len(call.args) == 1 and isinstance(first, ast.List):
+        return None if isinstance(first.elts[0], ast.Constant) else "run"
+    return None
+
+
+def privileged_uses(source: str) -> Iterator[tuple[str, str]]:
+    """Yield each top-level function or class with what it uses."""
+    lines = source.split("\n")
+    for top in ast.parse(source).body:
+        scope = getattr(top, "name", "<module>")
+        if "type: ignore[unchecked-path" in "".join(lines[top.lineno - 1 : top.end_lineno]):
+            yield scope, "unchecked-path"
+        for node in ast.walk(top):
+            if isinstance(node, ast.Call) and (use := _privileged_call(node)):
+                yield scope, use
+            elif isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Load):
+                name = node.id if isinstance(node, ast.Name) else node.attr
+                if name in _GRANTS:
+                    yield scope, name
+            elif isinstance(node, ast.ImportFrom) and node.module in ("os", "shutil", "subprocess", "tempfile"):
+                yield scope, f"from {node.module} import"
+            if isinstance(node, ast.Call) and ast.unparse(node.func) in ("at", "client_source.at"):
+                yield scope, "at"
+
+
+def find_privileged_code() -> set[str]:
+    return {
+        f"{name_of(path)} {scope} {use}"
+        for path in HOST_CODE
+        if name_of(path) not in PRIMITIVES
+        for scope, use in privileged_uses(path.read_text(encoding="utf-8"))
+    }
+
+
+def test_privileged_code_is_listed() -> None:
+    lines = Path(__file__).with_name("privileged_code.txt").read_text(encoding="utf-8").splitlines()
+    listed = {line for line in lines if line and not line.startswith("#")}
+    found = find_privileged_code()
+    assert sorted(found - listed) == [], "use _system/files.py and with_account(), or review the code and list it"
+    assert sorted(listed - found) == [], "remove these lines"
+
+
+@pytest.mark.parametrize(
+    "statement",
+    ["open(p)", "os.chown(p, 1, 1)", "shutil.copy(p, q)", "subprocess.run([p])", "run([p, 'version'])",
+     "Path(p).read_text()", "TrustedPath(p)", "t.cast('TrustedPath', p)", "map(require_trusted, p)", "at(p, a, w)",
+     "with_account(Account(0, 0), p, w)", "f(p)  # type: ignore[unchecked-path]", "from os import chown"],
+)  # fmt: skip
+def test_each_way_around_the_type_is_found(statement: str) -> None:
+    assert list(privileged_uses(f"def example():\n    {statement}\n"))
+
+
+@pytest.mark.parametrize(
+    ("pattern", "owner"),
+    [
+        (r"""[}/]/status["']|join\(.*["']status["']\)|["'](?:Uid|Gid|Groups):?["']|\^Uid:""", "_system/procfs.py"),
+        (r"\(deleted\)|read_link\(.*\bexe\b|=.*readlink\(.*\bexe\b", "_system/procfs.py"),
+    ],
+    ids=["status", "executable"],
+)
+def test_facts_of_a_process_have_one_reader(pattern: str, owner: str) -> None:
+    assert [name_of(path) for path in HOST_CODE if re.search(pattern, path.read_text(encoding="utf-8"))] == [owner]
+
+
+def test_the_status_of_a_process_is_split_at_newlines_only() -> None:
+    """``splitlines`` also splits at characters that a process can put into its name."""
+    source = (PLUGINS / "module_utils/_system/procfs.py").read_text(encoding="utf-8")
+    assert "splitlines" not in source
