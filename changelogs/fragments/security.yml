@@ -5,6 +5,14 @@ security_fixes:
     Previously, a service account that could write next to its binary could have any directory of the sequencer host copied.
   - The checksum of the sequencer's binary is verified before the binary is installed on a new member.
   - A node could choose a process name that made preflight run its binary as root.
+  - If a script starts the node, new members get the binary at the path that root wrote, not at one that the process reports.
+  - An adopted execution client can no longer make a migration copy one of root's files to new members. Files on a client's
+    command line are read with the client's privileges.
+  - The ``adopt`` tag refuses a data directory that the old process could not write, such as a read-only mount, and no longer
+    passes on the variable ``DB_PATH``.
+  - The port forwards of the ``adopt`` tag admit only the networks of the adopted containers.
+  - Root no longer follows links of the watch service, or imports Python code from a container image.
+  - Crafted JSON, Raft logs, binaries and container images can no longer exhaust memory, time or disk space.
 known_issues:
-  - A compromised service account or execution client container can gain more than the node in some setups, for example if
-    a script starts the node. See the section "Security" in ``docs/start/limits.md`` for the workarounds.
+  - Every account and container on a member can reach the unauthenticated Raft port. See the threat model in
+    ``docs/design/security.md``.
