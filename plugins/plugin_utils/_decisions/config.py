@@ -73,14 +73,17 @@ def override_errors(inventory: Inventory) -> list[str]:
     return list(inventory.hide(messages))
 
 
-def config_states(inventory: Inventory, *, is_invalid: bool | None = None) -> dict[str, ConfigState]:
+def config_states(
+    inventory: Inventory, *, is_invalid: bool | None = None, addresses: Mapping[str, str] | None = None
+) -> dict[str, ConfigState]:
     """Return the state of each member that was read. An invalid inventory counts as no change."""
     is_invalid = bool(override_errors(inventory)) if is_invalid is None else is_invalid
     original, states = _find_original(inventory), {}
     for name, on_disk in sources.cluster_readings(inventory).items():
         if on_disk["mode"] != "raft":
             continue
-        inputs, address = sources.inventory_inputs(inventory, name), inventory.addresses[name]
+        inputs = sources.inventory_inputs(inventory, name)
+        address = (addresses or {}).get(name) or inventory.addresses[name]
         try:
             if original:
                 inputs = sources.inputs_of(inventory, name, original, is_invalid=is_invalid)

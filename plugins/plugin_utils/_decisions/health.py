@@ -13,6 +13,7 @@ from .._model.health import DEGRADED, DOWN, HEALTHY, NOTICE, Health, Reason, rea
 from .._model.running_nodes import block_age_s
 from .._settings.inventory import reason_of
 from . import da, status_table
+from .config_health import RESTART_PENDING, config_reasons
 from .member_health import NOT_RESPONDING, member_problem, other_hosts
 from .membership import fault_tolerance, raft_members
 from .production import SPLIT_BRAIN, UNKNOWN, Hosts, Production, production
@@ -26,15 +27,7 @@ if t.TYPE_CHECKING:
 
     Source = Callable[[Inventory, Mapping[str, Status], str | None], Iterable[Reason]]
 
-RESTART_PENDING = "restart-pending"
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
-
-
-def pending_restarts(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
-    for name, status in statuses.items():
-        if status.get("unit_active") and (why := (status.get("profile") or {}).get("restart")):
-            remedy = f"Run {inventory.values['commands']['restart']}"
-            yield reason(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.", remedy)
 
 
 def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
@@ -49,7 +42,7 @@ SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     protection_reasons,
     da.health_reasons,
-    pending_restarts,
+    config_reasons,
 )
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
 

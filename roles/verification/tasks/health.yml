@@ -17,6 +17,13 @@
   ignore_unreachable: true
   when: not (discovery_self | default({})).unreachable | default(false) # it has been waited for already
 
+- name: Read the member's configuration
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: read.yml
+    rolespec_validate: false
+  when: (verification_health.status | default({})).mode | default('') == 'raft'
+
 - name: Compute the health of the chain
   evnode.sequencer_ha.decide:
     about: health

@@ -1,0 +1,71 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Report pending restarts, outdated members, drift and invalid overrides in the health of the chain."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._model.health import DEGRADED, NOTICE, Reason, reason
+from .._settings.inventory import reason_of
+from .config import config_states, override_errors
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
+    from .._model.config import ConfigState
+    from .._model.status import Status
+    from .._settings.inventory import Inventory
+
+RESTART_PENDING = "restart-pending"
+
+
+def config_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    """Yield the reasons of the Raft members. Other runs than ``status`` have listed drift and changes themselves."""
+    members = {name: status for name, status in statuses.items() if status.get("mode") == "raft"}
+    if not members:
+        return
+    errors = override_errors(inventory)
+    states = config_states(inventory, is_invalid=bool(errors), addresses=_raft_addresses(members))
+    states = {name: state for name, state in states.items() if name in members}
+    restart = f"Run {inventory.values['commands']['restart']}"
+    is_status = "status" in inventory.run_tags
+    # A member that was down during a change differs from the others. A change that no member has is only pending.
+    is_partly_applied = any(not state["changes"] for state in states.values())
+    for name, state in states.items():
+        changes = "; ".join(state["changes"])
+        if changes and is_partly_applied:
+            message = f"{name} lacks changes from the inventory, while other members are up to date: {changes}."
+            yield reason("config-outdated", DEGRADED, name, message, restart)
+        elif changes and is_status:
+            message = f"Changes from the inventory are not applied yet: {changes}."
+            yield reason("config-not-applied", NOTICE, name, message, restart)
+    for name, status in members.items():
+        yield from _pending_restart(name, status, states.get(name), restart)
+    if not is_status:
+        return
+    for name, state in states.items():
+        yield from (reason("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
+    yield from (reason("config-invalid", NOTICE, None, error, "") for error in errors)
+    for name, result in inventory.results("node_config_on_disk", list(members)).items():
+        if result and (why := reason_of(result)):
+            yield reason("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
+
+
+def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Reason]:
+    why = state["restart_reason"] if state else (status.get("profile") or {}).get("restart")
+    if why and status.get("unit_active"):
+        optional = " This is not urgent." if state and state["restart_optional"] else ""
+        yield reason(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy)
+
+
+def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:
+    """Return each member's IP address. ``status`` runs no discovery, so the inventory may only know its host name."""
+    memberships = {name: (status.get("profile") or {}).get("membership") for name, status in members.items()}
+    return {
+        name: next(iter(membership.values())).rpartition(":")[0].strip("[]")
+        for name, membership in memberships.items()
+        if membership
+    }
