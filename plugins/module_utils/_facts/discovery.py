@@ -679,12 +679,12 @@ def _genesis(data: bytes | None) -> dict[str, t.Any] | None:
     if data is None:
         return None
     parsed = _json_object(data)
-    da_start_height = parsed.get("da_start_height")
+    da_start_height = parsed.get("da_start_height", 0) if parsed else None
     return {
         "sha256": hashlib.sha256(data).hexdigest(),
         "chain_id": parsed.get("chain_id"),
         "proposer_address": parsed.get("proposer_address"),
-        "da_start_height": da_start_height if isinstance(da_start_height, int) else 0,
+        "da_start_height": da_start_height if isinstance(da_start_height, int) else None,
     }
 
 

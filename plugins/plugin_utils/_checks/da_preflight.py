@@ -53,7 +53,7 @@ def check_da(evidence: Evidence) -> Iterator[Verdict]:
             continue
         if "access" in reading:
             yield from _check_member(evidence, name, reading["access"])
-        elif reading.get("msg") and not evidence.sequencer.get("problems"):
+        elif reading.get("msg"):
             yield unchecked(name, reading["msg"])
 
 

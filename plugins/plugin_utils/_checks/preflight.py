@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import OK, joined, worst_first
+from .._model.verdicts import OK, is_blocked, joined, worst_first
 from . import (
     capabilities,
     da_preflight,
@@ -99,7 +99,9 @@ _CONSEQUENCES = {
 }
 """By verdict, the verdicts that follow from it on the same member and are left out."""
 
-_NEED_SETTINGS = frozenset({"p2p-elsewhere", "signer-locked", "store-elsewhere"})
+_NEED_SETTINGS = frozenset(
+    {"da-start-height", "da-token-rejected", "da-unfunded", "p2p-elsewhere", "signer-locked", "store-elsewhere"}
+)
 """Verdicts that compare the sequencer with its settings. They are left out if the settings could not be read."""
 
 _NEED_HOME = frozenset(
@@ -117,6 +119,8 @@ def judge(evidence: Evidence) -> list[Verdict]:
     checks = _CHECKS if verdicts else (*_CHECKS, *_SEQUENCER_CHECKS)
     verdicts += [verdict for check in checks for verdict in check(evidence)]
     skipped = _without_input(evidence)
+    if is_blocked(verdicts):
+        skipped |= {"da-unchecked"}  # the error is usually why the DA node could not be probed
     verdicts = [verdict for verdict in verdicts if verdict.id not in skipped]
     return worst_first(joined(named_pauses(_causes(verdicts), evidence)))
 

@@ -111,7 +111,7 @@ class Genesis(t.TypedDict, total=False):
     sha256: str
     chain_id: str | None
     proposer_address: str | None
-    da_start_height: int
+    da_start_height: int | None
 
 
 class NodeFiles(t.TypedDict, total=False):
