@@ -12,13 +12,14 @@ import time
 import typing as t
 
 from .._node.raft_store import LOG, last_index
-from .._system.as_account import Account, as_account
+from .._system.as_account import Account, with_account
 from .._system.errors import HaError
 from .._system.files import fsync_dir, read_bytes, read_link, remove_files, switch_link, write_atomic
 from .._system.paths import MODE_FILES, STATE_DIR
 from .._system.process import run as _run
 from .._system.procfs import is_replaced
 from .._system.systemd import show
+from .._system.trusted_path import TrustedPath, join, parent
 from .half_copy import marker_path, unfinished
 
 if t.TYPE_CHECKING:
@@ -46,11 +47,11 @@ class Change(t.NamedTuple):
     after: str
 
 
-def link_path(config_dir: str, unit: str) -> str:
-    return os.path.join(config_dir, unit, "current")
+def link_path(config_dir: TrustedPath, unit: str) -> TrustedPath:
+    return join(config_dir, unit, "current")
 
 
-def current(config_dir: str, unit: str) -> str:
+def current(config_dir: TrustedPath, unit: str) -> str:
     """Return the mode that is set, ``absent`` if there is no link; ModeError if the link is not a valid one."""
     link = link_path(config_dir, unit)
     target = read_link(link)
@@ -64,37 +65,37 @@ def current(config_dir: str, unit: str) -> str:
     return name
 
 
-def seen(config_dir: str, unit: str, *, exists: bool, state_dir: str = STATE_DIR) -> str:
+def seen(config_dir: TrustedPath, unit: str, *, exists: bool, state_dir: TrustedPath = STATE_DIR) -> str:
     """Return the mode that is set; without one ``lost``, ``unmanaged``, or ``absent`` if there is no unit either."""
     name = os.path.basename(read_link(link_path(config_dir, unit)) or "")
     if name in MODES:
         return name
     # The record of the files that the collection has replaced is removed when they are put back.
-    is_installed = os.path.exists(os.path.join(state_dir, unit, "original", ORIGINAL))
+    is_installed = os.path.exists(join(state_dir, unit, "original", ORIGINAL))
     if is_installed and cluster_number(unit, state_dir=state_dir):
         return LOST
     return "unmanaged" if exists else ABSENT
 
 
-def cluster_number(unit: str, *, state_dir: str = STATE_DIR) -> int:
+def cluster_number(unit: str, *, state_dir: TrustedPath = STATE_DIR) -> int:
     """Return the number of the newest cluster that this host has been a member of, 0 if it was in none."""
     try:
-        return int(read_bytes(os.path.join(state_dir, unit, "cluster")) or 0)
+        return int(read_bytes(join(state_dir, unit, "cluster")) or 0)
     except ValueError:
         return 0
 
 
-def missing_files(config_dir: str, unit: str, mode: str) -> list[str]:
-    paths = [os.path.join(config_dir, unit, mode, name) for name in MODE_FILES]
+def missing_files(config_dir: TrustedPath, unit: str, mode: str) -> list[str]:
+    paths = [join(config_dir, unit, mode, name) for name in MODE_FILES]
     return [path for path in paths if not os.path.isfile(path)]
 
 
 def switch(
-    config_dir: str,
+    config_dir: TrustedPath,
     unit: str,
     mode: str,
     *,
-    state_dir: str | None = None,
+    state_dir: TrustedPath | None = None,
     raft_dir: str | None = None,
     owner: Account | None = None,
     cluster: int | None = None,
@@ -111,13 +112,13 @@ def switch(
     before = current(config_dir, unit)
     if raft_dir is not None and mode == "raft" and before != mode:
         log, reader = os.path.join(raft_dir, LOG), owner or Account(os.geteuid(), os.getegid())
-        if as_account(reader, lambda: last_index(log)) == 0:
+        if with_account(reader, log, last_index) == 0:
             raise ModeError(
                 f"Cannot switch {unit} to mode raft: {raft_dir} has no Raft log with the membership, which sealing "
                 "writes. If a rollback or a rebuild was interrupted, run it again to finish it"
             )
     if state_dir is not None and mode not in (ABSENT, "single"):
-        unit_state_dir = os.path.join(state_dir, unit)
+        unit_state_dir = join(state_dir, unit)
         half = unfinished(unit_state_dir)
         if half:
             raise ModeError(
@@ -134,11 +135,11 @@ def switch(
     if check or not change.changed:
         return change
     if cluster is not None and state_dir is not None:
-        write_atomic(os.path.join(state_dir, unit, "cluster"), f"{cluster}\n".encode(), mode=0o644)
+        write_atomic(join(state_dir, unit, "cluster"), f"{cluster}\n".encode(), mode=0o644)
     link = link_path(config_dir, unit)
     if mode == ABSENT:
         remove_files([link])
-        fsync_dir(os.path.dirname(link))
+        fsync_dir(parent(link))
     else:
         # A relative link is also valid if a rescue system mounts the disk elsewhere.
         switch_link(link, mode)
@@ -146,7 +147,7 @@ def switch(
 
 
 def restart_reason(
-    config_dir: str, unit: str, mode: str, *, run: Runner = _run, now: Callable[[], float] = time.time
+    config_dir: TrustedPath, unit: str, mode: str, *, run: Runner = _run, now: Callable[[], float] = time.time
 ) -> str:
     """Return why the unit needs a start or restart; empty if it runs with the current files of this mode."""
     facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic", "MainPID"], run=run)
@@ -154,7 +155,7 @@ def restart_reason(
         return f"the unit is {facts.get('ActiveState', 'unknown')}"
     micros = int(facts.get("ExecMainStartTimestampMonotonic") or 0)
     started = now() - (time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6)
-    for path in (os.path.join(config_dir, unit, mode, name) for name in MODE_FILES):
+    for path in (join(config_dir, unit, mode, name) for name in MODE_FILES):
         if os.stat(path).st_mtime > started:
             return f"{path} changed since the node started"
     if is_replaced(facts.get("MainPID") or 0):

@@ -17,7 +17,7 @@ import re
 import typing as t
 
 from .._system import unit_file
-from .._system.as_account import as_account, rights_for
+from .._system.as_account import with_rights_for
 from .._system.errors import HaError
 from .._system.files import (
     fsync_dir,
@@ -25,6 +25,7 @@ from .._system.files import (
     needs_write,
     read_bytes,
     read_link,
+    remove_empty_dir,
     remove_files,
     switch_link,
     write_atomic,
@@ -32,6 +33,7 @@ from .._system.files import (
 from .._system.paths import DROP_IN, MARK, ORIGINAL_CONFIG, written_by_us
 from .._system.process import run as _run
 from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, join, parent
 from .._system.unit_writer import environment_file, variables_from
 from . import mode as _mode
 from .mode import ORIGINAL
@@ -82,7 +84,7 @@ def _put(plan: Member, check: bool, run: Runner) -> Outcome:
     texts = {**drop_in_texts(plan), plan.unit_path: unit_text(plan, settings)}
     before = {path: read_bytes(path) or b"" for path in texts}
     unit_changes = [path for path, text in texts.items() if needs_write(path, text.encode(), mode=0o644)]
-    link_before = _at_home(plan, lambda: _describe(plan.yaml_path))
+    link_before = _at_home(plan, _describe)
     link_changes = not _is_linked(plan)
     variables = _environment(plan)
     diffs += [_diff(path, _shown(before[path]), texts[path]) for path in unit_changes]
@@ -99,17 +101,17 @@ def _put(plan: Member, check: bool, run: Runner) -> Outcome:
     if link_changes or not before[plan.unit_path].startswith(MARK.encode()):
         _save_original(plan)
     if environment_changes:
-        make_dirs(os.path.dirname(plan.environment_path), mode=0o755)
+        make_dirs(parent(plan.environment_path), mode=0o755)
         write_atomic(plan.environment_path, environment, mode=0o600)
     for path in unit_changes:
-        make_dirs(os.path.dirname(path), mode=0o755)
+        make_dirs(parent(path), mode=0o755)
         write_atomic(path, texts[path].encode(), mode=0o644)
     if link_changes and link_before and _mode.current(plan.config_dir, plan.unit) == "raft":
         # The node may have started with the file that has replaced the link.
-        replaced_at = _at_home(plan, lambda: os.lstat(plan.yaml_path).st_ctime)
+        replaced_at = _at_home(plan, lambda path: os.lstat(path).st_ctime)
         _mode.require_restart(plan.config_dir, plan.unit, replaced_at, run=run)
     if link_changes:
-        _at_home(plan, lambda: switch_link(plan.yaml_path, plan.yaml_target))
+        _at_home(plan, lambda path: switch_link(path, plan.yaml_target))
     return Outcome(True, bool(unit_changes), diffs, warnings)
 
 
@@ -141,8 +143,8 @@ def _require_same_meaning(plan: Member, *, check: bool) -> None:
         raise MemberUnitError(f"{', '.join(missing)} does not exist; run the config stage first")
     if _is_linked(plan):
         return
-    live = _at_home(plan, lambda: read_bytes(plan.yaml_path))
-    staged_path = os.path.join(plan.config_dir, plan.unit, "single", "evnode.yaml")
+    live = _at_home(plan, read_bytes)
+    staged_path = join(plan.config_dir, plan.unit, "single", "evnode.yaml")
     if (live or b"") != (read_bytes(staged_path) or b""):
         raise MemberUnitError(
             f"{plan.yaml_path} has changed since {staged_path} was generated from it; run the config stage again"
@@ -150,11 +152,11 @@ def _require_same_meaning(plan: Member, *, check: bool) -> None:
 
 
 def _foreign_drop_ins(plan: Member) -> list[str]:
-    folder = os.path.join(plan.unit_dir, f"{plan.unit}.service.d")
+    folder = join(plan.unit_dir, f"{plan.unit}.service.d")
     warnings = []
     for name in sorted(os.listdir(folder)) if os.path.isdir(folder) else []:
         if name.endswith(".conf") and name > DROP_IN:
-            text = (read_bytes(os.path.join(folder, name)) or b"").decode("utf-8", "replace")
+            text = (read_bytes(join(folder, name)) or b"").decode("utf-8", "replace")
             if re.search(r"^\s*Exec\w+\s*=", text, re.MULTILINE):
                 warnings.append(
                     f"{os.path.join(folder, name)} changes how {plan.unit} is started, and overrides the collection's "
@@ -185,12 +187,12 @@ def _environment(plan: Member) -> dict[str, str]:
 
 def _save_original(plan: Member) -> None:
     """Save the files that are about to be replaced, once: a second call would save the collection's own files."""
-    record_path = os.path.join(plan.saved_dir, ORIGINAL)
+    record_path = join(plan.saved_dir, ORIGINAL)
     if os.path.exists(record_path):
         return
     make_dirs(plan.state, mode=0o700)
     make_dirs(plan.saved_dir, mode=0o700)
-    record = {"yaml": _at_home(plan, lambda: _snapshot(plan.yaml_path, plan.yaml_target)), "unit": None}
+    record = {"yaml": _at_home(plan, lambda path: _snapshot(path, plan.yaml_target)), "unit": None}
     if plan.role == "joiner":
         unit = read_bytes(plan.unit_path)
         if unit is not None and not unit.decode("utf-8", "replace").startswith(MARK):
@@ -198,19 +200,23 @@ def _save_original(plan: Member) -> None:
     content = base64.b64decode((record["yaml"] or {}).get("content") or "")
     if content:
         # For operators only: `remove` restores from the record.
-        write_atomic(os.path.join(plan.saved_dir, "evnode.yaml"), content, mode=0o600)
+        write_atomic(join(plan.saved_dir, "evnode.yaml"), content, mode=0o600)
     # Written last: if it exists, everything above is complete.
     write_atomic(record_path, (json.dumps(record, indent=1) + "\n").encode(), mode=0o600)
 
 
 def _keep_arguments(plan: Member) -> None:
-    """Keep the sequencer's command line of before the cluster beside its evnode.yaml, if the modes are ever lost."""
-    arguments = read_bytes(os.path.join(plan.config_dir, plan.unit, "single", "args.env"))
+    """Keep the sequencer's command line and evnode.yaml of before the cluster, in case the modes are ever lost."""
+    arguments = read_bytes(join(plan.config_dir, plan.unit, "single", "args.env"))
     if arguments and os.path.isdir(plan.saved_dir):
-        write_atomic(os.path.join(plan.saved_dir, "args.env"), arguments, mode=0o600)
+        # Later runs trust this copy, so it is the checked one. The account may have changed its own file since.
+        settings = read_bytes(join(plan.config_dir, plan.unit, "single", "evnode.yaml"))
+        if settings is not None:
+            write_atomic(join(plan.saved_dir, "evnode.yaml"), settings, mode=0o600)
+        write_atomic(join(plan.saved_dir, "args.env"), arguments, mode=0o600)
 
 
-def _snapshot(path: str, managed_target: str) -> dict[str, t.Any] | None:
+def _snapshot(path: TrustedPath, managed_target: str) -> dict[str, t.Any] | None:
     link = read_link(path)
     if link is not None:
         return None if link == managed_target else {"link": link}
@@ -227,10 +233,10 @@ def _snapshot(path: str, managed_target: str) -> dict[str, t.Any] | None:
     }
 
 
-def _restore(path: str, saved: Mapping[str, t.Any] | None) -> None:
+def _restore(path: TrustedPath, saved: Mapping[str, t.Any] | None) -> None:
     if saved is None:
         if remove_files([path]):
-            fsync_dir(os.path.dirname(path))
+            fsync_dir(parent(path))
     elif "link" in saved:
         switch_link(path, str(saved["link"]))
     else:
@@ -250,7 +256,7 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
 
     ``active`` is whether the unit runs; MemberUnitError if that makes the removal unsafe.
     """
-    record_path = os.path.join(plan.saved_dir, ORIGINAL)
+    record_path = join(plan.saved_dir, ORIGINAL)
     record = _record(record_path)
     unit_before = (read_bytes(plan.unit_path) or b"").decode("utf-8", "replace")
     unit_is_managed = unit_before.startswith(MARK)
@@ -288,11 +294,11 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
     if check:
         return Outcome(True, needs_reload, diffs, [])
     if yaml_is_managed:
-        _at_home(plan, lambda: _restore(plan.yaml_path, yaml_saved))
+        _at_home(plan, lambda path: _restore(path, yaml_saved))
     if unit_is_managed:
         _restore(plan.unit_path, unit_saved)
     remove_files([*drop_ins, plan.environment_path])
-    _remove_empty(os.path.dirname(plan.last_drop_in))
+    remove_empty_dir(parent(plan.last_drop_in))  # unless it has drop-ins of the operator
     # Removed last: until then the call can be repeated.
     if remove_files([record_path]):
         fsync_dir(plan.saved_dir)
@@ -301,7 +307,7 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
 
 def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict[str, t.Any] | None:
     """Return the evnode.yaml to restore: that of the mode single, if the inventory's settings were carried into it."""
-    path = os.path.join(plan.config_dir, plan.unit, "single", "evnode.yaml")
+    path = join(plan.config_dir, plan.unit, "single", "evnode.yaml")
     content = read_bytes(path)
     if content is None:
         return saved
@@ -310,7 +316,7 @@ def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict
     else:
         # The operator's file is a link, whose target is left as it is, or there was no file.
         try:
-            before = json.loads(read_bytes(os.path.join(plan.state, ORIGINAL_CONFIG)) or b"")["yaml"]
+            before = json.loads(read_bytes(join(plan.state, ORIGINAL_CONFIG)) or b"")["yaml"]
         except (ValueError, LookupError, TypeError):
             return saved
     if base64.b64decode(before) == content:
@@ -324,7 +330,7 @@ def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict
     return {**attributes, "content": text, "mode": mode, "gid": group, "changed": os.stat(path).st_mtime_ns}
 
 
-def _record(path: str) -> dict[str, t.Any] | None:
+def _record(path: TrustedPath) -> dict[str, t.Any] | None:
     data = read_bytes(path)
     if data is None:
         return None
@@ -337,22 +343,14 @@ def _record(path: str) -> dict[str, t.Any] | None:
     return t.cast("dict[str, t.Any]", parsed)
 
 
-def _remove_empty(folder: str) -> None:
-    try:
-        os.rmdir(folder)
-    except OSError:
-        # Not empty: it holds drop-ins of the operator.
-        return
-
-
-def _at_home(plan: Member, work: t.Callable[[], _T]) -> _T:
+def _at_home(plan: Member, work: t.Callable[[TrustedPath], _T]) -> _T:
     """Run ``work`` on the node's evnode.yaml with the rights of the account that can change that file."""
     owner = service_account(plan.profile, may_be_missing=True)
-    return as_account(rights_for(plan.yaml_path, owner), work)
+    return with_rights_for(plan.yaml_path, owner, work)
 
 
 def _is_linked(plan: Member) -> bool:
-    return _at_home(plan, lambda: read_link(plan.yaml_path)) == plan.yaml_target
+    return _at_home(plan, read_link) == plan.yaml_target
 
 
 def _describe(path: str) -> str:

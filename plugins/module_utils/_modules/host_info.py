@@ -59,8 +59,9 @@ def _wanted(params: dict[str, t.Any]) -> Wanted:
     files = sorted(path.removeprefix("-") for path in shared)
     param_values = {name: params[name] for name in ("address", "unit", "raft_dir", "ports", "client_unit", "run_key")}
     role = params["role"] if node.get("home") else None
-    wanted = Wanted(execution_rpc=client, environment_files=files)
-    return wanted._replace(**param_values, **profile_values, role=role, node=node)
+    values = {**param_values, **profile_values, "execution_rpc": client, "environment_files": files}
+    # None of these is one of the trusted paths.
+    return Wanted(**values, role=role, node=node)  # type: ignore[unchecked-path]
 
 
 def _prove(node: dict[str, t.Any]) -> dict[str, str | None]:

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import json
-import os
 
 from .._facts.port import hanging
 from .._facts.status import Questions, watch
@@ -15,6 +14,7 @@ from .._node.block_log import block_source
 from .._system.errors import HaError
 from .._system.files import read_bytes
 from .._system.paths import RECEIPT, STATE_DIR
+from .._system.trusted_path import join
 from .call import Call
 
 
@@ -45,7 +45,7 @@ def main() -> None:
     )
     unit, heights, newest = (module.params[name] for name in ("unit", "heights", "newest"))
     try:
-        receipt = json.loads((unit and read_bytes(os.path.join(STATE_DIR, unit, RECEIPT))) or b"{}")
+        receipt = json.loads((unit and read_bytes(join(STATE_DIR, unit, RECEIPT))) or b"{}")
         last = receipt.get("n")
         handover_heights = [last, last + 1] if last and newest and not module.params["health"] else []
         connection = {name: module.params[name] for name in ("rpc_address", "raft_address", "execution_rpc", "timeout")}

@@ -16,6 +16,8 @@ import typing as t
 from .._member import mode as _mode
 from .._system import systemd
 from .._system.errors import HaError
+from .._system.files import remove_tree
+from .._system.trusted_path import join
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -35,7 +37,7 @@ class Done(t.NamedTuple):
 def prepared(member: Member, check: bool) -> Done:
     """Create the account and the directories of the node."""
     from .._member.new_member import directories, directory_refusals, file_refusals
-    from .._system.as_account import make_dir
+    from .._system.as_account import make_dir, with_rights_for
     from .._system.files import make_dirs
     from .._system.service_account import service_account
 
@@ -55,7 +57,8 @@ def prepared(member: Member, check: bool) -> Done:
     if not os.path.isdir(folder):
         states[folder] = "absent"
         if not check:
-            make_dirs(folder, mode=0o755)
+            # The directory may be in the home, which the account owns by now.
+            with_rights_for(folder, owner, lambda path: make_dirs(path, mode=0o755, uid=os.geteuid(), gid=os.getegid()))
     lines = [f"{item}: {state}" for item, state in sorted(states.items())]
     diff = {
         "before": "\n".join([*lines, ""]),
@@ -326,12 +329,11 @@ def left(member: Member, check: bool) -> Done:
 
 def absent(member: Member, check: bool) -> Done:
     """Stop and disable the node, and remove what the collection has installed."""
-    import shutil
 
     from . import watch_service
     from .store_link import unlink_store
 
-    changes, folder = [*left(member, check).changes], os.path.join(member.config_dir, member.unit)
+    changes, folder = [*left(member, check).changes], join(member.config_dir, member.unit)
     if systemd.active_state(member.service) not in ("inactive", "failed"):
         changes.append(f"stop {member.service}")
         if not check:
@@ -342,7 +344,7 @@ def absent(member: Member, check: bool) -> Done:
     if os.path.isdir(folder):
         changes.append(f"remove {folder}")
         if not check:
-            shutil.rmtree(folder)
+            remove_tree(folder)
     return removed._replace(changes=[*changes, *removed.changes])
 
 
@@ -422,10 +424,10 @@ def _label_binary(member: Member, check: bool) -> list[str]:
 
 def _checksum(program: str, account: Account) -> str | None:
     """Return the SHA-256 of a program, None if the file is missing."""
-    from .._system.as_account import as_account, rights_for
+    from .._system.as_account import with_rights_for
     from .._system.files import sha256_file
 
-    return as_account(rights_for(program, account), lambda: sha256_file(program) if os.path.isfile(program) else None)
+    return with_rights_for(program, account, lambda path: sha256_file(path) if os.path.isfile(path) else None)
 
 
 def create_account(user: str, group: str, home: str, *, check: bool) -> dict[str, str]:

@@ -426,3 +426,16 @@ def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
     unit = {"ExecMainStartTimestampMonotonic": int(started * 1e6)}
     member_unit.put(plan, run=lambda argv, **_more: systemd_tells(argv, unit))
     assert (generated.stat().st_mtime > 0) == started_with_it
+
+
+def test_the_saved_configuration_is_the_one_that_was_checked(sequencer: Tree, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The account changes its file right after the comparison. A run that restores lost modes trusts the copy."""
+    compare = member_unit._require_same_meaning
+
+    def compare_then_change(plan: Member, *, check: bool) -> None:
+        compare(plan, check=check)
+        sequencer.yaml.write_text("db_path: /srv/chosen\n")
+
+    monkeypatch.setattr(member_unit, "_require_same_meaning", compare_then_change)
+    member_unit.put(sequencer.plan("sequencer"))
+    assert (sequencer.root / "state/chain/original/evnode.yaml").read_bytes() == LIVE

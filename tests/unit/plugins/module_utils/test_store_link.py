@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.store_link import uses
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.store_link import link_store, uses
+from tests.unit.plugins.conftest import GROUP, USER, systemd_tells
 
 STORE = "/srv/node/data"
 
@@ -34,3 +36,12 @@ def test_so_does_a_script_that_names_it(tmp_path, line: str, needs_it: bool) -> 
     script.write_text(f"#!/bin/sh\n{line}\n")
     assert uses([str(script)], STORE) is needs_it
     assert not uses([str(tmp_path)], STORE)
+
+
+def test_the_warning_shows_no_argument_of_a_command(tmp_path) -> None:
+    profile = {"unit": "", "user": USER, "group": GROUP, "db_path": STORE, "home": str(tmp_path)}
+    member = Member(profile, {"members": []}, "node-1", config_dir=str(tmp_path))
+    argv = ["/usr/bin/restore", "--token=s3cr3t", "https://user:s3cr3t@backup.example/", STORE]
+    unit = {"ExecStartPre": [[argv[0], argv, False]]}
+    (warning,) = link_store(member, check=True, run=lambda command, **_options: systemd_tells(command, unit)).warnings
+    assert "/usr/bin/restore" in warning and "s3cr3t" not in warning
