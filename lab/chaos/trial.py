@@ -69,7 +69,7 @@ PRODUCE_LIMIT_S = 90.0
 # A run that fails has to say how it left the chain, or that it could not even begin.
 _SAYS = re.compile(
     r"(The|and the) single sequencer (produces|is producing)| (leads|is the leader)\.|as before|not touched"
-    r"|[Nn]othing was changed"
+    r"|[Nn]othing was changed|Health: (healthy|degraded|down)\."
     r"|[Rr]un ([a-z -]+ )?again"
 )
 _UNFENCED = re.compile(r"([\w-]+(?:, [\w-]+)*) (?:was|were) removed from the cluster")
