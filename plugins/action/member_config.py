@@ -11,6 +11,7 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import yaml_copy_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
     APPLIED_CONFIG,
@@ -115,6 +116,8 @@ class ActionModule(ActionBase):
             if on_disk and not changed_keys and (earlier := Applied.of(on_disk)):
                 applied = applied._replace(process=earlier.process, pending=earlier.pending)
             files_to_write.append(_record(profile, APPLIED_CONFIG, applied.to_json()))
+        if "raft" in texts:
+            files_to_write.append(_yaml_copy(profile, texts["raft"]["yaml"]))
         before = self._before([file["path"] for file in mode_files], variables) if self._task.diff else {}
         # The store's path in these files has to exist before a node starts with them.
         store = {"store": profile["db_path"], **{key: profile[key] for key in ("user", "group", "unit")}}
@@ -250,6 +253,12 @@ def _record(profile: Profile, name: str, text: str) -> dict[str, t.Any]:
 
 def _encoded(text: str) -> str:
     return base64.b64encode(text.encode("utf-8", "surrogateescape")).decode()
+
+
+def _yaml_copy(profile: Profile, content: str) -> dict[str, str]:
+    """Return a copy of the member's evnode.yaml in the node's home, so that an archive of that home contains it."""
+    owner = {"owner": str(profile["user"]), "group": str(profile["group"]), "mode": "0600", "parents_mode": "0750"}
+    return {"path": yaml_copy_path(profile["home"]), "content": content, **owner}
 
 
 def _diff(file: dict[str, str], before: str, hide: Hider) -> dict[str, str]:

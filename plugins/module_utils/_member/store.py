@@ -71,6 +71,11 @@ def operators_path(path: str) -> str:
     return path[: -len(_SUFFIX)] if path.endswith(_SUFFIX) else path
 
 
+def yaml_copy_path(home: str) -> str:
+    """Return where a member keeps a copy of its evnode.yaml, which is a link, for backups of the node's home."""
+    return f"{home}/config/evnode.yaml.backup"
+
+
 def location(db_path: str) -> str:
     """Return the path of the store's directory on this host."""
     own = member_path(db_path)

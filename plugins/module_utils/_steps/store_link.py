@@ -14,7 +14,7 @@ import typing as t
 from .._facts.protections import RERUN, Problem, store_link_problem_path
 from .._member import mode as _mode
 from .._member.apart import data_in_home
-from .._member.store import Store, StoreError, member_path, provide
+from .._member.store import Store, StoreError, member_path, provide, yaml_copy_path
 from .._system import systemd
 from .._system.as_account import NOBODY, Account, with_rights_for
 from .._system.files import FileError, make_dirs, open_plain, read_bytes, remove_files, write_atomic
@@ -136,6 +136,8 @@ def unlink_store(member: Member, *, check: bool = False) -> list[str]:
     store = _store(member)
     if not check:
         _record(member, None)
+        copy = yaml_copy_path(str(member.profile["home"]))
+        with_rights_for(copy, store.owner, lambda path: remove_files([path]))
     if not (os.path.islink(store.own) or store.is_linked()):
         return []
     if not check:

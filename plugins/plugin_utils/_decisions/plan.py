@@ -356,6 +356,10 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
         rows["Directories"] = f"{CONFIG_DIR}/{profile.get('unit')}/raft, {options.get('raft_dir')}"
         intake_ports = (options.get("choices") or {}).get("intake_ports") or []
         rows["Clients"] = accepted_transactions(profile, source, intake_ports)
+        rows["Backups"] = (
+            f"on a member, {profile.get('db_path')} is a symlink, so a backup of it contains no blocks. Add "
+            f"{profile.get('db_path')}.store to your backup jobs; see docs/operate/backup.md"
+        )
         rows["DA layer"] = (
             "a cutover or a failover can freeze a member's DA-included height. Blocks are still published, but that "
             "member stops pruning and finalizing them. status reports it; see docs/operate/data-availability.md"

@@ -394,3 +394,11 @@ def test_the_settings_depend_only_on_the_original_and_the_final_inventory(seed: 
             ]
             assert values["p2p.peers"].split(",") == [*others, "/ip4/10.0.0.9/tcp/7676/p2p/FULL"], steps
     assert cluster.plan() == "The configuration of m1, m2, m3 matches the inventory."
+
+
+def test_the_home_has_a_current_copy_of_the_configuration_for_backups(cluster: Cluster) -> None:
+    cluster.set(evnode_config_overrides=TOKEN)
+    cluster.apply()
+    for host in cluster.hosts.values():
+        (copy,) = (content for path, content in host.files.items() if path.endswith("/config/evnode.yaml.backup"))
+        assert b"token-new" in copy and copy == host.files[f"{CONFIG}/raft/evnode.yaml"]
