@@ -1,5 +1,5 @@
 ---
-# Five members, one of them down: configuration change, leadership transfer, and its return.
+# Five members, one of them down: configuration change, leadership transfer and its return. Then a rebuild.
 verifier:
   name: testinfra
   directory: .

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Five members, one of them down: configuration change, leadership transfer, and its return."""
+"""Five members, one of them down: configuration change, leadership transfer and its return. Then a rebuild."""
 
 from __future__ import annotations
 
@@ -51,6 +51,21 @@ def test_a_change_reaches_the_running_members(
     note(f"restart: longest gap {history.longest_pause_s(lab, first, begin):.1f} s, {outcome.seconds:.0f} s")
 
 
+def test_a_member_is_restarted_only_on_request(lab: Settings, controller: Controller, start: tuple[int, str]) -> None:
+    running = [lab.hosts[0], *lab.hosts[2:]]
+
+    def processes() -> dict[str, set[int]]:
+        return {host.name: machine.pids(host, f"{lab.layout.unit}.service") for host in running}
+
+    before, follower = processes(), next(host.name for host in running if host.name not in history.leaders(lab))
+    outcome = controller.run("unchanged", "--tags", "restart", *CHANGE)
+    assert (outcome.code, outcome.count("changed")) == (0, 0), outcome.tail()
+    assert "Nothing to apply" in outcome.text and "Health: degraded" in outcome.text
+    outcome = controller.run("requested", "--tags", "restart", "-e", f"evnode_restart={follower}", *CHANGE)
+    assert outcome.code == 0, outcome.errors()
+    assert [name for name, pids in processes().items() if pids != before[name]] == [follower]
+
+
 def test_leadership_is_transferred(lab: Settings, controller: Controller, start: tuple[int, str]) -> None:
     successor = next(host.name for host in lab.hosts[2:] if host.name not in history.leaders(lab))
     outcome = controller.run("lead", "--tags", "lead", "-e", f"evnode_leader={successor}", *CHANGE)
@@ -68,3 +83,20 @@ def test_the_member_catches_up_at_a_later_run(lab: Settings, controller: Control
     rafts = [config(lab, host)["raft"] for host in lab.hosts]
     assert {(raft["trailing_logs"], raft["heartbeat_timeout"]) for raft in rafts} == {(17000, "700ms")}
     assert history.cluster_problems(lab, *start) == []
+
+
+def test_the_sequencer_host_is_rebuilt(
+    lab: Settings, controller: Controller, start: tuple[int, str], note: Callable[[str], None]
+) -> None:
+    first, other = lab.hosts[0], lab.hosts[2]
+    if history.leaders(lab) == [first.name]:
+        outcome = controller.run("relieve", "--tags", "lead", "-e", f"evnode_leader={other.name}", *CHANGE)
+        assert outcome.code == 0, outcome.errors()
+    begin = history.height(lab, other) or 0
+    outcome = controller.run("rebuild", "--tags", "rebuild", "-e", f"evnode_rebuild={first.name}", *CHANGE)
+    assert outcome.code == 0, outcome.errors()
+    assert "new peer ID" not in outcome.text
+    home = machine.root(first) / lab.layout.home.lstrip("/")
+    assert len([path for path in home.glob("*.before-rebuild-*") if any(path.iterdir())]) == 2
+    assert history.cluster_problems(lab, *start) == []
+    note(f"rebuild: longest gap {history.longest_pause_s(lab, other, begin):.1f} s, {outcome.seconds:.0f} s")

@@ -47,7 +47,10 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.m
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import Original, has_own_unit
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import Snapshot, differing_keys
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.timings import (
+    ELECTION,
     FIRST_LEASE_MS,
+    KeptTimings,
+    duration_ms,
     lasting_trip_ms,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
@@ -153,6 +156,7 @@ class ActionModule(ActionBase):
             round_trip_ms=round_trip_ms,
             stage=options["stage"],
             leases_ms={} if options["after_restart"] else _leases_ms(inventory),
+            kept_timings=_kept_timings(inventory, name),
             extra_peers=inputs.extra_peers,
             overrides=inputs.overrides,
             application_flags=inputs.application_flags or None,
@@ -178,7 +182,20 @@ def _leases_ms(inventory: Inventory) -> dict[str, float]:
     """
     if inventory.chain["state"] in ("single", "regroup"):
         return {inventory.sequencer: FIRST_LEASE_MS}
-    return {name: float(profile.get("lease_ms") or 0) for name, profile in inventory.profiles.items()}
+    profiles = inventory.profiles
+    leases = {name: float(profile.get("lease_ms") or 0) for name, profile in profiles.items()}
+    for name in inventory.chain.get("down") or []:
+        # No member was given an election timeout that is shorter than the lease of a running node.
+        leases[name] = max(duration_ms(profile["raft_timings"][ELECTION]) for profile in profiles.values() if profile)
+    return leases
+
+
+def _kept_timings(inventory: Inventory, name: str) -> KeptTimings | None:
+    """Return the current timings of a member if they must not change, because another member is unreadable."""
+    if not inventory.chain.get("down"):
+        return None
+    profile = inventory.profiles[name]
+    return KeptTimings(profile["raft_timings"], profile["has_restart_delay"])
 
 
 def _modes(requested: list[str], on_disk: OnDisk | None) -> list[str]:

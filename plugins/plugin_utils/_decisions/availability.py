@@ -13,6 +13,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
+from .._checks.verify import MEMBER_SILENT
 from .._model.members import quorum
 
 if t.TYPE_CHECKING:
@@ -21,12 +22,13 @@ if t.TYPE_CHECKING:
 
     from .._model.hosts import Host
     from .._model.profile import Profile
+    from .._model.verdicts import Verdict
     from .._settings.inventory import Inventory
 
 REPLACE_HINT = "If a host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 
 _CLUSTER_ACTIONS = frozenset({"drill", "lead", "rebuild", "restart"})
-_WORK_WITH_MEMBERS_DOWN = frozenset({"lead"})
+_WORK_WITH_MEMBERS_DOWN = frozenset({"lead", "restart"})
 
 
 class AvailabilityError(HaError):
@@ -81,6 +83,12 @@ def require_membership(
     )
 
 
+def without_members_down(inventory: Inventory, verdicts: Sequence[Verdict]) -> list[Verdict]:
+    """Leave out that members do not respond if a rolling restart has worked without them, and has reported that."""
+    down = (inventory.registered("restart_scope", inventory.sequencer) or {}).get("down") or []
+    return [verdict for verdict in verdicts if verdict.id != MEMBER_SILENT.id or verdict.member not in down]
+
+
 def describe_quorum(size: int, available: int) -> str:
     """Return why a cluster of ``size`` members, of which ``available`` are up, cannot spare one of them."""
     return (
@@ -98,6 +106,25 @@ def recorded_peer_id(address: str, profiles: Mapping[str, Profile]) -> str:
             if parts[2:3] == [address] and parts[-2] == "p2p":
                 return parts[-1]
     return ""
+
+
+def require_recorded_settings(profiles: Mapping[str, Profile], peer_ids: Mapping[str, str]) -> None:
+    """Refuse to write a configuration without the values that it takes from the current files of the members.
+
+    ``peer_ids``: the recorded peer ID of each unreadable member.
+    """
+    missing = [f"the peer ID of {name}" for name, peer_id in peer_ids.items() if not peer_id]
+    missing += [
+        f"the Raft timeouts of {name}"
+        for name, profile in profiles.items()
+        if profile and not all(profile["raft_timings"].values())
+    ]
+    if missing:
+        raise AvailabilityError(
+            f"Cannot write the configuration while {', '.join(peer_ids)} is unreachable, because the members' "
+            f"evnode.yaml files lack {' and '.join(missing)}. Nothing was changed. Bring the host back and run the "
+            f"same command again. {REPLACE_HINT}"
+        )
 
 
 def _cluster_size(hosts: Mapping[str, Host]) -> int:

@@ -142,6 +142,8 @@ def describe(inventory: Inventory) -> ChainFacts:
     chain["starting"] = _starting(chain["state"], {name: profiles[name] for name in profiles if name not in down})
     recorded = {name: _availability.recorded_peer_id(inventory.addresses[name], profiles) for name in down}
     chain["peer_ids"] = {**chain["peer_ids"], **recorded}
+    if down and "restart" in stages and chain["state"] == "cluster":
+        _availability.require_recorded_settings(profiles, recorded)
     if chain["state"] in ("single", "regroup"):
         chain["joining"] = [name for name in inventory.joiners if name not in chain["acting"]]
     return chain

@@ -123,6 +123,8 @@ def _handover_note(inventory: Inventory) -> str:
 def _new_peers_note(inventory: Inventory, peers: str) -> list[str]:
     if inventory.chain.get("state") not in ("replace", "regroup") or not peers or _is_read_only(inventory):
         return []
+    if "rebuild" in inventory.run_tags:  # the member keeps its node key
+        return []
     return ["NOTE: A new host has a new peer ID. Update p2p.peers on your other full nodes:", f"  {peers}"]
 
 

@@ -35,6 +35,7 @@ from . import raft_ports as _raft_ports
 from . import rolling_restart as _rolling_restart
 from . import running as _running
 from . import status_table as _status_table
+from .availability import without_members_down
 from .closing import closing
 from .rebuild import rebuild
 from .rehearsal import rollback_steps
@@ -355,7 +356,7 @@ def verified(inventory: Inventory) -> Verified:
     )
     verdicts = worst_first([*verify(chain), *standstill(chain, earlier, _longest_interval_s(inventory))])
     da_settings = _da.node_settings(inventory, inventory.chain.get("sequencer") or {})
-    verdicts = worst_first([*verdicts, *check_da_health(statuses, da_settings)])
+    verdicts = worst_first([*without_members_down(inventory, verdicts), *check_da_health(statuses, da_settings)])
     members = _status_table.members(statuses)
     producer_sentence = producing(chain, earlier)
     return {

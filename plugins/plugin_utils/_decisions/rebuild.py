@@ -48,14 +48,18 @@ def rebuild(inventory: Inventory) -> RebuildPlan:
 
 
 def _refuse_during_fork(inventory: Inventory, member: str) -> None:
-    # An interrupted rebuild has left the member running as a full node.
-    is_resumed = inventory.profiles[member].get("mode") == "follower"
+    # The continuity check also fails for a pruned or damaged block. Readable ones are still compared by hash-differs.
+    expected = [
+        ("seam", name)
+        for name, status in inventory.statuses("blocks").items()
+        if any(part.startswith("headers.") for part in status.get("reasons") or {})
+    ]
+    if inventory.profiles[member].get("mode") == "follower":
+        expected.append(("raft-off", member))  # an interrupted rebuild has left it running as a full node
     errors = [
         f"{check['member']} [{check['id']}] {check['message']}"
         for check in inventory.variable("rebuild_verified")["verdicts"]
-        if check["severity"] == BLOCK
-        and check["id"] in _FORK_CHECKS
-        and not (is_resumed and (check["id"], check["member"]) == ("raft-off", member))
+        if check["severity"] == BLOCK and check["id"] in _FORK_CHECKS and (check["id"], check["member"]) not in expected
     ]
     if errors:
         raise RunningError(

@@ -100,6 +100,9 @@ class Profile(t.TypedDict, total=False):
     final: bool
     lease_ms: float
     heartbeat_ms: float
+    raft_timings: t.Mapping[str, str]
+    has_restart_delay: bool
+    p2p_peers: t.Sequence[str]
     round_trip_ms: float
     cluster: int
     handed_over: bool

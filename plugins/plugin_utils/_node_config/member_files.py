@@ -105,6 +105,7 @@ class Request:
     stage: str = "first"
     leases_ms: Mapping[str, float] = dataclasses.field(default_factory=dict)
     """The longest leader lease with which the node of each member may run: it was started with an earlier file."""
+    kept_timings: _timings.KeptTimings | None = None
     extra_peers: Sequence[str] = ()
     overrides: Mapping[str, object] = dataclasses.field(default_factory=dict)
     application_flags: Sequence[str] | None = None
@@ -122,6 +123,8 @@ class ModeFiles(t.NamedTuple):
 
 def has_long_timeouts(request: Request) -> bool:
     """Tell whether the lease of a running node, and not the round trip, sets how long followers wait for a leader."""
+    if request.kept_timings:
+        return request.kept_timings.has_restart_delay
     heartbeat = _timings.timings(request.round_trip_ms, request.overrides)[_timings.HEARTBEAT]
     return request.stage == "final" and max(request.leases_ms.values(), default=0) > _timings.duration_ms(heartbeat)
 
@@ -386,6 +389,8 @@ class _Builder:
             timings = _timings.at_least(timings, _timings.FIRST_LEASE_MS, _timings.OF_LEADER)
         elif first:
             timings.update(heartbeat_timeout=PATIENT, election_timeout=PATIENT)
+        elif request.kept_timings:
+            timings = dict(request.kept_timings.durations)
         else:
             timings = _timings.beside_lease(timings, max(request.leases_ms.values(), default=0))
         other_members = [member for member in self.members if member is not self.me]

@@ -16,13 +16,17 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operators_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, FIRST_START
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
+    CONFIG_DIR,
+    FIRST_START,
+    RETURNS_LATE,
+)
 
 from . import effective as _effective
 from . import node_yaml as _node_yaml
 from .member_files import FOR_TRIPS
 from .problems import BAD_FLAG, YAML_BROKEN, judge
-from .timings import HEARTBEAT, LEASE, duration_ms, longest_lease_ms
+from .timings import HEARTBEAT, LEASE, NAMES, duration_ms, longest_lease_ms
 from .unfit import BAD_SETTING
 
 if t.TYPE_CHECKING:
@@ -228,6 +232,9 @@ class Reading:
             "final": bool(self._as_member) and FIRST_START not in self._as_member and raw["can_follow"],
             "lease_ms": self._lease_ms(),
             "heartbeat_ms": self._member_ms(HEARTBEAT),
+            "raft_timings": {name: self._member_settings.get(f"raft.{name}", "") for name in NAMES},
+            "has_restart_delay": RETURNS_LATE in self._as_member,
+            "p2p_peers": list(filter(None, self._member_settings.get("p2p.peers", "").split(","))),
             "round_trip_ms": float((_FOR_TRIPS.search(self._as_member) or [0, 0])[1]),
             "cluster": raw["cluster"],
             "handed_over": raw["handed_over"],

@@ -60,6 +60,17 @@ class TimingError(HaError):
     """Timings cannot be computed, or are ones that a Raft member would refuse."""
 
 
+class KeptTimings(t.NamedTuple):
+    """The timings that a member keeps while another member is unreadable, and whether it keeps its restart delay.
+
+    The unreadable member may still run. A shorter heartbeat here could expire before its lease, and a longer lease here
+    could outlast its heartbeat. Either would allow two leaders.
+    """
+
+    durations: Mapping[str, str]
+    has_restart_delay: bool
+
+
 def timings(rtt_max_ms: float, overrides: Mapping[str, object] | None = None) -> dict[str, str]:
     """Return the four timings as Go durations.
 

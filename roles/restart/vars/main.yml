@@ -12,9 +12,8 @@ restart_first_height: >-
 # Why this member is restarted even if its files are unchanged. Another role can pass its own restart_reason.
 restart_forced: >-
   {{ restart_reason | default('') or ('requested with evnode_restart' if inventory_hostname in restart_scope.requested else '') }}
-# Check mode has not written the files, so the member cannot see that they change.
-restart_predicted: >-
-  {{ 'its configuration would change' if ansible_check_mode and (node_config_written | default({})).changed | default(false) else '' }}
+# This names the changed settings, and is also right in check mode, in which the member's files have not changed.
+restart_predicted: "{{ (node_config_written | default({})).restart_reason | default('') }}"
 
 restart_from_url: "{{ '://' in evnode_program }}"
 restart_sha256: "{{ evnode_program_sha256 | lower if restart_from_url else restart_file.stat.checksum }}"

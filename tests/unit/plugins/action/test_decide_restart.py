@@ -23,6 +23,7 @@ def cluster(size: int, *unreachable: str, **settings: t.Any) -> Hosts:
     profile = {
         **RAFT,
         "active_state": "active",
+        "raft_timings": {"heartbeat_timeout": "2s"},
         "membership": {name: f"{address}:5001" for name, address in addresses.items()},
         "p2p_peers": [f"/ip4/{address}/tcp/7676/p2p/id-of-{name}" for name, address in addresses.items()],
     }
@@ -43,19 +44,33 @@ def chain(hosts: Hosts, tag: str) -> dict[str, t.Any]:
     return decide("chain", hosts, ansible_run_tags=[tag])
 
 
-@pytest.mark.parametrize("tag", ["lead"])
+@pytest.mark.parametrize("tag", ["lead", "restart"])
 def test_five_members_can_do_without_one(tag: str) -> None:
     result = chain(cluster(5, "node-4"), tag)
     assert (result["state"], result["down"], result["cluster"]["quorum"]) == ("cluster", ["node-4"], 3)
     assert result["peer_ids"]["node-4"] == "id-of-node-4"
 
 
-@pytest.mark.parametrize("tag", ["lead"])
+@pytest.mark.parametrize("tag", ["lead", "restart"])
 @pytest.mark.parametrize(("size", "down"), [(3, ["node-3"]), (3, ["node-1"]), (5, ["node-2", "node-5"])])
 def test_no_restart_without_a_spare_member(tag: str, size: int, down: list[str]) -> None:
     message = chain(cluster(size, *down), tag)["msg"]
     assert f"has {size} members and needs {size // 2 + 1} for a quorum. With {size - len(down)} available" in message
     assert f"{down[0]}: was unreachable: no route" in message and REPLACE in message
+
+
+def test_timeouts_that_cannot_be_kept_are_not_guessed() -> None:
+    hosts = with_profile(cluster(5, "node-4"), "node-2", raft_timings={"heartbeat_timeout": ""})
+    assert "lack the Raft timeouts of node-2" in chain(hosts, "restart")["msg"]
+
+
+@pytest.mark.parametrize(("down", "silent"), [([], ["node-4", "node-5"]), (["node-4"], ["node-5"])])
+def test_verify_excuses_only_members_that_the_restart_worked_without(down: list[str], silent: list[str]) -> None:
+    hosts = cluster(5, restart_scope={"down": down})
+    for name in ("node-1", "node-2", "node-3"):
+        hosts[name]["verification_status"] = {"status": {"height": 9, "raft": True, "read_at": 9}}
+    verdicts = decide("verify", hosts)["verdicts"]
+    assert [check["member"] for check in verdicts if check["id"] == "member-silent"] == silent
 
 
 def test_an_unreachable_sequencer_host_has_to_be_swapped_in_the_inventory() -> None:
@@ -241,6 +256,11 @@ def rebuild(
 def test_a_member_that_does_not_respond_can_be_rebuilt() -> None:
     result = rebuild({}, failed=("member-silent", "node-3"))
     assert (result["height"], result["hash"]) == (400, "ab")
+
+
+def test_an_unreadable_block_is_no_fork() -> None:
+    pruned = {"rebuild_blocks": {"status": {"reasons": {"headers.8": "not found"}}}}
+    assert rebuild(pruned, failed=("seam", "node-2"))["height"] == 400
 
 
 @pytest.mark.parametrize(
