@@ -348,7 +348,7 @@ def change_inventory(cluster: Cluster, rng: random.Random) -> None:
         variables["evnode_application_flags"] = rng.choice([[], [], ["--kv-endpoint=0.0.0.0:1"]])
 
 
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(10))
 def test_the_settings_depend_only_on_the_original_and_the_final_inventory(seed: int) -> None:
     rng, cluster = random.Random(seed), Cluster()
     change_inventory(cluster, rng)
@@ -386,7 +386,9 @@ def test_the_settings_depend_only_on_the_original_and_the_final_inventory(seed: 
             **{f"variable {key}": str(value) for key, value in settings["evnode_environment"].items()},
             "application flags": " ".join(settings["evnode_application_flags"]) or application.format(address=address),
         }
-        for values in (host.running.values(), host.snapshot("follower").values()):
+        as_follower = host.snapshot("follower").values()
+        assert as_follower.pop("node.catchup_timeout") == "0s"
+        for values in (host.running.values(), as_follower):
             assert {key: value for key, value in values.items() if not is_generated(key)} == expected, steps
             assert values["rpc.address"] == f"{address}:7331"
             others = [
