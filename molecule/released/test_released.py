@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import re
 import subprocess
@@ -97,7 +98,9 @@ def test_status_shows_every_member(lab: Settings, cluster: Cluster) -> None:
 
 def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
     """Give the plain command."""
-    return cluster.today.run("plain")
+    outcome = cluster.today.run("plain")
+    assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
+    return outcome
 
 
 def restart(lab: Settings, cluster: Cluster, folder: Path) -> Outcome:
@@ -128,6 +131,14 @@ def test_commands_of_today_run_the_cluster(
         assert problems(lab) == []
         pause = history.longest_pause_s(lab, lab.hosts[0], before)
         note(f"{cluster.release}, {command.__name__}: {pause:.2f} s between two blocks at most")
+
+
+def test_every_member_has_the_original_configuration(lab: Settings, cluster: Cluster) -> None:
+    state = [machine.root(host) / "var/lib/evnode-ha" / lab.layout.unit for host in lab.hosts]
+    (text,) = {(directory / "original-config.json").read_text(encoding="utf-8") for directory in state}
+    record = json.loads(text)
+    assert (record["host"], record["derived"]) == (lab.hosts[0].name, False)
+    assert base64.b64decode(record["yaml"]) == (state[0] / "original" / "evnode.yaml").read_bytes()
 
 
 def test_the_way_back_keeps_every_block_and_leaves_nothing(lab: Settings, cluster: Cluster) -> None:

@@ -1,5 +1,6 @@
 ---
-- name: Roll back to the single sequencer
+# A play of its own, so that its warnings are printed before anything stops.
+- name: Check the rollback
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -10,6 +11,14 @@
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
         tasks_from: check.yml
+
+- name: Roll back to the single sequencer
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  ignore_unreachable: true # a member that is lost is counted, not dropped
+  tasks:
     - name: Roll back under the run lock
       block:
         - name: Acquire the run lock
