@@ -30,6 +30,7 @@ from typing import Any, TypeVar
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.peer_id import peer_id_in
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -175,7 +176,7 @@ class Node:
 
     @property
     def peer_id(self) -> str:
-        return peer_id_in(str(self.config_dir / "node_key.json")) or ""
+        return peer_id_in(TrustedPath(str(self.config_dir / "node_key.json"))) or ""
 
     @property
     def multiaddr(self) -> str:
