@@ -29,7 +29,7 @@ class ActionModule(ActionBase):
         # The module's result is censored below, and so would be the reason for a failed connection.
         self._low_level_execute_command("true", sudoable=False)
         first = self._read_health({**arguments, "grow_by": 0}, task_vars, alone=alone)
-        status = first.get("status") or {}
+        status: t.Any = first.get("status") or {}
         interval_s = (status.get("profile") or {}).get("longest_interval_s") or 1.0
         may_produce = status.get("mode") != "follower" and (status.get("unit_active") or status.get("height"))
         if not may_produce or has_recent_block(status, interval_s):
