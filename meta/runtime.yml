@@ -23,6 +23,7 @@ action_groups:
     - rtt_info
     - run_lock
     - secret_files
+    - secret_rotation
     - sequencer_info
     - store_copy
 # Parts of the playbooks that have been replaced.

@@ -13,6 +13,12 @@
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
+    - name: Compare the members' secrets
+      ansible.builtin.import_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: secrets
+        stage_tasks: compare
     - name: Restart the members that need a restart
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml

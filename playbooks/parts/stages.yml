@@ -95,6 +95,23 @@
       vars:
         stage_role: secrets
 
+- name: Compare the members' secrets
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  tags: [secrets, prepare]
+  tasks:
+    - name: "Skip: there is no complete cluster yet"
+      ansible.builtin.meta: end_play
+      when: discovery_chain.state != 'cluster'
+    - name: Compare the passphrases and the JWT secrets
+      ansible.builtin.import_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: secrets
+        stage_tasks: compare
+
 - name: Check that peer IDs are unique
   hosts: evnode_members
   strategy: ansible.builtin.linear

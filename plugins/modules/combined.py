@@ -41,6 +41,7 @@ options:
       - rtt_info
       - run_lock
       - secret_files
+      - secret_rotation
       - sequencer_info
       - store_copy
 """
@@ -76,6 +77,7 @@ if t.TYPE_CHECKING:
         rtt_info,
         run_lock,
         secret_files,
+        secret_rotation,
         sequencer_info,
         store_copy,
     )
@@ -93,6 +95,7 @@ MODULES = (
     "rtt_info",
     "run_lock",
     "secret_files",
+    "secret_rotation",
     "sequencer_info",
     "store_copy",
 )

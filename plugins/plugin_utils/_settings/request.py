@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import difflib
+import os
 import re
 import typing as t
 from pathlib import Path
@@ -34,7 +35,7 @@ if t.TYPE_CHECKING:
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
 STAGES = PREPARE | {"config", "cutover", "verify", "finalize"}
-VERBS = frozenset({"adopt", "status", "lead", "restart", "rebuild", "drill", "rollback", "remove"})
+VERBS = frozenset({"adopt", "status", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove"})
 """Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | VERBS | {"prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
@@ -75,6 +76,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     if verbs == ["lead"]:
         _refuse_successor(inventory)
     _refuse_wrong_members(inventory, verbs, given)
+    _refuse_incomplete_rotation(inventory, verbs, given)
     if not verbs:
         _refuse_an_old_ansible()
         _refuse_strangers(inventory)
@@ -132,6 +134,32 @@ def _refuse_wrong_members(inventory: Inventory, verbs: list[str], given: Mapping
             f"evnode_rebuild must name the member to rebuild, one of {members}, but it is {member!r}. Set it with "
             "-e evnode_rebuild=<member>. Nothing was changed."
         )
+
+
+def _refuse_incomplete_rotation(inventory: Inventory, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise RequestError for a rotation without a new secret or the client's unit, or a new secret without the tag."""
+    passphrase, jwt = "evnode_new_passphrase_file", "evnode_new_jwt_secret_file"
+    settings = [setting for setting in (passphrase, jwt) if inventory.setting(setting)]
+    if verbs != ["rotate"]:
+        if unused := [setting for setting in settings if setting in given]:
+            raise RequestError(f"{unused[0]} has no effect in this run. Use --tags rotate. Nothing was changed.")
+    elif not settings:
+        raise RequestError(
+            f"--tags rotate needs a file with the new secret. Set -e {passphrase}=FILE, -e {jwt}=FILE or both. For the "
+            "DA token, see docs/operate/rotation.md#da-token. Nothing was changed."
+        )
+    elif jwt in settings and not inventory.setting("evnode_execution_service"):
+        raise RequestError(
+            "Rotating the JWT secret restarts the execution client, whose systemd unit is unknown. Set "
+            "evnode_execution_service to that unit. Nothing was changed."
+        )
+    for setting in settings if verbs == ["rotate"] else ():
+        # The message omits the value: an operator may have passed the secret itself by mistake.
+        if not os.path.isfile(os.path.expanduser(inventory.setting(setting))):
+            raise RequestError(
+                f"{setting} must be the path of a regular file on the controller that contains the new secret. "
+                "Correct the path. Nothing was changed."
+            )
 
 
 def _refuse_unit_names(inventory: Inventory) -> None:

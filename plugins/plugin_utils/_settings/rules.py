@@ -45,6 +45,8 @@ RULES = {
     "evnode_health_timeout": Rules(limits=(1, math.inf)),
     "evnode_intake_ports": Rules(planned="intake_ports"),
     "evnode_leader": Rules(),
+    "evnode_new_jwt_secret_file": Rules(alike=True, once=True, listed=False),
+    "evnode_new_passphrase_file": Rules(alike=True, once=True, listed=False),
     "evnode_node_id": Rules(listed=False),
     "evnode_overrides": Rules(planned="overrides"),
     "evnode_program": Rules(),

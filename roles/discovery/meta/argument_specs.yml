@@ -169,6 +169,14 @@ argument_specs:
         description: With C(rebuild), the inventory name of the member whose data is moved aside and synced again.
         type: str
         default: ""
+      evnode_new_passphrase_file:
+        description: With C(rotate), a file on the controller with the signer's new passphrase. It may be encrypted with Ansible Vault.
+        type: str
+        default: ""
+      evnode_new_jwt_secret_file:
+        description: With C(rotate), a file on the controller with the new JWT secret. It needs O(evnode_execution_service).
+        type: str
+        default: ""
       evnode_leader:
         description: With C(lead), the inventory name of the member that should become the leader.
         type: str

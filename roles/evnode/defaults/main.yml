@@ -48,5 +48,9 @@ evnode_rebuild: "" # with rebuild: the member whose data is moved aside and sync
 evnode_leader: "" # with lead: the new leader
 evnode_successor: "" # replaces evnode_leader in AWX workflows, in which earlier jobs set that variable
 
+# --- Rotating secrets -------------------------------------------------------------------------------------------------
+evnode_new_passphrase_file: "" # with rotate: a file on the controller with the signer's new passphrase
+evnode_new_jwt_secret_file: "" # with rotate: a file on the controller with the new JWT secret
+
 # --- Debugging --------------------------------------------------------------------------------------------------------
 evnode_secure_logging: true # false shows masked task results; use it only with test keys

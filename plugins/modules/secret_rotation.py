@@ -1,0 +1,101 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: secret_rotation
+short_description: Rotate or compare the signer's passphrase and the JWT secret of a member
+version_added: 1.1.0
+author: The evnode.sequencer_ha authors (@evnode)
+description:
+  - This module is internal to the collection. It needs the results of the roles C(discovery) and C(secrets).
+  - For a new passphrase, the controller re-encrypts the sequencer's signing key in memory. The member's own node binary
+    must decrypt the result. Key and passphrase are then replaced atomically, without a restart.
+  - For a new JWT secret, the module stops the node and its execution client, writes the secret, starts both, and waits
+    until the member is in sync. Run it on one member at a time.
+extends_documentation_fragment:
+  - evnode.sequencer_ha._attributes
+attributes:
+  diff_mode:
+    support: none
+options:
+  state:
+    description: V(present) installs the secret from O(src). V(read) returns keyed checksums of the current secrets.
+    type: str
+    choices: [read, present]
+    default: present
+  secret:
+    description: Which secret to rotate. Required if O(state=present).
+    type: str
+    choices: [passphrase, jwt]
+  src:
+    description: File on the controller that contains the new secret. It may be encrypted with Ansible Vault.
+    type: str
+  client:
+    description: The member's execution client. Required if O(secret=jwt).
+    type: dict
+    suboptions:
+      unit:
+        description: Name of its systemd unit, without the C(.service) suffix.
+        type: str
+        required: true
+      url:
+        description: URL of its JSON-RPC endpoint.
+        type: str
+        required: true
+  intake_ports:
+    description: Client ports to drain before a leader is restarted.
+    type: list
+    elements: int
+    default: []
+  timeout:
+    description: Seconds to wait for a restarted member to be in sync.
+    type: float
+    default: 60.0
+  run_key:
+    description: Key for RV(checksums). Required if O(state=read).
+    type: str
+  member:
+    description: Set by the action plugin. Do not set it yourself.
+    type: dict
+    default: {}
+  content:
+    description: Set by the action plugin. Do not set it yourself.
+    type: str
+  signing_key:
+    description: Set by the action plugin. Do not set it yourself.
+    type: str
+    default: ""
+"""
+
+EXAMPLES = r"""
+- name: Install the key with the new passphrase
+  evnode.sequencer_ha.secret_rotation:
+    secret: passphrase
+    src: new-passphrase.vault
+"""
+
+RETURN = r"""
+changes:
+  description: What was changed, or would be in check mode.
+  returned: if O(state=present)
+  type: list
+  elements: str
+checksums:
+  description: Keyed checksums of the secrets, under the keys C(passphrase) and C(jwt).
+  returned: if O(state=read)
+  type: dict
+interrupted:
+  description: Whether a rotation of the passphrase was interrupted on this member.
+  returned: if O(state=read)
+  type: bool
+"""
+
+from ..module_utils._modules.secret_rotation import main
+
+if __name__ == "__main__":
+    main()
