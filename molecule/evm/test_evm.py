@@ -9,6 +9,7 @@ Every client is moved, restarted and taken back as one with its node, and remove
 from __future__ import annotations
 
 import re
+import secrets
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -20,6 +21,7 @@ from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
 from lab.trial import alerts, balancer, history, pairs
 from lab.trial.checkpoint import Checkpoints
+from lab.trial.leaks import Needles
 from lab.trial.play import Controller
 
 HOSTS = 3
@@ -117,6 +119,7 @@ def moved(lab: Settings, controller: Controller, prepared: int) -> Moved:
 def test_clients_that_do_not_fit_are_refused(refused: str) -> None:
     for finding in ("node-2 [execution-silent]", "node-3 [execution-ahead]", "node-3 [jwt-differs]"):
         assert f"ERROR {finding}" in refused
+    assert "[file-refused]" not in refused
 
 
 def test_a_pause_ends_by_itself(lab: Settings, paused: int) -> None:
@@ -204,6 +207,23 @@ def test_a_new_client_is_started_on_one_member_after_the_other(
     pairs.all_mined(sender, lab.hosts[-1])
     pause = history.longest_pause_s(lab, lab.hosts[0], begin)
     note(f"clients restarted: {pause:.2f} s without a block; all {len(sender.sent)} transactions through HAProxy mined")
+
+
+def test_the_passphrase_and_the_jwt_secret_are_rotated(
+    lab: Settings, controller: Controller, moved: Moved, folder: Path
+) -> None:
+    """The rollback and the new members of the later tests depend on the rotated files."""
+    passphrase, jwt = secrets.token_hex(16), secrets.token_hex(32)
+    arguments = ["--tags", "rotate"]
+    for name, secret in (("passphrase", passphrase), ("jwt_secret", jwt)):
+        (folder / name).write_text(secret, encoding="ascii")
+        arguments += ["-e", f"evnode_new_{name}_file={folder / name}"]
+    outcome = controller.run("rotate", "-vvv", *arguments)
+    assert outcome.code == 0, outcome.errors()
+    assert Needles({"passphrase": passphrase.encode(), "jwt": jwt.encode()}).within(outcome.text.encode()) == set()
+    files = [lab.layout.passphrase_file, "/etc/ethereum/jwt.hex", f"{execution.HOME}/jwt.hex"]
+    assert {machine.execute(host, ["cat", *files]).stdout for host in lab.hosts} == {passphrase + jwt * 2}
+    assert history.cluster_problems(lab, moved.n, moved.hash) == []
 
 
 def test_a_client_that_hangs_is_reported(lab: Settings, moved: Moved, folder: Path) -> None:
