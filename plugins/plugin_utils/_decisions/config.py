@@ -134,7 +134,8 @@ def applied(inventory: Inventory) -> dict[str, list[str]]:
     before: Mapping[str, ConfigState] = inventory.variable("node_config_checked").get("states") or {}
     after = config_states(inventory)
     reasons = {
-        name: (result or {}).get("restart_reason") for name, result in inventory.results("node_config_written").items()
+        name: str((result or {}).get("restart_reason") or "")
+        for name, result in inventory.results("node_config_written").items()
     }
     restarted = {
         name: [reasons[name]]

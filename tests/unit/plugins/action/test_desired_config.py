@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.action import member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.config import config_states
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml, sources
@@ -116,6 +117,15 @@ def test_another_host_in_evnode_sequencer_changes_no_file(cluster: Cluster) -> N
     cluster.sequencer = "m3"
     cluster.apply()
     assert not any(variables["node_config_written"]["changed"] for variables in cluster.registered.values())
+
+
+def test_the_first_sequencer_keeps_its_own_unit_when_another_host_is_in_evnode_sequencer(cluster: Cluster) -> None:
+    cluster.sequencer = "m3"
+    cluster.read()
+    cluster.shared["discovery_chain"]["sequencer"]["environment"] = ["ONLY_ON_M3=<hidden>"]
+    options = {name: member._from_original(cluster.inventory(), name) for name in cluster.hosts}
+    assert [given.get("role") for given in options.values()] == ["sequencer", None, None]
+    assert options["m2"]["profile"]["environment"] == options["m2"]["environment"] == []
 
 
 @pytest.mark.parametrize(
