@@ -16,7 +16,7 @@ import os
 import re
 import typing as t
 
-from .files import read_bytes
+from .files import FileError, read_bytes
 from .procfs import PROC
 from .trusted_path import TrustedPath, join
 
@@ -119,10 +119,10 @@ class _Mounts:
             namespace = os.readlink(f"{base}/ns/mnt")
             if namespace in self._read:
                 return
-            self._read.add(namespace)
             table = read_bytes(join(base, "mountinfo")) or b""
-        except OSError:
-            return
+        except (OSError, FileError):
+            return  # it has exited
+        self._read.add(namespace)
         for line in filter(None, table.split(b"\n")):  # a mount point may contain a carriage return
             fields = line.split(b" ", 3)
             self._devices[fields[0]] = fields[2]

@@ -162,3 +162,13 @@ def _serve_one_directory(server: int) -> t.NoReturn:
         error = 0 if code in replies else -38
         os.write(server, struct.pack("<IiQ", 16 + len(body), error, unique) + body)
     os._exit(0)
+
+
+def test_a_process_that_exits_during_the_search_is_skipped(tmp_path: Path) -> None:
+    """Opening the mountinfo of such a process fails with EINVAL."""
+    process = tmp_path / "proc" / "7"
+    for name in ("fd/3", "fdinfo", "ns", "mountinfo"):
+        (process / name).mkdir(parents=True)
+    (process / "fdinfo/3").write_text("mnt_id:\t0\n")
+    (process / "ns/mnt").symlink_to("mnt:[1]")
+    assert open_files.holders([str(tmp_path)], proc=str(tmp_path / "proc")) == []
