@@ -46,6 +46,11 @@ controller_templates:
     job_tags: status
     description: Shows the role and height of each member. Changes nothing.
     <<: *job
+  - name: "evnode: backup"
+    playbook: migrate.yml
+    job_tags: backup
+    description: Writes a consistent backup on a follower, without downtime.
+    <<: *job
   - name: "evnode: back to the single sequencer"
     playbook: migrate.yml
     job_tags: rollback

@@ -31,6 +31,7 @@ _EXTENDED = (
     "addresses",
     "adopted",
     "alternative",
+    "backup",
     "chaos",
     "copy",
     "da",
@@ -45,7 +46,7 @@ _EXTENDED = (
 _LONGEST = (
     "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "older_debian", "copy",
     "servers", "migrate", "gates", "default", "addresses", "alternative", "account", "adopted", "refusals", "history",
-    "script",
+    "script", "backup",
 )  # fmt: skip
 
 

@@ -6,6 +6,7 @@ requires_ansible: ">=2.16.0"
 action_groups:
   sequencer_ha:
     - adopt
+    - backup
     - binary_export
     - combined
     - config_info

@@ -42,6 +42,7 @@ options:
       - V(verify) checks that all members continue the same chain.
       - V(config) validates the inventory's settings, and lists the changes, drift and pending restarts of each member.
         V(config_applied) lists the restarts afterwards, and V(rollback_config) the settings that a rollback changes.
+      - V(backup) chooses the follower to back up, and checks that the quorum can spare it.
       - V(rollback) checks whether a rollback is possible.
       - V(outage) determines which stopped members may start while another host is down.
       - V(health) computes the health of the chain, and builds the status table.
@@ -49,6 +50,7 @@ options:
     required: true
     choices:
       - back
+      - backup
       - chain
       - config
       - config_applied

@@ -49,6 +49,11 @@ def data_in_home(member: Member, account: as_account.Account) -> list[str]:
     return list(record.get("in_home") or [])
 
 
+def recorded_data_in_home(state_dir: TrustedPath) -> list[str]:
+    """Return the last result of ``data_in_home`` for the member with this state directory, without running its node."""
+    return list(json.loads(_files.read_bytes(join(state_dir, "application.json")) or b"{}").get("in_home") or [])
+
+
 def _record_path(member: Member) -> TrustedPath:
     return join(member.state, "application.json")
 

@@ -43,6 +43,11 @@ def free_inodes(path: str) -> int | None:
     return None if stats is None or not stats.f_files else stats.f_favail
 
 
+def device_of(path: str) -> int:
+    """Return the device number of the file system that ``path`` is on, or would be on."""
+    return os.stat(_existing(path)).st_dev
+
+
 def _stat_of(path: str) -> os.statvfs_result | None:
     """Return statvfs(3) of the file system that ``path`` is on, or would be on; None if it cannot be read."""
     try:

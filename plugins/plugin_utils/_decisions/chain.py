@@ -299,7 +299,7 @@ def _refuse_without_cluster(inventory: Inventory, stages: AbstractSet[str], stat
     """Refuse an action on a cluster where there is none; the plain command, which makes one, is no remedy for that."""
     if state != "single" or inventory.chain:
         return
-    actions = stages & {"lead", "restart", "drill", "rebuild"}
+    actions = stages & {"backup", "lead", "restart", "drill", "rebuild"}
     if not actions and stages <= {"verify", "finalize"} and not inventory.variable("ansible_check_mode"):
         actions = stages
     if actions:

@@ -36,6 +36,7 @@ from . import rolling_restart as _rolling_restart
 from . import running as _running
 from . import status_table as _status_table
 from .availability import without_members_down
+from .backup import backup_member
 from .closing import closing
 from .rebuild import rebuild
 from .rehearsal import rollback_steps
@@ -511,6 +512,7 @@ def _last_block(inventory: Inventory, status: str) -> LastBlock:
 
 DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "back": back,
+    "backup": backup_member,
     "chain": _chain.describe,
     "config": _config.check,
     "config_applied": _config.applied,

@@ -38,8 +38,17 @@ def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _produ
             yield reason("second-history", DEGRADED, name, message, remedy)
 
 
+def backup_jobs(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    """Remind the operator of the changed paths, in the run that has migrated the chain."""
+    if inventory.chain.get("state") == "single" and any(status.get("mode") == "raft" for status in statuses.values()):
+        path = inventory.chain["sequencer"].get("db_path")
+        message = f"{path} is now a symlink, so a backup of it contains no blocks."
+        yield reason("backup-jobs", NOTICE, None, message, f"Add {path}.store to your backup jobs.")
+
+
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
+    backup_jobs,
     protection_reasons,
     da.health_reasons,
     config_reasons,

@@ -35,7 +35,7 @@ if t.TYPE_CHECKING:
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
 STAGES = PREPARE | {"config", "cutover", "verify", "finalize"}
-VERBS = frozenset({"adopt", "status", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove"})
+VERBS = frozenset({"adopt", "backup", "status", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove"})
 """Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | VERBS | {"prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})

@@ -31,6 +31,9 @@ RULES = {
     "evnode_adopt_undo": Rules(),
     "evnode_application_flags": Rules(planned="application_flags"),
     "evnode_approved_plan": Rules(alike=True, listed=False),
+    "evnode_backup_dir": Rules(listed=False),
+    "evnode_backup_from": Rules(alike=True, listed=False),
+    "evnode_backup_secrets": Rules(alike=True, listed=False),
     "evnode_close_raft_ports": Rules(alike=True),
     "evnode_config_overrides": Rules(planned="config"),  # only some keys may differ, see _checks/overrides.py
     "evnode_copy_bandwidth": Rules(limits=_NOT_NEGATIVE),

@@ -186,6 +186,21 @@ argument_specs:
           workflows, in which earlier jobs set O(evnode_leader) to the current leader.
         type: str
         default: ""
+      evnode_backup_dir:
+        description: With C(backup), the directory on the follower in which each backup gets a new subdirectory. Only
+          root may be able to write to it.
+        type: str
+        default: /var/backups/evnode
+      evnode_backup_from:
+        description: With C(backup), the follower to back up. The run is refused while that member is the leader. If
+          empty, the run chooses a follower that is in sync.
+        type: str
+        default: ""
+      evnode_backup_secrets:
+        description: Whether a backup includes the signing key, its passphrase, the JWT secret, tokens and environment
+          variables.
+        type: bool
+        default: false
       evnode_secure_logging:
         description: Whether to mask the results of tasks that handle secrets.
         type: bool

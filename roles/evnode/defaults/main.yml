@@ -52,5 +52,10 @@ evnode_successor: "" # replaces evnode_leader in AWX workflows, in which earlier
 evnode_new_passphrase_file: "" # with rotate: a file on the controller with the signer's new passphrase
 evnode_new_jwt_secret_file: "" # with rotate: a file on the controller with the new JWT secret
 
+# --- Backups ----------------------------------------------------------------------------------------------------------
+evnode_backup_dir: /var/backups/evnode # on the follower; each backup is a new directory in it
+evnode_backup_from: "" # the follower to back up; by default, any that is in sync
+evnode_backup_secrets: false # include the signing key and the other secrets
+
 # --- Debugging --------------------------------------------------------------------------------------------------------
 evnode_secure_logging: true # false shows masked task results; use it only with test keys

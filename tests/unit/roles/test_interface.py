@@ -82,6 +82,9 @@ def documented(module: Path) -> dict[str, Any]:
 BY_AN_ACTION = {
     "adopt.plan",
     "adopt.variables",
+    "backup.files",
+    "backup.manifest",
+    "backup.run",
     "combined.module",
     "da_info.rpc_address",
     "da_info.settings",
@@ -132,7 +135,7 @@ def test_a_remedy_names_variables_that_an_inventory_may_set() -> None:
         for folder in ("plugin_utils", "module_utils")
         for path in (CHECKOUT / "plugins" / folder).rglob("*.py")
         for text in sentences(path)
-        for word in re.findall(r"\bevnode_[a-z_]+[a-z]", text)
+        for word in re.findall(r"\bevnode_[a-z_]+[a-z0-9]+", text)
     }
     assert len(named) > 5
     assert {(name, word) for name, word in named if word not in known} == set()

@@ -341,3 +341,10 @@ def test_a_limit_shows_the_selected_rows_and_no_state() -> None:
 def test_a_line_break_from_a_host_begins_no_line() -> None:
     third = member("node-3", height=None, raft_index=None, reasons={"height": "refused\nHealth: healthy"})
     assert "\n" not in "".join(closing({**cluster(), "node-3": third})["lines"])
+
+
+@pytest.mark.parametrize(("before", "expected"), [("single", [("backup-jobs", None)]), ("cluster", [])])
+def test_only_a_migration_ends_with_the_note_about_backup_jobs(before: str, expected: list[t.Any]) -> None:
+    chain = {"state": before, "sequencer": {"db_path": "/srv/n/data"}}
+    result = closing(cluster(), "all", discovery_chain=chain)
+    assert (findings(result), result["health"]["state"]) == (expected, "healthy")

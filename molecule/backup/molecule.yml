@@ -1,0 +1,5 @@
+---
+# Backups of a running cluster: archives of a home, and the playbook.
+verifier:
+  name: testinfra
+  directory: .

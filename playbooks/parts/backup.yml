@@ -1,0 +1,38 @@
+---
+- name: Back up a follower
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  vars:
+    stage_left: No backup was written. Fix the error above and run the same command again.
+  tasks:
+    - name: Copy the data while the follower runs
+      ansible.builtin.include_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: backup
+    - name: "Skip: check mode stops no follower"
+      ansible.builtin.meta: end_play
+      when: ansible_check_mode
+    - name: Acquire the run lock
+      ansible.builtin.include_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: lock
+    - name: Copy the files that have changed
+      ansible.builtin.include_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: backup
+        stage_tasks: checkpoint
+    - name: Release the run lock
+      ansible.builtin.import_role:
+        name: evnode.sequencer_ha.lock
+        tasks_from: release.yml
+    - name: Complete the backup
+      ansible.builtin.include_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: backup
+        stage_tasks: finish

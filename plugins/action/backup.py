@@ -1,0 +1,85 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Controller side of backup: masks the secrets in the member's configuration here, where PyYAML is installed."""
+
+from __future__ import annotations
+
+import base64
+import typing as t
+
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.backup_files import CONFIG, SECRETS
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, MODE_FILES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import backup_config, node_yaml
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.secret_files import sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import call, secrets_hidden
+
+if t.TYPE_CHECKING:
+    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.backup import Manifest
+
+
+class ActionModule(ActionBase):
+    _requires_connection = True
+    _supports_check_mode = True
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result: dict[str, t.Any] = super().run(tmp, task_vars)
+        inventory, variables = Inventory(task_vars), task_vars or {}
+        name = str(variables["inventory_hostname"])
+        arguments = {"profile": inventory.profiles[name], "run": inventory.chain["run"], **self._task.args}
+        with secrets_hidden(inventory):
+            if arguments["state"] == "finished":
+                arguments["manifest"], arguments["files"] = self._describe(inventory, name, variables)
+            answer = call(self, "backup", arguments, variables)
+        result.update({key: answer[key] for key in ("changed", "seconds", "path", "height") if key in answer})
+        if "path" in answer:
+            contents = (
+                "It contains the signing key and other secrets, so encrypt every copy."
+                if arguments["manifest"]["contains_secrets"]
+                else "It does NOT contain the signing key or other secrets, which a restore needs: keep them elsewhere."
+            )
+            result["summary"] = f"Wrote the backup of height {answer['height']} to {name}:{answer['path']}. {contents}"
+            stats = {"evnode_last_backup": f"{name}:{answer['path']}"}
+            result["ansible_stats"] = {"data": stats, "per_host": False, "aggregate": False}
+        return result
+
+    def _describe(
+        self, inventory: Inventory, name: str, variables: dict[str, t.Any]
+    ) -> tuple[Manifest, dict[str, str]]:
+        """Return the manifest and, in Base64, the files with which this member runs in the cluster."""
+        profile, with_secrets = inventory.profiles[name], bool(inventory.setting("evnode_backup_secrets"))
+        mode_files = {f"{CONFIG_DIR}/{profile['unit']}/raft/{file}": file for file in MODE_FILES}
+        names = {**dict(zip(sources(profile), backup_config.file_names(profile).values(), strict=True)), **mode_files}
+        request = {"state": "read", "paths": list(names), "user": profile["user"], "group": profile["group"]}
+        read = call(self, "secret_files", request, variables)["files"]
+        contents = {names[file["path"]]: base64.b64decode(file["content"]) for file in read if file["present"]}
+        command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
+        document = flags.mask_settings(inventory.hide(node_yaml.load(contents["evnode.yaml"])))
+        files = {
+            f"{CONFIG}/{backup_config.GENESIS}": contents.pop(backup_config.GENESIS),
+            f"{CONFIG}/evnode.yaml": node_yaml.dump(document).encode(),
+        }
+        if profile["environment"]:
+            raw = call(self, "sequencer_info", {"unit": profile["unit"]}, variables)["raw"]
+            assignments = unit_writer.variables_from(raw["unit_settings"]["environment"])
+            contents[backup_config.VARIABLES] = unit_writer.environment_file(assignments).encode()
+        if with_secrets:
+            files.update({f"{SECRETS}/{file}": content for file, content in contents.items()})
+        node = backup_config.unit_profile(profile)
+        node["application_flags"] = inventory.hide(node["application_flags"])
+        manifest: Manifest = {
+            "member": name,
+            "cluster": profile["cluster"],
+            "unit": profile["unit"],
+            "command_line": [profile["binary"], *flags.mask_arguments(inventory.hide(command_line))],
+            "contains_secrets": with_secrets,
+            "required_secrets": sorted(contents.keys() - set(MODE_FILES)),
+            "node": node,
+        }
+        return manifest, {file: base64.b64encode(content).decode() for file, content in files.items()}

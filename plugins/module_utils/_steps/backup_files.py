@@ -1,0 +1,79 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The directory of a backup: its manifest, its checksums, and the disk space that it needs.
+
+The backup's top directory is accessible to root only. No other account can therefore change a file below it, whoever
+owns that file. Files are streamed, so memory use does not depend on their size.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import stat
+import typing as t
+
+from .._system import disk
+from .._system.errors import HaError
+from .._system.files import sha256_file, write_atomic
+from .._system.trusted_path import join
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
+    from .._system.trusted_path import TrustedPath
+
+FORMAT = 1
+MANIFEST, CHECKSUMS = "manifest.json", "SHA256SUMS"
+CONFIG, SECRETS = "config", "secrets"
+DATA = ("store", "client")
+"""The directories with the node's block store and with the execution client's data."""
+
+# Disk space that stays free for the node.
+_RESERVE = 256 << 20
+_MAX_FILE_SIZE = 1 << 60
+
+
+class BackupError(HaError):
+    """A backup cannot be written."""
+
+
+def write_manifest(backup: TrustedPath, manifest: Mapping[str, t.Any]) -> None:
+    """Write the manifest, and the checksums of all files in the format of sha256sum."""
+    names = [name for name in _names(backup) if name not in (MANIFEST, CHECKSUMS)]
+    content = {"format": FORMAT, **manifest, "file_count": len(names) + 1}
+    write_atomic(join(backup, MANIFEST), f"{json.dumps(content, indent=1)}\n".encode(), mode=0o600)
+    lines = [f"{_checksum(backup, name)}  {name}\n" for name in (MANIFEST, *names)]
+    write_atomic(join(backup, CHECKSUMS), os.fsencode("".join(lines)), mode=0o600)
+
+
+def require_space(sizes: Mapping[str, int]) -> None:
+    """Raise BackupError unless data of these sizes fits at these paths, which may share a file system."""
+    devices = {path: disk.device_of(path) for path in sizes}
+    for path, device in devices.items():
+        needed = _RESERVE + sum(size for other, size in sizes.items() if devices[other] == device)
+        free = disk.free_bytes(path) or 0
+        if needed > free:
+            raise BackupError(
+                f"{path} needs {needed >> 20} MiB of free disk space, but only {free >> 20} MiB are free. Free some "
+                "disk space, and run again"
+            )
+
+
+def _names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
+    """Yield the relative path of each file. Raises BackupError for a link or any other special file."""
+    for name in sorted(os.listdir(directory)) if os.path.isdir(directory) else []:
+        path = join(directory, name)
+        mode = os.lstat(path).st_mode
+        if stat.S_ISDIR(mode):
+            yield from _names(path, f"{prefix}{name}/")
+        elif stat.S_ISREG(mode) and "\n" not in name:
+            yield prefix + name
+        else:
+            raise BackupError(f"A backup can only contain regular files and directories, but {path!r} is neither")
+
+
+def _checksum(backup: TrustedPath, name: str) -> str:
+    return sha256_file(join(backup, *name.split("/")), most=_MAX_FILE_SIZE)

@@ -1,0 +1,88 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: backup
+short_description: Write a consistent backup on a follower
+version_added: 1.1.0
+author: The evnode.sequencer_ha authors (@evnode)
+description:
+  - This module is internal to the collection.
+  - The block store and the execution client's data are copied while the node runs. The node is then stopped briefly to
+    checkpoint the changes. The host restarts it by itself, even if the controller or the connection is lost.
+extends_documentation_fragment:
+  - evnode.sequencer_ha._attributes
+  - evnode.sequencer_ha._attributes.profile
+  - evnode.sequencer_ha._attributes.client
+attributes:
+  check_mode:
+    support: partial
+    details:
+      - Only checks the directory and the free disk space.
+  idempotent:
+    support: none
+options:
+  state:
+    description:
+      - V(copied) copies the live data, V(checkpoint) stops the node to copy the changes, and V(finished) adds the
+        configuration, the manifest and the checksums.
+    type: str
+    required: true
+    choices: [copied, checkpoint, finished]
+  directory:
+    description: The directory in which the backup gets a subdirectory.
+    type: path
+    required: true
+  run:
+    description: ID of the run. Set by the action plugin.
+    type: str
+    required: true
+  timeout:
+    description: Timeout in seconds for each copy. V(0) selects the maximum of eleven days.
+    type: int
+    default: 0
+  manifest:
+    description: The member's description for the manifest. Set by the action plugin.
+    type: dict
+    default: {}
+  files:
+    description: Configuration files and secrets in Base64, by their path in the backup. Set by the action plugin.
+    type: dict
+    default: {}
+"""
+
+EXAMPLES = r"""
+- name: Copy the live data
+  evnode.sequencer_ha.backup:
+    state: copied
+    directory: /var/backups/evnode
+"""
+
+RETURN = r"""
+seconds:
+  description: How long the node was stopped, in seconds.
+  returned: if O(state=checkpoint)
+  type: float
+path:
+  description: The directory of the backup.
+  returned: if O(state=finished)
+  type: str
+height:
+  description: The node's height just before it was stopped.
+  returned: if O(state=finished)
+  type: int
+summary:
+  description: Where the backup is, and whether it contains secrets.
+  returned: if O(state=finished)
+  type: str
+"""
+
+from ..module_utils._modules.backup import main
+
+if __name__ == "__main__":
+    main()

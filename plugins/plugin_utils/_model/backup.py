@@ -1,0 +1,32 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The description of a backup."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .profile import Profile
+
+
+class Manifest(t.TypedDict, total=False):
+    """The file manifest.json of a backup. It contains no secrets."""
+
+    format: int
+    created: str
+    chain_id: str
+    height: int
+    hash: str
+    next_proposer: str | None
+    version: str | None
+    member: str
+    cluster: int
+    unit: str
+    command_line: list[str]
+    node: Profile
+    execution_client: str | None
+    contains_secrets: bool
+    required_secrets: list[str]
+    file_count: int

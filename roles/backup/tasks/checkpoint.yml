@@ -1,0 +1,40 @@
+---
+# The copy may have taken hours, during which other runs were free to change the cluster.
+- name: Read the members again
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.discovery
+    rolespec_validate: false
+
+- name: Read the members' heights
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: level.yml
+
+- name: Check that the quorum can still spare the follower
+  evnode.sequencer_ha.decide:
+    about: backup
+    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    values:
+      member: "{{ backup_choice.member }}"
+  run_once: true
+
+- name: Check that the follower can start again
+  evnode.sequencer_ha.member:
+    state: joined
+  check_mode: true
+  changed_when: false
+  when: backup_is_source
+
+- name: Stop the follower briefly to copy the changed files
+  evnode.sequencer_ha.backup:
+    state: checkpoint
+    directory: "{{ evnode_backup_dir }}"
+    client: "{{ backup_client }}"
+    timeout: "{{ evnode_copy_timeout }}"
+  when: backup_is_source
+
+- name: Wait for the follower to catch up
+  evnode.sequencer_ha.member:
+    state: joined
+    timeout: "{{ evnode_patience }}"
+  when: backup_is_source

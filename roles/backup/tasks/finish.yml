@@ -1,0 +1,14 @@
+---
+- name: Write the configuration, the manifest and the checksums
+  evnode.sequencer_ha.backup:
+    state: finished
+    directory: "{{ evnode_backup_dir }}"
+    client: "{{ backup_client }}"
+    timeout: "{{ evnode_copy_timeout }}"
+  register: backup_written
+  when: backup_is_source
+
+- name: Report the backup
+  ansible.builtin.debug:
+    msg: "{{ backup_written.summary }}"
+  when: backup_is_source

@@ -1,0 +1,25 @@
+---
+- name: Read the members' heights
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: level.yml
+
+- name: Choose a follower that the quorum can spare
+  evnode.sequencer_ha.decide:
+    about: backup
+    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+  run_once: true
+  register: backup_choice
+
+- name: Copy the live data (no restart)
+  evnode.sequencer_ha.backup:
+    state: copied
+    directory: "{{ evnode_backup_dir }}"
+    client: "{{ backup_client }}"
+    timeout: "{{ evnode_copy_timeout }}"
+  when: backup_is_source
+
+- name: Show the steps that check mode skips
+  ansible.builtin.debug:
+    msg: A real run writes a backup to {{ evnode_backup_dir }} on {{ inventory_hostname }}, and restarts that follower.
+  when: backup_is_source and ansible_check_mode

@@ -1,0 +1,74 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A backup describes its member, and contains secrets only on request."""
+
+from __future__ import annotations
+
+import base64
+import json
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.action import backup
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
+from tests.unit.plugins.action.test_member_actions import make
+
+PROFILE = {
+    "unit": "chain",
+    "user": "chain",
+    "group": "chain",
+    "binary": "/bin/node",
+    "cluster": 2,
+    "signer": {"path": "/srv/n/config/signer.json"},
+    "passphrase_file": "/etc/pass",
+    "genesis_path": "/srv/n/config/genesis.json",
+    "application_flags": ["--api-token=<hidden>"],
+    "environment": ["PASSWORD=<hidden>"],
+}
+FILES = {
+    "/srv/n/config/signer.json": "SECRET-key",
+    "/etc/pass": "SECRET-passphrase",
+    "/srv/n/config/genesis.json": "{}",
+    "/etc/evnode-ha/chain/raft/args.env": arguments_file(["start", "--api-token=SECRET-flag"]),
+    "/etc/evnode-ha/chain/raft/evnode.yaml": "da: {auth_token: SECRET-token, address: 'http://a:SECRET-url@127.0.0.1'}",
+}
+
+
+def finish(*, secrets: bool) -> tuple[dict[str, t.Any], dict[str, str], dict[str, t.Any]]:
+    """Return the manifest and the files that the host gets, and the task's result."""
+    sent: dict[str, t.Any] = {}
+
+    def execute(_action: t.Any, _name: str, arguments: dict[str, t.Any], _variables: t.Any) -> dict[str, t.Any]:
+        if arguments.get("module") == "sequencer_info":
+            return {"raw": {"unit_settings": {"environment": ["PASSWORD=SECRET-variable"]}}}
+        if arguments["state"] == "read":
+            contents = {path: base64.b64encode(FILES[path].encode()).decode() for path in arguments["paths"]}
+            return {"files": [{"path": path, "present": True, "content": text} for path, text in contents.items()]}
+        sent.update(arguments)
+        return {"changed": True, "path": "/var/backups/one", "height": 8, "invocation": arguments}
+
+    variables = {
+        "inventory_hostname": "m1",
+        "groups": {"evnode_members": ["m1"], "evnode_sequencer": ["m1"]},
+        "hostvars": {"m1": {"discovery_self": {"sequencer": PROFILE}, "evnode_backup_secrets": secrets}},
+        "discovery_chain": {"run": "1"},
+    }
+    result = make(backup.ActionModule, {"state": "finished"}, execute).run(task_vars=variables)
+    return sent["manifest"], {name: base64.b64decode(text).decode() for name, text in sent["files"].items()}, result
+
+
+def test_secrets_are_left_out_and_the_backup_says_so() -> None:
+    manifest, files, result = finish(secrets=False)
+    assert "SECRET" not in json.dumps([manifest, files, result])
+    assert set(files) == {"config/genesis.json", "config/evnode.yaml"}
+    assert manifest["required_secrets"] == ["passphrase", "signer.json", "variables.env"]
+    assert (manifest["cluster"], manifest["command_line"]) == (2, ["/bin/node", "start", "--api-token=<hidden>"])
+    assert "does NOT contain the signing key" in result["summary"]
+
+
+def test_requested_secrets_are_in_their_own_directory_only() -> None:
+    manifest, files, result = finish(secrets=True)
+    others = {name: text for name, text in files.items() if not name.startswith("secrets/")}
+    assert "SECRET" not in json.dumps([manifest, others, result]) and "files" not in str(result)
+    for secret in ("key", "passphrase", "flag", "token", "url", "variable"):
+        assert f"SECRET-{secret}" in json.dumps(files)
