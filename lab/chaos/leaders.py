@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_store
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from lab import chain, delay, fleet, machine, network, slow_disk, witness
 from lab.chaos.trial import Trial, repeat
 from lab.errors import LabError
@@ -161,7 +162,7 @@ def _raft_log(lab: Settings, host: Host) -> Path:
 
 def _newest_block(log: Path) -> int:
     try:
-        return raft_store.newest_block(str(log))
+        return raft_store.newest_block(TrustedPath(str(log)))
     except raft_store.RaftStoreError:  # a page is being written
         return 0
 

@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import ask, stand_for_election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import newest_block
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 
 from .cluster import (
     EAGER,
@@ -165,7 +166,7 @@ def test_a_first_leader_without_a_block_in_its_raft_log_starts_again_and_makes_i
     stand_for_election(first.raft_addr, timeout=5.0)
     first.wait_log(LEADING)
     first.kill()
-    assert newest_block(str(first.raft_dir / "raft-log.db")) == 0, "it waits for a block time first"
+    assert newest_block(TrustedPath(f"{first.raft_dir}/raft-log.db")) == 0, "it waits for a block time first"
     first.start()
     first.wait_log(EXISTING_STATE)
     stand_for_election(first.raft_addr, timeout=5.0)
@@ -184,7 +185,7 @@ def test_where_a_first_leader_had_made_a_block_another_member_takes_its_place_wh
     index = ask(first.raft_addr, timeout=5.0).last_index
     first.wait("its Raft log on all", lambda: min(ask(it.raft_addr, timeout=5.0).last_index for it in others) >= index)
     first.kill()
-    assert newest_block(str(first.raft_dir / "raft-log.db")) > head.height
+    assert newest_block(TrustedPath(f"{first.raft_dir}/raft-log.db")) > head.height
     successor = max(others, key=lambda member: ask(member.raft_addr, timeout=5.0).last_index)
     stand_for_election(successor.raft_addr, timeout=5.0)
     made = max(member.height() for member in others)

@@ -12,6 +12,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.seal import seal
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
 
 from .cluster import BOOTSTRAPPED, EXISTING_STATE, PATIENT, members_of, stop_cleanly
@@ -36,7 +37,9 @@ def prepare(member: Node, members: list[Node], first: Node) -> Member:
     me = {"name": "joiner", "address": "127.0.0.1", "raft_address": f"127.0.0.1:{member.ports.raft}"}
     cluster = {"members": [me], "raft_dir": str(member.raft_dir)}
     home = member.home
-    return Member(profile, cluster, "joiner", config_dir=str(home / "modes"), state_dir=str(home / "state"))
+    return Member(
+        profile, cluster, "joiner", config_dir=TrustedPath(f"{home}/modes"), state_dir=TrustedPath(f"{home}/state")
+    )
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can make a network")
