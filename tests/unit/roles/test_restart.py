@@ -49,3 +49,16 @@ def test_only_members_that_need_a_restart_are_waited_for(
     assert [call.host for call in run.of("member", "joined") if call.arguments["restart_reason"]] == restarted
     assert len(run.of("member", "joined")) == len(restarted)
     assert ("Restarted node-3: it was requested." if restarted else "Nothing to apply") in run.shown
+
+
+def test_only_followers_restart_for_shorter_timeouts(tmp_path: Path) -> None:
+    hosts, answers = level_members(leader="node-2", node_config_checked={})
+    answers.update(member={"restart_reason": "evnode.yaml changed"}, member_config={"long_timeouts": False})
+    for host in hosts.values():
+        host.update(restart_scope={"selected": list(hosts), "down": []}, restart_ordered={"order": []})
+        host.update(restart_before={"status": {}}, restart_examined={})
+    tasks = [role("restart", "timeouts", evnode_sources_known=True), role("restart", "report")]
+    run = played(tmp_path, tasks, hosts, answers)
+    assert sorted(call.host for call in run.of("member", "joined")) == ["node-1", "node-3"]
+    assert run.calls[-1].module == "member_config" and run.calls[-1].host == "node-2", "the leader's file comes last"
+    assert "Restarted node-3: its Raft timeouts were shortened." in run.shown
