@@ -154,6 +154,12 @@ class _Planner:
     def client(self, rpc_port: int) -> Client:
         process = self._origin["process"]
         flags = [self._with_host_path(flag) for flag in flags_of(process["arguments"][1:])]
+        # The migration trusts the unit, so it must find no value there that was not checked above.
+        if flags_of(word for flag in flags for word in flag.arguments) != [flag for flag in flags if flag.arguments]:
+            raise ClientStaysError(
+                "the unit cannot use its --log.file, and without that flag the next argument would become the value "
+                "of another flag"
+            )
         flags = self._with_host_addresses(flags)
         arguments, variables = hidden(
             [word for flag in flags for word in flag.arguments],

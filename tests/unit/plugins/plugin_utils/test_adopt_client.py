@@ -108,6 +108,13 @@ def test_a_log_file_that_is_standard_output_is_dropped() -> None:
     assert "log.file" not in start_line(adopt_client.planned(facts("--log.file", "/dev/stdout"), "ev-node"))
 
 
+@pytest.mark.parametrize("flag", ["--chain", "--authrpc.jwtsecret"])
+def test_dropping_the_log_file_gives_no_other_flag_a_value(flag: str) -> None:
+    """The migration would take that path for root's choice, and give the file to the client on new members."""
+    with pytest.raises(adopt_client.ClientStaysError, match="would become the value of another flag"):
+        adopt_client.planned(facts(flag, "--log.file=/dev/null", "../../../../etc/profile.d/site.sh"), "ev-node")
+
+
 @pytest.mark.parametrize(
     ("files", "expected"),
     [
