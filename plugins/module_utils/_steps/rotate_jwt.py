@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import re
 import typing as t
 
 from .._facts import client_unit, discovery
@@ -36,6 +37,7 @@ if t.TYPE_CHECKING:
 
 _RESTART_TIMER_S = 180  # a timer on the host starts client and node if this process dies
 _ENGINE_TIMEOUT_S = 15.0  # the Engine API may start listening after the client's other port
+_SECRET = re.compile(rb"[0-9a-f]{64}")
 
 
 class JwtError(HaError):
@@ -118,8 +120,15 @@ def inspect_files(readers: Sequence[tuple[str, Account]]) -> list[JwtFile]:
     accounts = [account for _path, account in readers]
     by_file: dict[str, list[Account]] = {}
     for path, reader in readers:
-        if not read_file(reader, path):
+        content = read_file(reader, path)
+        if not content:
             raise JwtError(f"The JWT secret {path} is missing or empty. Copy it there from another member")
+        # Root may be the writer, and a container or a process may have chosen the client's path.
+        if not _SECRET.fullmatch(normalize(content)):
+            raise JwtError(
+                f"{path} does not contain a JWT secret of 64 hex digits, so it is not replaced. Check the path in the "
+                "unit. If it is correct, copy the secret there from another member"
+            )
         target = with_account(reader, path, read_link)
         resolved = os.path.normpath(os.path.join(os.path.dirname(path), target)) if target else path
         # Only a link to the other reader's file is followed, because an account may have chosen the target.

@@ -113,6 +113,15 @@ def test_a_file_that_node_and_client_share_is_written_once(jwt: Path) -> None:
         rotate_jwt.inspect_files([(str(link), ME), (str(copy), ME)])
 
 
+@pytest.mark.parametrize("content", [b"root:x:0:0::/root:/bin/sh\n", b"ab" * 16 + b"\n"])
+def test_a_file_without_a_jwt_secret_is_not_replaced(jwt: Path, content: bytes) -> None:
+    """A container or a process may have chosen the client's path, and root would overwrite the file."""
+    other = jwt.with_name("other")
+    other.write_bytes(content)
+    with pytest.raises(rotate_jwt.JwtError, match="other does not contain a JWT secret"):
+        rotate_jwt.inspect_files([(str(jwt), ME), (str(other), ME)])
+
+
 @pytest.mark.parametrize("rejection", [None, "answered 401"])
 def test_the_secret_changes_only_while_both_are_stopped(
     member: Member, jwt: Path, monkeypatch: pytest.MonkeyPatch, rejection: str | None
