@@ -28,7 +28,7 @@ from .._system.paths import (
 from .._system.procfs import is_replaced
 from .._system.systemd import everything
 from .._system.trusted_path import TrustedPath, join
-from . import discovery
+from . import discovery, wrapper
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -72,6 +72,8 @@ def read(
             "its binary was replaced" if is_outdated else _mode.restart_reason(config_dir, unit, "raft", run=host.run)
         )
     wrapper_variables = unit_file.parse_environment_file(_text(variables_path(unit, config_dir)) or "")
+    # A start script may ignore --help, and start a second sequencer.
+    runs_help = setting_types and bool(binary) and not wrapper.is_script(binary, rights)
     return {
         "unit": unit,
         "mode": mode,
@@ -97,7 +99,7 @@ def read(
         "argument_variables": re.findall(r"\$\{?(\w+)", operator_line),
         "environment": [*properties["Environment"], *(f"{name}={value}" for name, value in wrapper_variables.items())],
         "variables": {name: value for name, value in command["environment"].items() if name not in ("HOME", "USER")},
-        "setting_types": discovery._settings({**account, "binary": binary}, host.run_as) if setting_types else None,
+        "setting_types": discovery._settings({**account, "binary": binary}, host.run_as) if runs_help else None,
     }
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, discovery
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import MARK
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
 from tests.unit.plugins.conftest import USER, systemd_tells
@@ -70,3 +71,19 @@ def test_a_file_in_place_of_the_link_is_returned(tmp_path: Path) -> None:
     live.unlink()
     live.write_text("edited")
     assert read(tmp_path)["foreign_yaml"] == {"path": str(live), "yaml": base64.b64encode(b"edited").decode()}
+
+
+@pytest.mark.parametrize(("content", "is_run"), [(b"\x7fELF", True), (b"#!/bin/sh\nexec node start\n", False)])
+def test_a_start_script_is_not_run_to_list_the_settings(tmp_path: Path, content: bytes, is_run: bool) -> None:
+    """A script may ignore --help, and start a second sequencer."""
+    program = tmp_path / "program"
+    program.write_bytes(content)
+    program.chmod(0o755)
+    unit = {"User": USER, "ExecStart": [[str(program), [str(program)], False]]}
+    host = discovery.Host(
+        run=lambda argv, **_more: systemd_tells(argv, unit),
+        run_as=lambda *_args, **_more: Outcome(0, "", "  --evnode.log.level string  the level"),
+    )
+    directories = {"config_dir": str(tmp_path / "etc"), "state_dir": str(tmp_path / "state")}
+    found = config.read("chain", setting_types=True, host=host, **directories)
+    assert found["setting_types"] == ({"log.level": "string"} if is_run else None)
