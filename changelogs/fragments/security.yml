@@ -13,6 +13,7 @@ security_fixes:
   - The port forwards of the ``adopt`` tag admit only the networks of the adopted containers.
   - Root no longer follows links of the watch service, or imports Python code from a container image.
   - Crafted JSON, Raft logs, binaries and container images can no longer exhaust memory, time or disk space.
+  - A client's container can no longer put a host path into its adopted unit through a ``--log.file`` that is dropped.
 known_issues:
   - Every account and container on a member can reach the unauthenticated Raft port. See the threat model in
     ``docs/design/security.md``.

@@ -135,7 +135,8 @@ class ActionModule(ActionBase):
         )
         if before and changed:
             changed_files = [file for file in mode_files if file["path"] in changed]
-            result["diff"] = [_diff(file, before[file["path"]], inventory.hide) for file in changed_files]
+            replaced = _replaced_secrets(on_disk, inputs)
+            result["diff"] = [_diff(file, before[file["path"]], inventory.hide, replaced) for file in changed_files]
         return result
 
     def _request(
@@ -278,10 +279,17 @@ def _yaml_copy(profile: Profile, content: str) -> dict[str, str]:
     return {"path": yaml_copy_path(profile["home"]), "content": content, **owner}
 
 
-def _diff(file: dict[str, str], before: str, hide: Hider) -> dict[str, str]:
+def _replaced_secrets(on_disk: OnDisk | None, inputs: Inputs) -> Hider:
+    """Return a mask for the vaulted overrides that were applied last, and that the inventory no longer has."""
+    applied = Applied.of(on_disk) if on_disk else None
+    old, vaulted = (applied.inputs.overrides, applied.inputs.vaulted) if applied else ({}, ())
+    return Hider(str(old[key]) for key in vaulted if key in old and old[key] != inputs.overrides.get(key))
+
+
+def _diff(file: dict[str, str], before: str, hide: Hider, replaced: Hider) -> dict[str, str]:
     was, becomes = (base64.b64decode(text).decode("utf-8", "replace") for text in (before, file["content"]))
     return {
-        "before": redacted(was, hide) if was else "",
+        "before": redacted(was, lambda data: hide(replaced(data))) if was else "",
         "after": redacted(becomes, hide),
         "before_header": file["path"],
         "after_header": file["path"],

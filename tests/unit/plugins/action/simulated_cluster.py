@@ -183,7 +183,7 @@ class Cluster:
         self.read()
         return self.decide("config")
 
-    def write(self, name: str, stage: str, modes: list[str]) -> dict[str, t.Any]:
+    def write(self, name: str, stage: str, modes: list[str], *, diff: bool = False) -> dict[str, t.Any]:
         members = [
             {"name": key, "node_id": key, "address": f"10.0.0.{host.number}", "sequencer": key == self.sequencer}
             for key, host in self.hosts.items()
@@ -197,9 +197,7 @@ class Cluster:
             "after_restart": True,
         }
         context = types.SimpleNamespace(no_log=False, check_mode=False)
-        task = types.SimpleNamespace(
-            args=arguments, no_log=False, diff=False, check_mode=False, async_val=0, action="x"
-        )
+        task = types.SimpleNamespace(args=arguments, no_log=False, diff=diff, check_mode=False, async_val=0, action="x")
         connection = types.SimpleNamespace(_play_context=context, _shell=types.SimpleNamespace(tmpdir="unused"))
         action: t.Any = member_config.ActionModule(task, connection, context, None, None, None)
         action._execute_module, action._is_pipelining_enabled = self.hosts[name].call, lambda _style: True

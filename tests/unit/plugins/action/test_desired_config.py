@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.action import member
+from ansible_collections.evnode.sequencer_ha.plugins.action import member, member_config
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.config import config_states
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml, sources
@@ -198,6 +198,24 @@ def test_a_vaulted_value_stays_masked_after_it_has_left_the_inventory(
         cluster.apply(restarts_leader=True)
     cluster.set(evnode_config_overrides={})
     assert "da.address: <hidden> -> <hidden>" in cluster.plan()
+
+
+def test_the_diff_masks_a_vaulted_value_that_is_replaced(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Inventory, "hide", Hider(["https://da/hush-old"]))
+    cluster.set(evnode_config_overrides={"da.address": "https://da/hush-old"})
+    cluster.apply(restarts_leader=True)
+    monkeypatch.setattr(Inventory, "hide", Hider(["https://da/hush-new"]))
+    cluster.set(evnode_config_overrides={"da.address": "https://da/hush-new"})
+    before = cluster.hosts["m2"].config_info()["raft"]["yaml"]
+    monkeypatch.setattr(
+        member_config.ActionModule,
+        "_before",
+        lambda _self, paths, _vars: {path: before if path.endswith(".yaml") else "" for path in paths},
+    )
+    cluster.read()
+    diff = json.dumps(cluster.write("m2", "final", ["raft"], diff=True)["diff"])
+    assert "address" in diff
+    assert "hush" not in diff
 
 
 def test_a_rollback_carries_the_token_into_the_operators_own_file(cluster: Cluster) -> None:
