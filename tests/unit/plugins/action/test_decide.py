@@ -77,10 +77,10 @@ def arguments(tasks: t.Any) -> Iterator[dict[str, t.Any]]:
 
 ARGUMENTS = {
     given["about"]: given
-    for path in sorted((ROOT / "roles").glob("*/tasks/*.yml"))
+    for path in [*sorted((ROOT / "roles").glob("*/tasks/*.yml")), ROOT / "roles/restart/tasks/member.yml"]
     for given in arguments(yaml.safe_load(path.read_text(encoding="utf-8")))
 }
-"""By decision, the arguments of the task that asks for it."""
+"""By decision, the arguments of the last task that asks for it. The tests of `others` use the rolling restart's."""
 
 
 def decided(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.Any) -> dict[str, t.Any]:
