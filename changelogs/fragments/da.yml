@@ -7,8 +7,11 @@ minor_changes:
     ``rollback`` warns about one.
   - New metrics ``evnode_ha_da_submitted_height``, ``evnode_ha_da_can_publish`` and ``evnode_ha_da_balance_utia``, and new alerts
     ``EvnodeDaNotPublishing``, ``EvnodeDaCannotPublish``, ``EvnodeDaFundsLow`` and ``EvnodeDaIncludedFrozen``. Members that serve
-    metrics get the service ``evnode-da-<unit>``.
+    metrics get the service ``evnode-da-<unit>``. The dashboard shows the new metrics.
+  - The plan warns that a cutover or a failover can freeze a member's DA-included height.
 bugfixes:
   - The alert ``EvnodeDaBacklog`` counts the blocks that the leader has not submitted. It used the highest DA-included height of all
     members, and fired permanently if those were frozen.
   - A ``ws://`` or ``wss://`` DA address without a port was left out of all checks.
+known_issues:
+  - The DA checks and metrics are tested only against a stand-in, not against a real Celestia node.

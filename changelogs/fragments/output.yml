@@ -1,8 +1,8 @@
 ---
 minor_changes:
   - Task names, the plan, check results, errors, service logs, alert summaries and dashboard titles use standard terms such
-    as downtime, rollback and leadership transfer. Scripts that match these texts may need an update. Check IDs, tags, exit
-    codes, existing JSON keys, and alert and metric names are unchanged.
+    as downtime, rollback and leadership transfer. Scripts that match these texts may need an update. Check IDs, tags,
+    existing JSON keys, and alert and metric names are unchanged.
   - Every run, including a failed or interrupted one, ends by reporting which node produces blocks and the command to run
     next. Stage lines show their tag and the time of day.
   - The ``plan`` playbook includes preflight, lists the settings that it has read, and also covers host replacements and
