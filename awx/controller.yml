@@ -44,7 +44,7 @@ controller_templates:
   - name: "evnode: status"
     playbook: migrate.yml
     job_tags: status
-    description: Shows the role and height of each member. Changes nothing.
+    description: Shows the health of the chain, and the role and height of each member. Changes nothing.
     <<: *job
   - name: "evnode: backup"
     playbook: migrate.yml

@@ -7,6 +7,7 @@ evnode_service: ev-node # the sequencer's systemd unit, without .service; joiner
 # evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}
 # evnode_environment: {} # environment variables for the node: {GOMEMLIMIT: 2GiB}
 # evnode_seed: follow # initial sync: follow, copy (stops the sequencer for some seconds) or auto (the faster one)
+#   A pruned sequencer needs copy, which is then the default.
 # evnode_seed_from: "" # copy from this member instead, so that the sequencer does not stop
 # evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade
 # evnode_intake_ports: [] # client ports to drain before a handover; by default, those of the node's own process
