@@ -110,3 +110,18 @@ def test_a_passphrase_of_root_is_staged_where_the_service_account_cannot_write()
         assert [Path(path).parents[2] for path in staged] == [passphrase.parent] * 2
         assert [read_file(account, str(path)) for path in paths] == NEW
         assert [path.lstat().st_uid for path in files_in(Path(name))] == [account.uid, 0]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
+def test_root_follows_no_link_of_the_account_in_a_sticky_directory(public_dir: Path) -> None:
+    account = Account(54321, 54321, (54321,))
+    key, passphrase = paths = create_pair(public_dir)
+    for path in (key.parent, key):
+        os.chown(path, account.uid, account.gid)
+    passphrase.parent.chmod(0o1777)
+    (passphrase.parent / "file").touch()  # the name with which rights_in tests a directory
+    passphrase.symlink_to(passphrase.rename(public_dir / "only-for-root"))
+    os.lchown(passphrase, account.uid, account.gid)
+    with pytest.raises(HaError, match="Permission denied"):
+        rotate(paths, account)
+    assert key.read_bytes() == OLD[0]
