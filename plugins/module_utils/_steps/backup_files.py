@@ -34,6 +34,7 @@ DATA = ("store", "client")
 # Disk space that stays free for the node.
 _RESERVE = 256 << 20
 _MAX_FILE_SIZE = 1 << 60
+_MAX_DEPTH = 100  # far below Python's recursion limit
 
 
 class BackupError(HaError):
@@ -64,6 +65,11 @@ def require_space(sizes: Mapping[str, int]) -> None:
 
 def _names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
     """Yield the relative path of each file. Raises BackupError for a link or any other special file."""
+    if prefix.count("/") > _MAX_DEPTH:
+        raise BackupError(
+            f"{directory!r} is nested more than {_MAX_DEPTH} levels deep. Remove these directories from the data "
+            "directory and from the incomplete backup, and run again"
+        )
     for name in sorted(os.listdir(directory)) if os.path.isdir(directory) else []:
         path = join(directory, name)
         mode = os.lstat(path).st_mode

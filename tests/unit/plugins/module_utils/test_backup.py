@@ -69,3 +69,9 @@ def test_stores_on_one_file_system_share_its_space(tmp_path: Path, monkeypatch: 
     backup_files.require_space({str(tmp_path / "node"): 2 << 30})
     with pytest.raises(BackupError, match="only 3072 MiB are free"):
         backup_files.require_space({str(tmp_path / "node"): 2 << 30, str(tmp_path / "client"): 2 << 30})
+
+
+def test_deeply_nested_directories_are_refused(written: Path) -> None:
+    written.joinpath("store", *["d"] * 100).mkdir(parents=True)
+    with pytest.raises(BackupError, match="more than 100 levels"):
+        backup_files.write_manifest(t.cast("t.Any", str(written)), {})
