@@ -520,8 +520,9 @@ class _Command:
             if key not in node_flags and isinstance(value, str) and self._new_value(value) != value:
                 node_flags[key] = value
         node_flags.setdefault("signer.signer_path", str(self.settings["signer.signer_path"].value))
-        if self.stays:
-            node_flags["db_path"] = self.store  # it may have been relative to the old home
+        # A relative path that leaves the old home would lead elsewhere from the new one.
+        if self.stays or os.path.normpath(str(self.settings["db_path"].value)).startswith("../"):
+            node_flags["db_path"] = self.store
         arguments = [line.subcommand or "start", f"--home={self._target.home}"]
         for key, value in node_flags.items():
             if key == flags.PASSPHRASE_FLAG:

@@ -152,6 +152,13 @@ def test_a_store_on_a_disk_of_its_own_stays_where_it_is() -> None:
     assert "ConditionDirectoryNotEmpty=|/srv/chain\n" in plan.unit_text
 
 
+@pytest.mark.parametrize("given", [facts("--evnode.db_path=../.evm/db"), facts(yaml=f"{YAML}db_path: ../.evm/db\n")])
+def test_a_store_path_that_leaves_the_home_and_returns_follows_the_home(given: dict[str, Any]) -> None:
+    plan = _adopt.plan(given, TARGET, "adopted")
+    assert plan.request["store"] == "db"
+    assert "--evnode.db_path=db" in start_line(plan).split()
+
+
 def test_a_store_in_the_home_has_to_be_there_before_the_node_starts() -> None:
     """A member has it at the second path."""
     text = _adopt.plan(facts(), TARGET, "adopted").unit_text
