@@ -12,6 +12,7 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import yaml_copy_path
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import HIDDEN
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
     APPLIED_CONFIG,
@@ -39,13 +40,18 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.d
     single_yaml,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.member_files import (
+    Hide,
     Request,
     build,
     has_long_timeouts,
     redacted,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import Original, has_own_unit
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import Snapshot, differing_keys
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import (
+    APPLICATION_FLAGS,
+    Snapshot,
+    differing_keys,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.timings import (
     ELECTION,
     FIRST_LEASE_MS,
@@ -279,14 +285,29 @@ def _yaml_copy(profile: Profile, content: str) -> dict[str, str]:
     return {"path": yaml_copy_path(profile["home"]), "content": content, **owner}
 
 
-def _replaced_secrets(on_disk: OnDisk | None, inputs: Inputs) -> Hider:
-    """Return a mask for the vaulted overrides that were applied last, and that the inventory no longer has."""
+def _replaced_secrets(on_disk: OnDisk | None, inputs: Inputs) -> Hide:
+    """Return a mask for the vaulted values that were applied last, and that the inventory no longer has."""
     applied = Applied.of(on_disk) if on_disk else None
     old, vaulted = (applied.inputs.overrides, applied.inputs.vaulted) if applied else ({}, ())
-    return Hider(str(old[key]) for key in vaulted if key in old and old[key] != inputs.overrides.get(key))
+    hide = Hider(str(old[key]) for key in vaulted if key in old and old[key] != inputs.overrides.get(key))
+    # The record does not say which application flag was vaulted, so the value of each removed one is masked.
+    old_flags = applied.inputs.application_flags if applied and APPLICATION_FLAGS in vaulted else ()
+    removed = {word: _without_value(word) for word in old_flags if word not in inputs.application_flags}
+
+    def mask(data: t.Any) -> t.Any:
+        return hide([removed.get(word, word) for word in data] if isinstance(data, list) else data)
+
+    return mask
 
 
-def _diff(file: dict[str, str], before: str, hide: Hider, replaced: Hider) -> dict[str, str]:
+def _without_value(argument: str) -> str:
+    if not argument.startswith("--"):
+        return HIDDEN
+    name, equals, _value = argument.partition("=")
+    return f"{name}={HIDDEN}" if equals else name
+
+
+def _diff(file: dict[str, str], before: str, hide: Hider, replaced: Hide) -> dict[str, str]:
     was, becomes = (base64.b64decode(text).decode("utf-8", "replace") for text in (before, file["content"]))
     return {
         "before": redacted(was, lambda data: hide(replaced(data))) if was else "",

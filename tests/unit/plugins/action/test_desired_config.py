@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import random
 import typing as t
@@ -216,6 +217,27 @@ def test_the_diff_masks_a_vaulted_value_that_is_replaced(cluster: Cluster, monke
     diff = json.dumps(cluster.write("m2", "final", ["raft"], diff=True)["diff"])
     assert "address" in diff
     assert "hush" not in diff
+
+
+@pytest.mark.parametrize("old", [["--peer=https://a/hush-old"], ["--peer", "https://a/hush-old"]])
+def test_the_diff_masks_vaulted_application_flags_that_are_replaced(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, old: list[str]
+) -> None:
+    monkeypatch.setattr(Inventory, "hide", Hider(["https://a/hush-old"]))
+    cluster.set(evnode_application_flags=[*old, "--limit=7"])
+    cluster.apply(restarts_leader=True)
+    monkeypatch.setattr(Inventory, "hide", Hider([]))
+    cluster.set(evnode_application_flags=["--limit=7"])
+    before = base64.b64encode(cluster.hosts["m2"].files[f"{CONFIG}/raft/args.env"]).decode()
+    monkeypatch.setattr(
+        member_config.ActionModule,
+        "_before",
+        lambda _self, paths, _vars: {path: before if path.endswith(".env") else "" for path in paths},
+    )
+    cluster.read()
+    shown = "".join(file["before"] for file in cluster.write("m2", "final", ["raft"], diff=True)["diff"])
+    assert "--peer" in shown and "--limit=7" in shown
+    assert "hush" not in shown
 
 
 def test_a_rollback_carries_the_token_into_the_operators_own_file(cluster: Cluster) -> None:
