@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import base64
+import itertools
 import json
 import socket
 import threading
@@ -16,7 +17,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import execution, flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import execution, flags, http_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionClient
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient, RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
@@ -180,3 +181,24 @@ def test_text_of_somebody_else_is_one_line_without_control_characters(serve):
         ).state()
     assert caught.value.message.isprintable()
     assert len(caught.value.message) < 400
+
+
+@pytest.mark.parametrize(
+    ("start", "repeated"),
+    [
+        pytest.param(b"", b"a", id="status-line"),
+        pytest.param(b"", b"HTTP/1.1 100 Continue\r\n\r\n", id="continue"),
+        pytest.param(b"HTTP/1.1 200 OK\r\nContent-Length: 99999999999999\r\n\r\n", b"a", id="body"),
+        pytest.param(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n-1\r\n", b"a", id="negative-chunk-size"),
+    ],
+)
+def test_an_endless_response_is_refused_before_the_timeout(serve, start, repeated):
+    server = serve(reply=lambda _request: itertools.chain([start], itertools.repeat(repeated * 4096)))
+    with pytest.raises(http_client.HttpError) as error:
+        http_client.request(f"http://{server.address}/", timeout=60, most=1 << 17)
+    assert error.value.kind == "bad_answer"
+
+
+def test_a_silent_server_times_out():
+    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(HaError, match=r"no answer within 0\.05 s"):
+        http_client.request(f"http://127.0.0.1:{silent.getsockname()[1]}/", timeout=0.05)

@@ -109,12 +109,16 @@ def test_an_archive_writes_to_its_own_directory_only(public_dir: Path) -> None:
             device = tarfile.TarInfo("device")
             device.type, device.devmajor = tarfile.CHRTYPE, 1
             archive.addfile(device)
+            setuid = tarfile.TarInfo("setuid")
+            setuid.mode = 0o6777
+            archive.addfile(setuid)
         program_root.unpack(file.fileno(), str(public_dir / "root"), 0)
     assert list(victim.iterdir()) == []
     root = public_dir / "root"
     assert {path.name for path in Path(f"{root}{victim}").iterdir()} == {"absolute", "in"}
     assert (root / "up").exists() and not (public_dir / "up").exists()
     assert not (root / "device").exists()
+    assert stat.S_IMODE((root / "setuid").stat().st_mode) == 0o755
 
 
 @needs_root

@@ -89,6 +89,7 @@ FORGED = b"\xa0\x85\xa7Granted\xc2\xa2ID\xa6node-1\xa4Addr\xadnode-1.x:5001\xa4T
         pytest.param(b"\xa0" + b"\x81\xa0" * 5000, id="nested"),
         pytest.param(b"\xa0\x84\x81\xa0\xa0\xa0" + b"\xa0" * 50, id="map-as-key"),
         pytest.param(b"\xa0\xdf\xff\xff\xff\xff" + b"\xa0" * 1000, id="endless-map"),
+        pytest.param(b"\xa0\x8f" + b"\xdf" * 4096, id="nested-endless-maps"),
     ],
 )
 def test_a_lie_is_an_error_that_callers_know(serve, answer):

@@ -125,14 +125,14 @@ def test_an_entry_that_is_not_the_trees_is_refused_by_name(
     assert (home / "config" / "signer.json").stat().st_uid == NEW
 
 
-@pytest.mark.parametrize("kind", ["directory", "file"])
+@pytest.mark.parametrize("kind", ["directory", "file", "tmpfs"])
 def test_a_mount_in_a_tree_is_refused(home: Path, public_dir: Path, kind: str) -> None:
     """It would stay in the moved tree until the next boot, which finds an empty directory instead."""
     source, target = public_dir / "a source", home / "data" / "a mount"
     for path in (source, target):
-        path.mkdir() if kind == "directory" else path.touch()
+        path.touch() if kind == "file" else path.mkdir()
         os.chown(path, pwd.getpwnam(CHAIN_USER).pw_uid, 0)
-    subprocess.run(["mount", "--bind", source, target], check=True)
+    subprocess.run(["mount", "--types=tmpfs" if kind == "tmpfs" else "--bind", source, target], check=True)
     try:
         assert f"a mount point or a subvolume ({target})" in tree.unsuitable_entry(str(home))
         with pytest.raises(tree.TreeError, match="a mount point"):

@@ -123,6 +123,25 @@ def test_no_value_becomes_a_setting(value: unit_writer.Value) -> None:
         unit_writer.unit({"Service": [("WorkingDirectory", value)]})
 
 
+@pytest.mark.parametrize("character", ["\n", "\r", "\0", "\x0b", "\x1b"])
+def test_every_kind_of_value_rejects_control_characters(character: str) -> None:
+    text = f"/x{character}ExecStartPre=+/evil"
+    commands = [Command([text]), Command(["/x", text]), Command(["/x", Variable(text, "A")])]
+    for value in (text, *commands, Words([text]), Units([text]), AsFound(text)):
+        with pytest.raises(unit_file.UnitFileError):
+            unit_writer.unit({"Service": [("ExecStart", value)]})
+
+
+def test_random_arguments_and_unicode_line_breaks_add_no_setting() -> None:
+    chance = random.Random(1)
+    for _number in range(500):
+        text = "".join(chance.choices(" '\"\\$%;#=a`\u2028\x85", k=8))
+        unit = unit_writer.unit({"Service": [("ExecStart", Command(["/x", text, "end"])), ("User", "chain")]})
+        assert [name for name, _value in unit_file.service_settings(unit)] == ["ExecStart", "User"]
+        variables = {"A": f"{text}\nB={text}"}
+        assert unit_file.parse_environment_file(unit_writer.environment_file(variables)) == variables
+
+
 def test_names_and_transient_properties_are_checked_too() -> None:
     for name in (INJECTED, "A B", "", "a=b"):
         with pytest.raises(unit_file.UnitFileError):

@@ -15,6 +15,7 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import adopt as _adopt
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import adopt_client
 from tests.unit.plugins.plugin_utils.test_adopt import TARGET, in_terminal
@@ -321,3 +322,9 @@ def test_a_relative_path_is_read_in_the_container(flag: str, start: str) -> None
 
 def test_the_name_of_a_network_is_not_a_file() -> None:
     assert " --chain=dev" in start_line(adopt_client.planned(facts("--chain=dev"), "ev-node"))
+
+
+@pytest.mark.parametrize("character", ["\n", "\r", "\0", "\x0b", "\x1b"])
+def test_an_argument_with_a_control_character_is_refused(character: str) -> None:
+    with pytest.raises(HaError, match="control character"):
+        adopt_client.planned(facts(f"--a=b{character}ExecStartPre=+/evil"), "ev-node")

@@ -132,6 +132,19 @@ def test_what_a_host_says_stays_text() -> None:
     assert "<script" not in shown and "&lt;script&gt;" in shown
 
 
+def test_no_field_of_a_host_adds_markup_or_control_characters() -> None:
+    text = '"><script>alert(1)</script>\n\x1b\\'
+    chain = {"run": text, "sequencer": {"chain_id": text, "binary": text}, "before": [{"member": text, "role": text}]}
+    decisions: t.Any = {
+        "chain": chain,
+        "cutover": {**MOVED, "verdict": "unhealthy", "summary": text, "hash": text},
+        "plan": {"steps": [text], "text": [text], "fingerprint": text},
+    }
+    shown = page(report(decisions, stages(text), "now"))
+    assert "&lt;script&gt;" in shown
+    assert "<script" not in shown and "\x1b" not in shown
+
+
 def test_bytes_that_are_no_text_cost_no_run_its_report() -> None:
     name = b"chain-\xe9\x1b[2J".decode("utf-8", "surrogateescape") + "\u202e"
     data = report({"chain": {**CHAIN, "sequencer": {"chain_id": name}}}, stages(f"{name} failed"), "now")
