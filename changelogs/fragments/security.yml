@@ -14,6 +14,10 @@ security_fixes:
   - Root no longer follows links of the watch service, or imports Python code from a container image.
   - Crafted JSON, Raft logs, binaries and container images can no longer exhaust memory, time or disk space.
   - A client's container can no longer put a host path into its adopted unit through a ``--log.file`` that is dropped.
+  - The ``adopt`` tag rewrites a relative ``db_path`` that leaves the node's home, so that the unit uses the verified block store.
+  - Passphrase rotation never uses root's privileges in a sticky directory that the service account can write.
+  - With ``--diff``, vaulted ``evnode_application_flags`` stay masked when they are replaced or removed.
+  - A backup refuses directories that are nested more than 100 levels deep.
 known_issues:
   - Every account and container on a member can reach the unauthenticated Raft port. See the threat model in
     ``docs/design/security.md``.
