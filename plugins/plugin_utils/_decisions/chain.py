@@ -140,7 +140,10 @@ def describe(inventory: Inventory) -> ChainFacts:
     chain["secret_sources"] = sources(chain["sequencer"])
     chain["endpoints"] = {name: _da_node(inventory, chain["sequencer"], name) for name in inventory.names}
     chain["starting"] = _starting(chain["state"], {name: profiles[name] for name in profiles if name not in down})
-    recorded = {name: _availability.recorded_peer_id(inventory.addresses[name], profiles) for name in down}
+    # A rollback writes the members' peers too. The automatic one is in a run that has read the chain before.
+    may_roll_back = state in ("committed", "cluster") and ("rollback" in stages or bool(inventory.chain))
+    absent = list(unread) if may_roll_back else down
+    recorded = {name: _availability.recorded_peer_id(inventory.addresses[name], profiles) for name in absent}
     chain["peer_ids"] = {**chain["peer_ids"], **recorded}
     if down and "restart" in stages and chain["state"] == "cluster":
         _availability.require_recorded_settings(profiles, recorded)

@@ -1,0 +1,4 @@
+---
+bugfixes:
+  - A rollback with an unreachable member no longer fails for lack of that member's peer ID if the cluster was not finalized,
+    or if a former joiner becomes the single sequencer.
