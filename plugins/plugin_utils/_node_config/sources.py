@@ -99,7 +99,9 @@ def inventory_inputs(inventory: Inventory, name: str) -> Inputs:
 def inputs_of(inventory: Inventory, name: str, original: Original, *, is_invalid: bool = False) -> Inputs:
     """Return the inputs that this run applies: the inventory's, or the last applied ones if those are invalid."""
     inputs = inventory_inputs(inventory, name)
-    if not is_invalid and not (inventory.variable("node_config_checked") or {}).get("invalid"):
+    checked = inventory.variable("node_config_checked") or {}
+    # A rollback continues if the check itself has failed.
+    if not (is_invalid or checked.get("invalid") or checked.get("failed")):
         return inputs
     readings = cluster_readings(inventory)
     # A host that is not a member yet gets the settings of one that is.

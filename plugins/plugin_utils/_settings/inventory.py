@@ -113,6 +113,7 @@ class Inventory:
         value: t.Any = specs()[name].get("default") if configured is None else typed(name, configured)
         if name == "evnode_config_overrides":
             value = {**moved_overrides({name: plain(self._templated(name, host)) for name in MOVED}), **value}
+            value = {str(key): override for key, override in value.items()}  # YAML allows numbers as keys
         return value
 
     def is_chosen(self, name: str) -> bool:
