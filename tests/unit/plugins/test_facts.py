@@ -17,6 +17,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import host as _host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import port, rtt, status
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import DaStatus
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import (
     HostFacts,
     PortAnswer,
@@ -36,7 +37,7 @@ ADDED = {
 
 
 def names(kind: t.Any) -> dict[str, t.Any]:
-    return t.get_type_hints(kind)
+    return t.get_type_hints(kind, localns={"DaStatus": DaStatus, "Profile": Profile})
 
 
 def parts(kind: t.Any) -> t.Any:
@@ -85,7 +86,8 @@ def test_status_of_a_member(recorded_node: t.Any, recorded: str) -> None:
     found = status.collect(status.Questions(node.address, newest=2), sleep=lambda _seconds: None)
     assert found["headers"]
     assert list(unknown(found, Status)) == []
-    assert names(Status).keys() - found.keys() == {"failed", "unreachable", "msg"}
+    # The action plugin adds the profile.
+    assert names(Status).keys() - found.keys() == {"failed", "unreachable", "msg", "profile"}
 
 
 def test_measurements_between_members() -> None:

@@ -21,6 +21,7 @@ PLUGINS = Path(__file__).parents[4] / "plugins"
 
 def test_it_packs_every_module_that_runs_on_hosts() -> None:
     programs = {path.stem for path in (PLUGINS / "module_utils/_modules").glob("*.py")} - {"__init__", "call"}
+    programs -= {"backup"}  # sent by itself, so that other runs do not carry it
     imports = [
         node
         for node in ast.walk(ast.parse((PLUGINS / "modules/combined.py").read_text(encoding="utf-8")))

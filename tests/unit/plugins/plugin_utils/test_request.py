@@ -38,7 +38,7 @@ def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[
         (["rolback"], [], "There is no tag rolback. Did you mean rollback?"),
         (["all"], ["cutovr", "verify"], "There is no tag cutovr. Did you mean cutover?"),
         (["Status"], [], "Did you mean status?"),
-        (["frobnicate"], [], "There is no tag frobnicate. Valid tags: adopt, config, cutover"),
+        (["frobnicate"], [], "There is no tag frobnicate. Valid tags: adopt, backup, config, cutover"),
         (["rollback", "remove"], [], "The tags remove and rollback cannot be combined"),
     ],
 )
@@ -204,7 +204,8 @@ def test_every_action_is_imported_by_its_tag_alone() -> None:
 @pytest.mark.parametrize("name", sorted(_request.VERBS | {"plan", "preflight", "verify"}))
 def test_a_playbook_asks_for_the_same_as_its_tag(name: str) -> None:
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
-    settings = {member: {"evnode_leader": "node-2", "evnode_rebuild": "node-2"} for member in NAMES}
+    required = {"evnode_leader": "node-2", "evnode_rebuild": "node-2", "evnode_new_passphrase_file": __file__}
+    settings = dict.fromkeys(NAMES, required)
     variables = {
         "groups": {"evnode_members": NAMES},
         "hostvars": settings,
