@@ -11,7 +11,7 @@ import os
 import typing as t
 
 from .._member.store import Store, operators_path
-from .._system import tools
+from .._system import systemd, tools
 from .._system.as_account import Account
 from .._system.files import read_bytes, read_link
 from .._system.intake import table_name
@@ -42,6 +42,8 @@ def find_missing(
         "raft-firewall": nft_problem(run) or _raft_rules_problem(unit, config_dir, run),
         "store-link": _store_link_problem(unit, config_dir, state_dir),
         "dead-connections": _socket_destroy_problem(run),
+        "guard": _service_problem(f"evnode-guard-{unit}.service", run),
+        "watch": _service_problem(f"evnode-watch-{unit}.service", run, may_be_disabled=True),
     }
     return [{"protection": name, **problem._asdict()} for name, problem in problems.items() if problem]
 
@@ -112,6 +114,19 @@ def _socket_destroy_problem(run: Runner) -> Problem | None:
     if can_destroy_sockets(run) is False:
         return Problem("ss --kill has no effect", "boot a kernel with CONFIG_INET_DIAG_DESTROY")
     return None
+
+
+def _service_problem(service: str, run: Runner, *, may_be_disabled: bool = False) -> Problem | None:
+    state = systemd.show(service, ["LoadState", "ActiveState", "UnitFileState"], run=run)
+    if may_be_disabled and state.get("UnitFileState") in ("disabled", "masked"):
+        return None
+    # The services are installed at the end of a migration.
+    if state.get("LoadState") not in ("loaded", "masked") or state.get("ActiveState") == "active":
+        return None
+    return Problem(
+        f"{service} is {state.get('ActiveState')}",
+        f"read 'journalctl -u {service}' on the host, and run 'systemctl enable --now {service}'",
+    )
 
 
 def _install(tool: str) -> str:

@@ -53,7 +53,7 @@ class Namespaces(t.TypedDict, total=False):
 
 
 class ProtectionProblem(t.TypedDict):
-    """Why a protection is not in effect. ``protection``: ``raft-firewall``, ``store-link`` or ``dead-connections``."""
+    """Why a protection is not in effect. ``protection`` is its id, such as ``raft-firewall``."""
 
     protection: str
     reason: str

@@ -36,7 +36,8 @@ class Host:
             state_dir=str(root / "state"), profile={"db_path": str(self.data), "home": str(self.data.parent)},
         )  # fmt: skip
         self.tools, self.nft = {"nft", "ss"}, Result(0, "reject with tcp reset", "")
-        self.destroys, self.start_commands = True, []
+        self.destroys, self.start_commands, self.enabled = True, [], "enabled"
+        self.services = {"evnode-guard-node.service": "active", "evnode-watch-node.service": "active"}
         monkeypatch.setattr(protections.tools, "find", lambda tool: tool if tool in self.tools else None)
         monkeypatch.setattr(protections.tools, "distribution_family", lambda: "rhel")
         monkeypatch.setattr(protections, "can_destroy_sockets", lambda _run: self.destroys)
@@ -47,6 +48,9 @@ class Host:
     def run(self, argv, **_options):
         if argv[0] == "nft" and "nft" not in self.tools:
             raise ProcessError("not found")
+        if argv[:2] == ["systemctl", "show"] and argv[-1] in self.services:
+            state = f"LoadState=loaded\nActiveState={self.services[argv[-1]]}\nUnitFileState={self.enabled}"
+            return Result(0, state, "")
         return self.nft if argv[0] == "nft" else Result(0, "", "")
 
     def link(self) -> store_link.Linked:
@@ -70,6 +74,8 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
         (lambda host: setattr(host, "nft", Result(1, "", "not supported")), "raft-firewall", "CONFIG_NF_TABLES"),
         (lambda host: host.rules.unlink(), "raft-firewall", "not installed"),
         (lambda host: setattr(host, "nft", Result(0, "", "")), "raft-firewall", "evnode-raft-port-node.timer"),
+        (lambda host: host.services.update({"evnode-guard-node.service": "inactive"}), "guard", "--now evnode-guard"),
+        (lambda host: host.services.update({"evnode-watch-node.service": "failed"}), "watch", "service is failed"),
         (lambda host: host.tools.remove("ss"), "dead-connections", "dnf install iproute"),
         (lambda host: setattr(host, "destroys", False), "dead-connections", "CONFIG_INET_DIAG_DESTROY"),
         (lambda host: host.data.unlink(), "store-link", "not installed"),
@@ -101,3 +107,9 @@ def test_the_arguments_of_a_start_command_are_not_reported(host: Host) -> None:
     host.start_commands = [["/opt/prepare", "--token=secret", str(host.data)]]
     texts = f"{host.link().warnings} {host.missing()['store-link']}"
     assert "/opt/prepare" in texts and "secret" not in texts
+
+
+def test_an_operator_may_turn_off_the_watch_service_but_not_the_guard(host: Host) -> None:
+    host.link()
+    host.services, host.enabled = dict.fromkeys(host.services, "inactive"), "disabled"
+    assert list(host.missing()) == ["guard"]
