@@ -9,6 +9,7 @@ cannot be prevented, so they are reported.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import stat
@@ -102,7 +103,7 @@ def find(
             may_sign = can_read or not signer_is_file
             candidates.append((not may_sign, pid, argv, cgroup, owner))
     nodes = [
-        _describe(pid, argv, cgroup, proc, owner, may_sign=not cannot_sign, run=run)
+        _describe(pid, argv, cgroup, proc, owner, reader, may_sign=not cannot_sign, run=run)
         for cannot_sign, pid, argv, cgroup, owner in sorted(candidates)[:_MOST]
     ]
     makers = [node.pid for node in nodes if node.aggregator is not False][:_MOST_ORIGINS]
@@ -197,19 +198,33 @@ def _runs_as(pid: int, cgroup: Cgroup, run: Runner) -> str:
 
 
 def _describe(
-    pid: int, argv: Sequence[str], cgroup: Cgroup, proc: TrustedPath, owner: Account, *, may_sign: bool, run: Runner
+    pid: int,
+    argv: Sequence[str],
+    cgroup: Cgroup,
+    proc: TrustedPath,
+    owner: Account,
+    unit_account: Account,
+    *,
+    may_sign: bool,
+    run: Runner,
 ) -> Stray:
     command_line = flags.parse(argv[1:])
     home = command_line.home
     base = join(proc, str(pid))
     # As the process sees it: in its container, and from its working directory.
     config = os.path.join(_working_directory(base), home or ".", "config")
+    readers = [(owner, f"{base}/root")]
+    if owner.uid == 0 and not cgroup.container_id:
+        # Root reads without its capabilities here, which is not enough for a home of the unit's account.
+        readers.append((unit_account, "/"))
 
     def text(name: str) -> str:
-        try:
-            return (read_inside(owner, f"{base}/root", f"{config}/{name}") or b"").decode("utf-8", "replace")
-        except (FileError, OSError):
-            return ""  # it has ended, or may not read its own file
+        for account, root in readers:
+            # The process may have ended, or may not be allowed to read its own file.
+            with contextlib.suppress(FileError, OSError):
+                if content := read_inside(account, root, f"{config}/{name}"):
+                    return content.decode("utf-8", "replace")
+        return ""
 
     return Stray(
         pid=pid,

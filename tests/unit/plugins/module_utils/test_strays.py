@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import tempfile
 
 import pytest
 
@@ -197,3 +198,18 @@ def test_other_programs_and_other_commands_of_the_node_are_none(machine, tmp_pat
     machine.start("grep", "--evnode.node.aggregator", exe=nginx)
     (machine.proc / "200").mkdir()  # ended while it was looked at
     assert machine.find() == []
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
+def test_the_chain_of_a_root_process_is_read_from_a_home_of_the_service_account(machine):
+    service = Account(4711, 4712)
+    # Not below tmp_path, which only root can enter.
+    with tempfile.TemporaryDirectory() as home:
+        os.mkdir(f"{home}/config")
+        with open(f"{home}/config/genesis.json", "w", encoding="utf-8") as genesis:
+            json.dump({"chain_id": "c-2"}, genesis)
+        os.chown(home, service.uid, service.gid)
+        for uid, cgroup in ((0, CRON), (0, CONTAINER), (4242, CRON)):
+            machine.start(str(machine.binary), "start", "--home", home, uid=uid, cgroup=cgroup)
+        found = machine.find(reader=service, signer_is_file=True)
+    assert [stray["chain_id"] for stray in found] == ["c-2", None, None]
