@@ -19,7 +19,7 @@ import typing as t
 from .._member.raft_record import state_directory
 from .._system import unit_writer
 from .._system.paths import MARK
-from .._system.trusted_path import join
+from .._system.trusted_path import join, parent
 from .._system.unit_writer import Command
 from . import host_service
 from .host_service import Service, Wanted
@@ -51,7 +51,7 @@ def wanted(member: Member) -> Wanted:
 
 def service(member: Member) -> Service:
     unit = host_service.named(f"evnode-gone-{member.unit}", member.unit_dir).unit
-    return Service(unit, join(member.unit_dir, f"evnode-gone-{member.unit}.path"))
+    return Service(unit, join(parent(unit), f"evnode-gone-{member.unit}.path"))
 
 
 def _path_text(member: Member) -> str:
