@@ -51,7 +51,8 @@ def _probe_arguments(inventory: Inventory, name: str, mode: str) -> dict[str, ob
         arguments["settings"] = base64.b64encode(json.dumps(da_settings._asdict()).encode()).decode()
     if mode == "raft":
         override = str(settings.get("da.start_height"))
-        arguments["start_height"] = (override.isdigit() and int(override)) or chain["sequencer"].get("da_start_height")
+        start_height = int(override) if override.isdigit() else 0
+        arguments["start_height"] = start_height or chain["sequencer"].get("da_start_height")
     return arguments
 
 

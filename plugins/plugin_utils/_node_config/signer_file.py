@@ -13,11 +13,13 @@ from __future__ import annotations
 import base64
 import json
 import os
-
-from cryptography.exceptions import InvalidTag, UnsupportedAlgorithm
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+
+# A plugin must be importable without third-party packages, so the functions import cryptography themselves.
+if t.TYPE_CHECKING:
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 
 class SignerFileError(HaError):
@@ -54,6 +56,8 @@ def trim(passphrase: bytes) -> bytes:
 
 
 def _decrypt(passphrase: bytes, salt: bytes, nonce: bytes, encrypted: bytes) -> bytes | None:
+    from cryptography.exceptions import InvalidTag
+
     try:
         return _cipher(passphrase, salt).decrypt(nonce, encrypted, None)
     except InvalidTag:
@@ -61,8 +65,10 @@ def _decrypt(passphrase: bytes, salt: bytes, nonce: bytes, encrypted: bytes) -> 
 
 
 def _cipher(passphrase: bytes, salt: bytes) -> AESGCM:
+    from cryptography.exceptions import UnsupportedAlgorithm
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
     try:
-        # Imported here, because everything else works with older versions.
         from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
 
         kdf = Argon2id(salt=salt, length=32, iterations=3, lanes=4, memory_cost=32 * 1024)
