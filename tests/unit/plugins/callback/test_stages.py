@@ -186,3 +186,8 @@ def test_an_interrupted_run_says_what_goes_on_without_it(tmp_path: Path) -> None
         shown = run.stdout.read()
     assert "A handover that has started finishes or aborts by itself." in shown
     assert shown.rstrip().endswith("To check the chain's status: ansible-playbook run.yml -i hosts --tags status")
+
+
+@pytest.mark.parametrize(("seconds", "text"), [(59.6, "60 s"), (119.7, "2 min 00 s"), (122.2, "2 min 02 s")])
+def test_a_duration_is_rounded_before_it_is_split_into_minutes(seconds: float, text: str) -> None:
+    assert stages._span(seconds) == text
