@@ -3,7 +3,8 @@
 secrets_results: >-
   {{ groups['evnode_members'] | zip(groups['evnode_members'] | map('extract', hostvars, 'secrets_compared') | map('default', {}))
      | selectattr('1.checksums', 'defined') | list }}
-secrets_reference: "{{ (secrets_results | selectattr('0', 'eq', evnode_sequencer_host) | list or secrets_results) | first }}"
+# A list, because ansible-core 2.16 turns a tuple into a string.
+secrets_reference: "{{ (secrets_results | selectattr('0', 'eq', evnode_sequencer_host) | list or secrets_results) | first | list }}"
 secrets_other_passphrase: >-
   {{ secrets_results | rejectattr('1.checksums.passphrase', 'eq', secrets_reference[1].checksums.passphrase) | map('first') | join(', ') }}
 secrets_other_jwt: "{{ secrets_results | rejectattr('1.checksums.jwt', 'eq', secrets_reference[1].checksums.jwt) | map('first') | join(', ') }}"
