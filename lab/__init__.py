@@ -1,6 +1,6 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Five systemd hosts on one Linux machine, with a chain on the first of them."""
+"""Five systemd hosts on one Linux machine, with a chain on the first host."""
 
 from __future__ import annotations

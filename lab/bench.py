@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m lab.bench`: how long the product's commands take, and for how long no block is made.
+"""`python -m lab.bench`: measure the run time and the downtime of the collection's commands.
 
-With `--against` the same is measured with an older commit of this repository, in turn with today's tree and in the same
-lab, because the speed of a machine changes within minutes.
+`--against` also measures an older commit of this repository. It alternates with the working tree in the same lab,
+because the speed of a machine changes within minutes.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from pathlib import Path
 from lab import chain, fleet
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings, from_environment
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
-FOLDER = CHECKOUT / "build" / "bench"
+OUTPUT_DIR = CHECKOUT / "build" / "bench"
 TODAY = "today"
 
-# What is timed on one chain, in this order.
+# The commands that are timed on one chain, in this order.
 COMMANDS: Mapping[str, Sequence[str]] = {
     "preflight": ["--tags", "preflight"],
     "migration": [],
@@ -34,26 +34,26 @@ COMMANDS: Mapping[str, Sequence[str]] = {
     "status": ["--tags", "status"],
     "rollback": ["--tags", "rollback"],
 }
-PAUSES = ("pause to the cluster", "pause back")
+DOWNTIMES = ("pause to the cluster", "pause back")
 
 
-def tree(revision: str) -> Path:
-    """Return a copy of this repository as it was at a commit."""
-    folder = FOLDER / "trees" / revision
-    if not folder.exists():
+def export_tree(revision: str) -> Path:
+    """Return a copy of this repository at a commit."""
+    directory = OUTPUT_DIR / "trees" / revision
+    if not directory.exists():
         archive = subprocess.run(["git", "archive", revision], cwd=CHECKOUT, capture_output=True, check=False)
         if archive.returncode:
             raise LabError(f"--against {revision}: {archive.stderr.decode(errors='replace').strip()}")
-        folder.mkdir(parents=True)
-        subprocess.run(["tar", "--extract", "--directory", folder], input=archive.stdout, check=True)
-    return folder
+        directory.mkdir(parents=True)
+        subprocess.run(["tar", "--extract", "--directory", directory], input=archive.stdout, check=True)
+    return directory
 
 
-def measure(lab: Settings, source: Path, folder: Path) -> dict[str, float]:
-    """Time every command on a chain of its own; LabError where one fails or leaves a chain that is not whole."""
+def measure(lab: Settings, source: Path, directory: Path) -> dict[str, float]:
+    """Time every command on a new chain. Raise LabError if one fails or leaves the chain inconsistent."""
     fleet.down(lab)
     chain.up(lab)
-    controller = Controller(lab, folder, cwd=source, collections=source / "collections")
+    controller = Controller(lab, directory, cwd=source, collections=source / "collections")
     first, seconds = lab.hosts[0], {}
     for name, arguments in COMMANDS.items():
         before = history.height(lab, first) or 1
@@ -64,10 +64,10 @@ def measure(lab: Settings, source: Path, folder: Path) -> dict[str, float]:
         if name == "migration":
             receipt = history.receipt(lab, first)
             problems = history.cluster_problems(lab, receipt["n"], receipt["hash"])
-            seconds[PAUSES[0]] = history.longest_pause_s(lab, lab.hosts[1], before)
+            seconds[DOWNTIMES[0]] = history.max_block_gap_s(lab, lab.hosts[1], before)
         elif name == "rollback":
             problems = history.single_problems(lab, history.blocks(lab, first, 1, before), cluster=True)
-            seconds[PAUSES[1]] = history.longest_pause_s(lab, first, before)
+            seconds[DOWNTIMES[1]] = history.max_block_gap_s(lab, first, before)
         else:
             problems = []
         if problems:
@@ -76,10 +76,10 @@ def measure(lab: Settings, source: Path, folder: Path) -> dict[str, float]:
 
 
 def table(runs: Mapping[str, Sequence[Mapping[str, float]]]) -> str:
-    """Median, minimum and maximum of each figure in seconds, and the ratio of the medians where two trees ran."""
+    """Format the median, minimum and maximum of each figure in seconds, and the ratio of the medians of two trees."""
     measured = {source: results for source, results in runs.items() if results}
     lines = [f"{'seconds':<22}" + "".join(f"{source:>12}  (min-max)    " for source in measured)]
-    for name in (*COMMANDS, *PAUSES):
+    for name in (*COMMANDS, *DOWNTIMES):
         medians, cells = [], ""
         for results in measured.values():
             values = [result[name] for result in results]
@@ -91,37 +91,37 @@ def table(runs: Mapping[str, Sequence[Mapping[str, float]]]) -> str:
 
 
 def run(lab: Settings, sources: Mapping[str, Path], turns: Iterable[int]) -> int:
-    """Measure all sources in turn, and print what came out; the number of runs that failed."""
+    """Measure all sources in turn, print the results, and return the number of failed runs."""
     runs: dict[str, list[dict[str, float]]] = {source: [] for source in sources}
     failed = 0
     for turn in turns:
         for source, path in sources.items():
             try:
-                runs[source].append(measure(lab, path, FOLDER / f"{turn:02}-{source}"))
+                runs[source].append(measure(lab, path, OUTPUT_DIR / f"{turn:02}-{source}"))
             except LabError as error:
                 failed += 1
                 print(f"{turn} {source}: FAILED: {error}", flush=True)
             else:
                 shown = ", ".join(f"{name} {value:.1f}" for name, value in runs[source][-1].items())
                 print(f"{turn} {source}: {shown}", flush=True)
-            (FOLDER / "result.json").write_text(json.dumps(runs, indent=1) + "\n", encoding="utf-8")
-    print(f"\n{table(runs)}\n{failed} runs failed; {FOLDER / 'result.json'}", flush=True)
+            (OUTPUT_DIR / "result.json").write_text(json.dumps(runs, indent=1) + "\n", encoding="utf-8")
+    print(f"\n{table(runs)}\n{failed} runs failed; {OUTPUT_DIR / 'result.json'}", flush=True)
     return failed
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """0 when every run went well."""
+    """Return 0 if every run succeeded."""
     parser = argparse.ArgumentParser(prog="python -m lab.bench", description=__doc__)
-    parser.add_argument("--runs", type=int, default=5, help="how many of each (N)")
+    parser.add_argument("--runs", type=int, default=5, help="number of runs (N)")
     parser.add_argument("--against", default="", help="a commit to compare with (AGAINST)")
-    chosen = parser.parse_args(argv)
+    options = parser.parse_args(argv)
     try:
-        FOLDER.mkdir(parents=True, exist_ok=True)
-        sources = {TODAY: CHECKOUT, **({chosen.against: tree(chosen.against)} if chosen.against else {})}
+        OUTPUT_DIR.mkdir(parents=True, exist_ok=True)
+        sources = {TODAY: CHECKOUT, **({options.against: export_tree(options.against)} if options.against else {})}
         lab = from_environment()
         with fleet.exclusive(lab):
             try:
-                return 1 if run(lab, sources, range(1, chosen.runs + 1)) else 0
+                return 1 if run(lab, sources, range(1, options.runs + 1)) else 0
             finally:
                 fleet.down(lab)
     except LabError as error:

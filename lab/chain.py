@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A chain with a single sequencer on the lab's first host, set up the way the layout's operator would have."""
+"""A chain with a single sequencer on the lab's first host, installed as the layout describes."""
 
 from __future__ import annotations
 
@@ -26,23 +26,23 @@ from lab.shell import wait_for
 
 DA_PORT = 7980
 STANDIN_DA_COMMAND = shlex.join([sys.executable, "-P", da_standin.__file__, "da", "{address}", "{port}"])
-# `init` writes 0, which Celestia refuses.
+# `init` writes 0, which Celestia rejects.
 DA_START_HEIGHT = 1
 BLOCKS_TIMEOUT_S = 60.0
 
 
 def binary(lab: Settings, environ: Mapping[str, str] = os.environ) -> Path:
-    """The node's binary on the lab machine: EVNODE_BINARY, else the stand-in. LabError when it is not there."""
-    chosen = environ.get("EVNODE_BINARY")
-    path = Path(chosen).resolve() if chosen else lab.checkout / "build" / "standin" / "evnode-standin"
+    """Return the node binary on the lab machine: EVNODE_BINARY, or the stand-in. Raise LabError if it is missing."""
+    configured = environ.get("EVNODE_BINARY")
+    path = Path(configured).resolve() if configured else lab.checkout / "build" / "standin" / "evnode-standin"
     if not (path.is_file() and os.access(path, os.X_OK)):
-        remedy = "set EVNODE_BINARY to an executable file" if chosen else "run `make standin`"
+        remedy = "set EVNODE_BINARY to an executable file" if configured else "run `make standin`"
         raise LabError(f"no node binary at {path}; {remedy}")
     return path
 
 
 def da_address(lab: Settings, environ: Mapping[str, str] = os.environ) -> str:
-    """Where the chain finds its DA node, as the hosts see it."""
+    """Return the address of the DA node, as seen from the hosts."""
     return environ.get("DA_ADDRESS") or f"http://{lab.gateway}:{DA_PORT}"
 
 
@@ -56,12 +56,12 @@ def _da_record(lab: Settings) -> Path:
 
 
 def start_da(lab: Settings, environ: Mapping[str, str] = os.environ) -> None:
-    """Run DA_COMMAND and wait until it listens; `down` ends it.
+    """Run DA_COMMAND and wait until it listens. `down` stops it.
 
-    `{address}` and `{port}` in the command stand for where the hosts will look for it.
+    `{address}` and `{port}` in the command are replaced with the address that the hosts connect to.
     """
     command = environ.get("DA_COMMAND") or STANDIN_DA_COMMAND
-    if processes.recorded(_da_record(lab)) is not None:
+    if processes.find_running(_da_record(lab)) is not None:
         return
     (lab.state / "da").mkdir(exist_ok=True)
     argv = shlex.split(command.replace("{address}", lab.gateway).replace("{port}", str(DA_PORT)))
@@ -71,47 +71,47 @@ def start_da(lab: Settings, environ: Mapping[str, str] = os.environ) -> None:
     except OSError as error:
         raise LabError(f"DA_COMMAND: {argv[0]}: {error.strerror}") from error
 
-    def missing() -> str | None:
+    def probe() -> str | None:
         if not da.alive():
             tail = log.read_text(encoding="utf-8", errors="replace").splitlines()[-3:]
-            raise LabError(f"DA_COMMAND ended at once: {' / '.join(tail)}")
+            raise LabError(f"DA_COMMAND exited immediately: {' / '.join(tail)}")
         try:
             socket.create_connection((lab.gateway, DA_PORT), timeout=1).close()
         except OSError as error:
             return f"{lab.gateway}:{DA_PORT}: {error}"
         return None
 
-    wait_for("DA node", missing, timeout=30)
+    wait_for("DA node", probe, timeout=30)
 
 
 def stop_da(lab: Settings) -> None:
-    """End the DA node."""
-    processes.end(_da_record(lab), soft=5)
+    """Stop the DA node."""
+    processes.terminate(_da_record(lab), soft=5)
 
 
 def restore(lab: Settings, name: str) -> None:
-    """Put all hosts back to what `fleet.save` kept, with an empty DA node: it would know blocks yet to be made."""
+    """Restore all hosts from a `fleet.save` snapshot. The DA node is reset, since it has blocks from after that."""
     stop_da(lab)
-    # A node of before would submit its last blocks again, to the new one.
-    fleet.each(lab.hosts, machine.power_cut)
+    # A node that is still running would resubmit its last blocks to the new DA node.
+    fleet.run_on_each(lab.hosts, machine.power_cut)
     start_da(lab)
     fleet.restore(lab, name)
 
 
 def edit_yaml(text: str, settings: Mapping[str, Any]) -> str:
-    """Change dotted `settings` in a two-level YAML text by hand, as an operator does: comments and order stay.
+    """Edit dotted `settings` in a two-level YAML text as an operator would, keeping comments and order.
 
-    LabError when the result would not mean exactly the old document with the settings in it.
+    Raise LabError unless the result parses to exactly the old document with these settings applied.
     """
-    wanted = merge_settings(yaml.safe_load(text) or {}, dict(settings))
+    expected = merge_settings(yaml.safe_load(text) or {}, dict(settings))
     lines = text.splitlines()
     for dotted, value in settings.items():
         section, _dot, leaf = dotted.rpartition(".")
-        shown = yaml.safe_dump(value, default_flow_style=True, width=10_000).splitlines()[0]
-        _set_line(lines, section, leaf, shown)
+        rendered = yaml.safe_dump(value, default_flow_style=True, width=10_000).splitlines()[0]
+        _set_line(lines, section, leaf, rendered)
     edited = "\n".join(lines) + "\n"
     try:
-        same = yaml.safe_load(edited) == wanted
+        same = yaml.safe_load(edited) == expected
     except yaml.YAMLError:
         same = False
     if not same:
@@ -119,14 +119,14 @@ def edit_yaml(text: str, settings: Mapping[str, Any]) -> str:
     return edited
 
 
-def _set_line(lines: list[str], section: str, leaf: str, shown: str) -> None:
+def _set_line(lines: list[str], section: str, leaf: str, rendered: str) -> None:
     first, last, indent = 0, len(lines), ""
     if section:
         heads = [number for number, line in enumerate(lines) if line.split("#")[0].rstrip() == f"{section}:"]
         if not heads:
             if any(line.startswith(f"{section}:") for line in lines):
                 raise LabError(f"evnode.yaml: section {section} is not written in lines of its own: {section}.{leaf}")
-            lines += [f"{section}:", f"  {leaf}: {shown}"]
+            lines += [f"{section}:", f"  {leaf}: {rendered}"]
             return
         first = heads[0] + 1
         ends = (number for number in range(first, len(lines)) if lines[number] and lines[number][0] not in " #")
@@ -136,17 +136,16 @@ def _set_line(lines: list[str], section: str, leaf: str, shown: str) -> None:
         indent = child[: len(child) - len(child.lstrip(" "))] or "  "
     for number in range(first, last):
         if lines[number].startswith(f"{indent}{leaf}:"):
-            lines[number] = f"{indent}{leaf}: {shown}"
+            lines[number] = f"{indent}{leaf}: {rendered}"
             return
-    lines.insert(last, f"{indent}{leaf}: {shown}")
+    lines.insert(last, f"{indent}{leaf}: {rendered}")
 
 
 def up(lab: Settings, settings: Mapping[str, Any] | None = None) -> int:
-    """Install and start the chain on the first host and return the height it has reached.
+    """Install and start the chain on the first host, and return its height.
 
-    `settings` are dotted evnode.yaml keys for a new chain, which override those of the layout.
-
-    A chain that already produces stays as it is. LabError, with the unit's last words, when no blocks appear.
+    `settings` are dotted evnode.yaml keys for a new chain, and override those of the layout. A chain that is already
+    producing blocks is left unchanged. If no blocks appear, raise LabError with the unit's last log lines.
     """
     binary(lab)  # fail before the hosts are booted
     fleet.up(lab)
@@ -154,16 +153,16 @@ def up(lab: Settings, settings: Mapping[str, Any] | None = None) -> int:
 
 
 def start(lab: Settings, settings: Mapping[str, Any] | None = None) -> int:
-    """Do what `up` does on hosts that are already up."""
-    program = binary(lab)
+    """Like `up`, for hosts that are already running."""
+    node_binary = binary(lab)
     start_da(lab)
     host = lab.hosts[0]
     if not (machine.root(host) / "etc/systemd/system" / f"{lab.layout.unit}.service").exists():
-        # Before the node's own unit, whose presence says that all of this is done.
+        # Install the clients before the node's unit, whose presence marks the installation as complete.
         address = fleet.member_address(lab, host)
-        application = execution.flags(execution.up(lab), address) if execution.wanted() else ""
+        application = execution.flags(execution.up(lab), address) if execution.is_enabled() else ""
         names = lab.layout.names(address=address, da_address=da_address(lab), application=application)
-        install(lab, host, program, names, settings)
+        install(lab, host, node_binary, names, settings)
         machine.execute(host, ["systemctl", "daemon-reload"])
         machine.execute(host, ["systemctl", "enable", "--quiet", f"{lab.layout.unit}.service"])
     machine.execute(host, ["systemctl", "start", f"{lab.layout.unit}.service"])
@@ -171,12 +170,12 @@ def start(lab: Settings, settings: Mapping[str, Any] | None = None) -> int:
 
 
 def install(
-    lab: Settings, host: Host, program: Path, names: dict[str, str], overrides: Mapping[str, Any] | None = None
+    lab: Settings, host: Host, node_binary: Path, names: dict[str, str], overrides: Mapping[str, Any] | None = None
 ) -> None:
-    """Set up a sequencer with a new chain on a host, whose unit is not started."""
+    """Install a sequencer with a new chain on a host, without starting its unit."""
     layout, root = lab.layout, machine.root(host)
 
-    def put(path: str, text: str, mode: int, user: str = "root", group: str = "root") -> None:
+    def write_file(path: str, text: str, mode: int, user: str = "root", group: str = "root") -> None:
         target = root / path.lstrip("/")
         machine.execute(host, ["mkdir", "--parents", os.path.dirname(path)])
         descriptor = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode)
@@ -191,15 +190,15 @@ def install(
         account = ["--system", "--gid", layout.group, "--home-dir", layout.user_home, "--create-home"]
         machine.execute(host, ["useradd", *account, "--shell", "/usr/sbin/nologin", layout.user])
     machine.execute(host, ["mkdir", "--parents", os.path.dirname(layout.binary)])
-    machine.install_program(host, program, layout.binary)
+    machine.install_binary(host, node_binary, layout.binary)
     machine.execute(host, ["install", "-d", "-m", "0750", "-o", layout.user, "-g", layout.group, layout.home])
-    own = layout.passphrase_file.startswith(f"{layout.home}/")
-    owner, mode = (layout.user, 0o600) if own else ("root", 0o640)
-    put(layout.passphrase_file, secrets.token_urlsafe(24) + "\n", mode, owner, layout.group)
+    in_home = layout.passphrase_file.startswith(f"{layout.home}/")
+    owner, mode = (layout.user, 0o600) if in_home else ("root", 0o640)
+    write_file(layout.passphrase_file, secrets.token_urlsafe(24) + "\n", mode, owner, layout.group)
     init = [layout.binary, "init", "--home", layout.home, "--chain_id", layout.chain_id]
     init += ["--evnode.node.aggregator", f"--evnode.signer.passphrase_file={layout.passphrase_file}"]
-    plain = ["env", "-i", f"PATH={machine.PATH}", f"HOME={layout.user_home}"]
-    machine.execute(host, ["runuser", "--user", layout.user, "--", *plain, *init])
+    clean_env = ["env", "-i", f"PATH={machine.PATH}", f"HOME={layout.user_home}"]
+    machine.execute(host, ["runuser", "--user", layout.user, "--", *clean_env, *init])
     settings = {
         key: render(value, names) if isinstance(value, str) else value for key, value in layout.settings.items()
     }
@@ -210,19 +209,19 @@ def install(
     document = {**json.loads(genesis.read_text(encoding="utf-8")), "da_start_height": DA_START_HEIGHT}
     genesis.write_text(json.dumps(document, indent=2), encoding="utf-8")
     unit = f"/etc/systemd/system/{layout.unit}.service"
-    if execution.wanted():
-        execution.give_secret(host, lab)
-        put(f"{unit}.d/client.conf", execution.DROP_IN, 0o644)
+    if execution.is_enabled():
+        execution.install_jwt_secret(host, lab)
+        write_file(f"{unit}.d/client.conf", execution.DROP_IN, 0o644)
     for path, text in layout.files.items():
-        put(path, render(text, names), 0o644)
+        write_file(path, render(text, names), 0o644)
     for name, text in layout.drop_ins.items():
-        put(f"{unit}.d/{name}", render(text, names), 0o644)
-    # Last, because its presence says that all of this is done.
-    put(unit, render(layout.unit_file, names), 0o644)
+        write_file(f"{unit}.d/{name}", render(text, names), 0o644)
+    # Write the unit last, because its presence marks the installation as complete.
+    write_file(unit, render(layout.unit_file, names), 0o644)
 
 
 def node(lab: Settings, host: Host) -> Node:
-    """The RPC of the node on a host, at the layout's port."""
+    """Return an RPC client for the node on a host, at the layout's port."""
     return Node(host, lab.layout.ports["rpc"])
 
 
@@ -232,7 +231,7 @@ def wait_for_blocks(lab: Settings, host: Host, *, above: int, timeout: float = B
     unit = f"{lab.layout.unit}.service"
     height = 0
 
-    def missing() -> str | None:
+    def probe() -> str | None:
         nonlocal height
         try:
             height = rpc.height()
@@ -244,10 +243,12 @@ def wait_for_blocks(lab: Settings, host: Host, *, above: int, timeout: float = B
         return None if height > above else f"height {height}"
 
     try:
-        wait_for(f"blocks above {above} on {host.name}", missing, timeout=timeout, interval=0.2)
+        wait_for(f"blocks above {above} on {host.name}", probe, timeout=timeout, interval=0.2)
     except LabError as error:
-        said = machine.execute(host, ["journalctl", "--unit", unit, "--lines=5", "--output=cat"], check=False).stdout
-        raise LabError(f"{error}; {unit} said: {' / '.join(said.splitlines())}") from error
+        log_tail = machine.execute(
+            host, ["journalctl", "--unit", unit, "--lines=5", "--output=cat"], check=False
+        ).stdout
+        raise LabError(f"{error}; {unit} logged: {' / '.join(log_tail.splitlines())}") from error
     finally:
         rpc.close()
     return height

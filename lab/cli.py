@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The verbs of `python3 -m lab`."""
+"""The commands of `python3 -m lab`."""
 
 from __future__ import annotations
 
@@ -22,18 +22,18 @@ from lab.settings import Settings, from_environment
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="python3 -m lab", description=__doc__)
     verbs = parser.add_subparsers(dest="verb", required=True, metavar="VERB")
-    verbs.add_parser("up", help="build the image if needed, make and boot five hosts, write the inventory")
-    verbs.add_parser("down", help="take everything away, also what a crashed lab left")
-    verbs.add_parser("status", help="what exists, as JSON; exit code 1 unless all five hosts are on")
-    verbs.add_parser("image", help="build the host image if needed and print where it is")
-    verbs.add_parser("chain-up", help="the lab, and a chain with one sequencer on node-1 (EVNODE_BINARY, DA_COMMAND)")
-    for verb, words in {
-        "power-cut": "kill the machine at once",
+    verbs.add_parser("up", help="build the image if needed, create and boot the hosts, write the inventory")
+    verbs.add_parser("down", help="remove the lab, including the leftovers of a crashed one")
+    verbs.add_parser("status", help="print the lab's state as JSON; exit code 1 unless all hosts are on")
+    verbs.add_parser("image", help="build the host image if needed and print its path")
+    verbs.add_parser("chain-up", help="start the lab and a single sequencer on node-1 (EVNODE_BINARY, DA_COMMAND)")
+    for verb, description in {
+        "power-cut": "kill the machine immediately",
         "shutdown": "power the machine off cleanly",
         "power-on": "turn the machine on and wait until it has booted",
-        "heal": "take back all cuts of this host",
+        "heal": "remove all partitions of this host",
     }.items():
-        verbs.add_parser(verb, help=words).add_argument("host", nargs="+")
+        verbs.add_parser(verb, help=description).add_argument("host", nargs="+")
     partition = verbs.add_parser("partition", help="cut the host off from everything, or from some hosts only")
     partition.add_argument("host")
     partition.add_argument("--only-from", nargs="+", default=[], metavar="HOST")
@@ -43,24 +43,24 @@ def _parser() -> argparse.ArgumentParser:
     ssh = verbs.add_parser("ssh", help="log in as the operator, or run a command (after --)")
     ssh.add_argument("host")
     ssh.add_argument("command", nargs="*")
-    traffic_verbs = verbs.add_parser("traffic", help="transactions to the chain, and what became of them")
+    traffic_verbs = verbs.add_parser("traffic", help="send transactions and check their inclusion")
     traffic_verb = traffic_verbs.add_subparsers(dest="traffic", required=True, metavar="start|stop|check")
     start = traffic_verb.add_parser("start", help="send to a host's application port in the background")
     start.add_argument("host")
     start.add_argument("--rate", type=float, default=20.0, help="transactions a second")
-    traffic_verb.add_parser("stop", help="end the sender")
-    check = traffic_verb.add_parser("check", help="as JSON; exit code 1 unless each accepted one is there once")
+    traffic_verb.add_parser("stop", help="stop the sender")
+    check = traffic_verb.add_parser("check", help="print JSON; exit code 1 unless each one was included once")
     check.add_argument("host")
-    for verb, words in {"save": "keep what all hosts have on disk", "restore": "put the hosts back to it"}.items():
-        verbs.add_parser(verb, help=words).add_argument("name")
+    for verb, description in {"save": "snapshot the disks of all hosts", "restore": "restore a snapshot"}.items():
+        verbs.add_parser(verb, help=description).add_argument("name")
     return parser
 
 
-# These change the lab as a whole: one at a time.
+# These commands change the whole lab, so only one of them may run at a time.
 _EXCLUSIVE = {"up", "down", "chain-up", "save", "restore"}
 
 
-def _act(lab: Settings, options: argparse.Namespace) -> int:
+def _run_command(lab: Settings, options: argparse.Namespace) -> int:
     verb = options.verb
     if verb == "up":
         times = fleet.up(lab)
@@ -80,7 +80,7 @@ def _act(lab: Settings, options: argparse.Namespace) -> int:
         fleet.check_machine()
         print(image.ensure(lab.cache, lab.image))
     elif verb in ("power-cut", "shutdown"):
-        fleet.each([lab.host(name) for name in options.host], getattr(machine, verb.replace("-", "_")))
+        fleet.run_on_each([lab.host(name) for name in options.host], getattr(machine, verb.replace("-", "_")))
     elif verb == "power-on":
         fleet.power_on(lab, [lab.host(name) for name in options.host])
     elif verb == "partition":
@@ -109,19 +109,19 @@ def _traffic(lab: Settings, options: argparse.Namespace) -> int:
     elif options.traffic == "stop":
         traffic.stop(lab)
     else:
-        verdict = traffic.check(lab, options.host)
-        print(json.dumps(dataclasses.asdict(verdict), indent=2))
-        return 1 if verdict.missing or verdict.duplicate else 0
+        report = traffic.check(lab, options.host)
+        print(json.dumps(dataclasses.asdict(report), indent=2))
+        return 1 if report.missing or report.duplicate else 0
     return 0
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Run one verb; 0 is success, 1 a negative answer, 2 an error that is told in one sentence."""
+    """Run one command. Exit code 0 is success, 1 a negative result, 2 an error with a one-line message."""
     options = _parser().parse_args(argv)
     try:
         lab = from_environment()
         with fleet.exclusive(lab) if options.verb in _EXCLUSIVE else contextlib.nullcontext():
-            return _act(lab, options)
+            return _run_command(lab, options)
     except (LabError, RpcError) as error:
         print(f"lab: {error}", file=sys.stderr)
         return 2

@@ -32,7 +32,7 @@ import yaml
 
 from lab.errors import LabError
 from lab.settings import CHECKOUT
-from lab.shell import end_on_sigterm
+from lab.shell import exit_on_sigterm
 
 WITHOUT_EFFECT = Path(__file__).with_suffix(".yml")
 _HANDOVER, _UNIT = "plugins/module_utils/_handover", "tests/unit/plugins"
@@ -299,7 +299,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     if chosen.list:
         print("\n".join(f"{defect.path}:{defect.line} {defect.name}" for defect in defects))
         return 0
-    end_on_sigterm()
+    exit_on_sigterm()
     try:
         seconds = time_tests(sorted({defect.path for defect in defects}))
     except LabError as error:

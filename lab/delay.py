@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packets between hosts that arrive late, as between data centres.
+"""Delay packets between hosts, to simulate the latency between data centres.
 
-The switch drops them, and a thread carries them instead. So no kernel module is needed, which `tc netem` would be.
+The switch drops the packets, and a thread forwards them later. Unlike `tc netem`, this needs no kernel module.
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ from lab import network
 from lab.settings import Settings
 from lab.shell import run
 
-# Of packet(7), which Python does not name.
+# Constants from packet(7) that Python does not define.
 _SOL_PACKET, _PACKET_VNET_HDR = 263, 15
 _VNET_HEADER = 10
-"""Bytes before each frame. They keep checksums and segments that the sender has left to the network card."""
-_LARGEST = 1 << 17
+"""Size of the header before each frame. It carries the sender's checksum and segmentation offload requests."""
+_MAX_FRAME_BYTES = 1 << 17
 _TABLE = "delay"
 
 
 @contextlib.contextmanager
 def between_hosts(lab: Settings, seconds: float) -> Iterator[None]:
-    """Have every packet from one host to another arrive this much later. The lab machine is as near as before."""
+    """Delay every packet between two hosts by `seconds`. Traffic to and from the lab machine is not delayed."""
     if not seconds:
         yield
         return
@@ -45,7 +45,7 @@ def between_hosts(lab: Settings, seconds: float) -> Iterator[None]:
         yield
     finally:
         _set_rules(lab, "")
-        relay.end()
+        relay.stop()
 
 
 def _set_rules(lab: Settings, rule: str) -> None:
@@ -57,27 +57,28 @@ def _set_rules(lab: Settings, rule: str) -> None:
 class _Relay(threading.Thread):
     def __init__(self, lab: Settings, seconds: float) -> None:
         super().__init__(daemon=True, name="delay")
-        self._seconds, self._ended = seconds, threading.Event()
+        self._seconds, self._stopped = seconds, threading.Event()
         self._ports: dict[bytes, socket.socket] = {}
-        """The socket at the port of each host, by the address of its network card."""
+        """The socket on each host's switch port, by the host's MAC address."""
         with network.inside(Path("/run/netns") / lab.switch_netns):
             for host in lab.hosts:
                 port = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
                 port.setsockopt(_SOL_PACKET, _PACKET_VNET_HDR, 1)
                 port.bind((host.port, 0))
-                self._ports[_card(host.netns)] = port
+                self._ports[_mac_address(host.netns)] = port
 
     def run(self) -> None:
         waiting: list[tuple[float, int, socket.socket, bytes]] = []
         numbers, ports = count(), list(self._ports.values())
-        while not self._ended.is_set():
-            limit = min(0.1, max(0.0, waiting[0][0] - time.monotonic())) if waiting else 0.1
-            for source in select.select(ports, [], [], limit)[0]:
-                frame, (_port, _protocol, direction, *_card) = source.recvfrom(_LARGEST)
+        while not self._stopped.is_set():
+            timeout = min(0.1, max(0.0, waiting[0][0] - time.monotonic())) if waiting else 0.1
+            for source in select.select(ports, [], [], timeout)[0]:
+                frame, (_port, _protocol, direction, *_card) = source.recvfrom(_MAX_FRAME_BYTES)
                 if direction == socket.PACKET_OUTGOING:
                     continue
                 receiver = self._ports.get(frame[_VNET_HEADER : _VNET_HEADER + 6])
-                # The address of a group, as of ARP, has its lowest bit set. Others are of the lab machine.
+                # Multicast addresses, as used by ARP, have the lowest bit set. Other unknown ones are the lab
+                # machine's.
                 to_all = frame[_VNET_HEADER] & 1
                 for target in [receiver] if receiver else ports if to_all else []:
                     if target is not source:
@@ -89,11 +90,11 @@ class _Relay(threading.Thread):
         for port in ports:
             port.close()
 
-    def end(self) -> None:
-        self._ended.set()
+    def stop(self) -> None:
+        self._stopped.set()
         self.join()
 
 
-def _card(netns: str) -> bytes:
+def _mac_address(netns: str) -> bytes:
     (link,) = json.loads(run(["ip", "-n", netns, "-json", "link", "show", "eth0"]).stdout)
     return bytes.fromhex(link["address"].replace(":", ""))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The five hosts together: up, down, inventory, save and restore."""
+"""Operations on all hosts: up, down, inventory, save and restore."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ import yaml
 
 from lab import image, machine, network, processes, settings
 from lab.errors import LabError
-from lab.settings import LOGIN_USER, MOST_HOSTS, Host, Settings
+from lab.settings import LOGIN_USER, MAX_HOSTS, Host, Settings
 from lab.shell import run, wait_for
 
 BOOT_TIMEOUT_S = 60.0
@@ -30,17 +30,17 @@ BOOT_TIMEOUT_S = 60.0
 _T = TypeVar("_T")
 
 
-def each(hosts: Iterable[Host], do: Callable[[Host], _T]) -> list[_T]:
-    """Do something on several hosts at once; the first error is raised when all have ended."""
-    with concurrent.futures.ThreadPoolExecutor(max_workers=MOST_HOSTS) as pool:
-        return list(pool.map(do, hosts))
+def run_on_each(hosts: Iterable[Host], action: Callable[[Host], _T]) -> list[_T]:
+    """Run an action on several hosts in parallel. The first error is raised after all have finished."""
+    with concurrent.futures.ThreadPoolExecutor(max_workers=MAX_HOSTS) as pool:
+        return list(pool.map(action, hosts))
 
 
 @contextlib.contextmanager
 def exclusive(lab: Settings, timeout: float = 300.0) -> Iterator[None]:
-    """Keep other commands from changing this lab meanwhile; LabError when they have not ended within `timeout`.
+    """Lock the lab against other commands. Raise LabError if the lock is not free within `timeout`.
 
-    An abstract socket is the lock: it ends with the process and leaves no file.
+    The lock is an abstract socket, so it is released when the process exits and leaves no file.
     """
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as lock:
 
@@ -48,7 +48,7 @@ def exclusive(lab: Settings, timeout: float = 300.0) -> Iterator[None]:
             try:
                 lock.bind(f"\0evnode-lab-{lab.name}")
             except OSError:
-                return "another command is at work on it"
+                return "locked by another command"
             return None
 
         wait_for(f"lab {lab.name!r}", missing, timeout=timeout)
@@ -56,23 +56,23 @@ def exclusive(lab: Settings, timeout: float = 300.0) -> Iterator[None]:
 
 
 def check_machine() -> None:
-    """LabError when this cannot be a lab machine."""
+    """Raise LabError if this machine cannot run a lab."""
     if not sys.platform.startswith("linux"):
         raise LabError(f"the lab needs Linux, this is {sys.platform}")
     if os.geteuid() != 0:
-        raise LabError("the lab makes network namespaces and boots machines: run it as root on the lab machine")
+        raise LabError("the lab creates network namespaces and boots machines: run it as root on the lab machine")
     needed = ("systemd-nspawn", "mmdebstrap", "nft", "ip", "ssh-keygen", "nsenter", "unshare")
     missing = [tool for tool in needed if shutil.which(tool) is None]
     if missing:
         raise LabError(f"not installed on the lab machine: {', '.join(missing)}; run `make tools`")
 
 
-def made(lab: Settings) -> dict[str, Any] | None:
-    """What the existing lab of this name was made from; None when there is none."""
-    return settings.made(settings.made_path(lab.checkout, lab.name))
+def manifest(lab: Settings) -> dict[str, Any] | None:
+    """Return the parameters that the existing lab of this name was created with, or None if there is no such lab."""
+    return settings.read_manifest(settings.manifest_path(lab.checkout, lab.name))
 
 
-def _wanted(lab: Settings, root: Path) -> dict[str, Any]:
+def _expected_manifest(lab: Settings, root: Path) -> dict[str, Any]:
     return {
         "image": str(root),
         "release": lab.image.release,
@@ -84,21 +84,21 @@ def _wanted(lab: Settings, root: Path) -> dict[str, Any]:
 
 
 def up(lab: Settings) -> dict[str, float]:
-    """Bring the lab up and return how long the parts took, in seconds.
+    """Start the lab, and return the duration of each phase in seconds.
 
-    A lab that is up as asked for stays as it is, hosts that are off are turned on, and anything else
-    that an earlier lab of this name has left is cleared first.
+    A running lab with the requested parameters is kept, and its hosts are powered on if necessary. Anything else that
+    an earlier lab of this name left behind is removed first.
     """
     check_machine()
     begin = time.monotonic()
     root = image.ensure(lab.cache, lab.image)
     times = {"image": time.monotonic() - begin}
     begin = time.monotonic()
-    wanted = _wanted(lab, root)
-    if made(lab) != wanted or not network.complete(lab):
+    expected = _expected_manifest(lab, root)
+    if manifest(lab) != expected or not network.is_complete(lab):
         down(lab)
         create(lab, root)
-        settings.made_path(lab.checkout, lab.name).write_text(json.dumps(wanted), encoding="utf-8")
+        settings.manifest_path(lab.checkout, lab.name).write_text(json.dumps(expected), encoding="utf-8")
     power_on(lab, lab.hosts)
     times["boot"] = time.monotonic() - begin
     write_inventory(lab)
@@ -106,7 +106,7 @@ def up(lab: Settings) -> dict[str, float]:
 
 
 def create(lab: Settings, root: Path) -> None:
-    """Make network, keys and hosts, everything but the boot."""
+    """Create the network, the keys and the hosts, without booting them."""
     lab.state.mkdir(parents=True)
     lab.run_dir.mkdir(parents=True, exist_ok=True)
     for path in (lab.state, lab.run_dir):
@@ -120,14 +120,14 @@ def create(lab: Settings, root: Path) -> None:
     for path, comment in [(lab.ssh_key, LOGIN_USER), *((ssh / f"host-{host.name}", host.name) for host in lab.hosts)]:
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", comment, "-f", str(path)])
     for host in lab.hosts:
-        key = _identify(lab, host)
+        key = _init_disk(lab, host)
         kind, body, *_comment = key.with_suffix(".pub").read_text(encoding="ascii").split()
         lines.append(f"{host.address} {kind} {body}\n")
     lab.known_hosts.write_text("".join(lines), encoding="ascii")
 
 
-def _identify(lab: Settings, host: Host) -> Path:
-    """Give a host an empty disk with its name and keys; the path of its ssh host key."""
+def _init_disk(lab: Settings, host: Host) -> Path:
+    """Give a host an empty disk with its name and keys, and return the path of its SSH host key."""
     key = lab.ssh_key.parent / f"host-{host.name}"
     public = lab.ssh_key.with_suffix(".pub").read_text(encoding="ascii")
     machine.write_identity(host, public_key=public, host_key=key)
@@ -135,16 +135,16 @@ def _identify(lab: Settings, host: Host) -> Path:
 
 
 def replace(lab: Settings, host: Host) -> None:
-    """Lose a host, and put a new one with an empty disk in its place: same name, address and ssh host key."""
+    """Replace a host with a new one that has an empty disk, and the same name, address and SSH host key."""
     machine.power_cut(host)
     _close_ssh(lab)
-    _identify(lab, host)
+    _init_disk(lab, host)
     power_on(lab, [host])
 
 
 def power_on(lab: Settings, hosts: list[Host]) -> None:
     """Turn hosts on and wait until they have booted and answer on the ssh port."""
-    record = made(lab)
+    record = manifest(lab)
     if record is None:
         raise LabError(f"there is no lab {lab.name!r}; run `python3 -m lab up`")
     root = Path(record["image"])
@@ -152,12 +152,12 @@ def power_on(lab: Settings, hosts: list[Host]) -> None:
         raise LabError(f"the image {root} that this lab was made from is gone; run `python3 -m lab down`, then `up`")
     for host in hosts:
         machine.power_on(host, root)
-    each(hosts, _wait_booted)
+    run_on_each(hosts, _wait_booted)
 
 
 @contextlib.contextmanager
-def starting_again(lab: Settings) -> Iterator[None]:
-    """Turn on every host that turns itself off meanwhile. systemd-nspawn ends where its host reboots."""
+def power_on_after_reboot(lab: Settings) -> Iterator[None]:
+    """Power on every host that powers off in this context. systemd-nspawn exits when its host reboots."""
     ended = threading.Event()
 
     def watch() -> None:
@@ -174,11 +174,11 @@ def starting_again(lab: Settings) -> Iterator[None]:
 
 
 def _wait_booted(host: Host) -> None:
-    wait_for(f"boot of {host.name}", lambda: machine.booted(host) or _no_ssh(host), timeout=BOOT_TIMEOUT_S)
+    wait_for(f"boot of {host.name}", lambda: machine.boot_problem(host) or _ssh_problem(host), timeout=BOOT_TIMEOUT_S)
 
 
-def _no_ssh(host: Host) -> str | None:
-    # From inside the host's own namespace: a host that a test has cut off has booted all the same.
+def _ssh_problem(host: Host) -> str | None:
+    # Connect from the host's own namespace, so that a partitioned host also counts as booted.
     try:
         with network.inside(host.netns_path):
             connection = socket.create_connection((host.address, 22), timeout=5)
@@ -190,14 +190,14 @@ def _no_ssh(host: Host) -> str | None:
 
 
 def down(lab: Settings) -> None:
-    """Take everything of this lab away, also what a crashed one has left.
+    """Remove the lab, including the leftovers of a crashed one.
 
-    The folders that all labs are in stay: another lab may be making its own in one at this moment.
+    The parent directories of all labs stay, because another lab may be creating its own directory there right now.
     """
     _close_ssh(lab)
     for record in lab.run_dir.glob("*.pid.json"):
-        processes.end(record, soft=5)
-    each(lab.possible, machine.power_cut)
+        processes.terminate(record, soft=5)
+    run_on_each(lab.all_hosts, machine.power_cut)
     network.destroy(lab)
     for path in (lab.state, lab.run_dir):
         shutil.rmtree(path, ignore_errors=True)
@@ -206,19 +206,22 @@ def down(lab: Settings) -> None:
 
 
 def _close_ssh(lab: Settings) -> None:
-    """End the ssh masters that Ansible keeps: a later lab has the same addresses and would be asked through them."""
-    folder = lab.run_dir / "cp"
-    for path in folder.glob("*") if folder.is_dir() else ():
+    """Stop Ansible's SSH control masters.
+
+    A later lab has the same addresses, and would reuse their dead connections.
+    """
+    directory = lab.run_dir / "cp"
+    for path in directory.glob("*") if directory.is_dir() else ():
         run(["ssh", "-o", f"ControlPath={path}", "-O", "exit", "lab"], check=False, timeout=10)
 
 
 def member_address(lab: Settings, host: Host) -> str:
-    """Where the other members reach this one."""
+    """Return the address at which the other members reach this host."""
     return host.address6 if lab.layout.ipv6 and network.has_ipv6() else host.address
 
 
 def inventory(lab: Settings, only: Sequence[Host] | None = None) -> dict[str, Any]:
-    """The inventory of this lab, or of some hosts of it, as an operator would write it, plus how to log in."""
+    """Return the inventory of this lab, or of `only` some hosts, as an operator would write it, plus login details."""
     first, *others = only or lab.hosts
     hosts = {host.name: {"ansible_host": host.address} for host in (first, *others)}
     for host in (first, *others):
@@ -254,7 +257,7 @@ def write_inventory(lab: Settings) -> None:
 
 
 def ssh_argv(lab: Settings, host: Host, command: list[str]) -> list[str]:
-    """The ssh command that logs in as the operator does."""
+    """Return the ssh command that logs in as the operator."""
     options = ["-o", f"UserKnownHostsFile={lab.known_hosts}", "-o", "StrictHostKeyChecking=yes"]
     options += ["-o", "IdentitiesOnly=yes", "-i", str(lab.ssh_key)]
     return ["ssh", *options, f"{LOGIN_USER}@{host.address}", *command]
@@ -265,34 +268,34 @@ def _saves(lab: Settings) -> Path:
 
 
 def save(lab: Settings, name: str) -> None:
-    """Keep what all hosts have on disk under a name; the hosts are shut down for it and turned on again."""
+    """Snapshot the disks of all hosts under a name. Running hosts are shut down for it and booted again."""
     target = _saves(lab) / name
     running = [host for host in lab.hosts if machine.is_on(host)]
-    each(running, machine.shutdown)
+    run_on_each(running, machine.shutdown)
     shutil.rmtree(target, ignore_errors=True)
     work = _saves(lab) / f".{name}.new"
     shutil.rmtree(work, ignore_errors=True)
     work.mkdir(parents=True)
-    each(lab.hosts, lambda host: _copy(host.upper, work / host.name))
+    run_on_each(lab.hosts, lambda host: _copy(host.upper, work / host.name))
     work.rename(target)
     power_on(lab, running)
 
 
 def restore(lab: Settings, name: str) -> None:
-    """Put all hosts back to what `save` kept, and turn them all on. Cuts in the network are healed."""
+    """Restore all hosts from a snapshot, and power them on. Network partitions are healed."""
     source = _saves(lab) / name
     if not source.is_dir():
-        have = sorted(path.name for path in _saves(lab).glob("[!.]*"))
-        raise LabError(f"nothing was saved as {name!r}; there is: {', '.join(have) or 'nothing'}")
+        available = sorted(path.name for path in _saves(lab).glob("[!.]*"))
+        raise LabError(f"nothing was saved as {name!r}; there is: {', '.join(available) or 'nothing'}")
     _close_ssh(lab)
-    each(lab.hosts, machine.power_cut)
+    run_on_each(lab.hosts, machine.power_cut)
     network.set_cuts(lab, set())
 
-    def put_back(host: Host) -> None:
+    def restore_disk(host: Host) -> None:
         shutil.rmtree(host.upper, ignore_errors=True)
         _copy(source / host.name, host.upper)
 
-    each(lab.hosts, put_back)
+    run_on_each(lab.hosts, restore_disk)
     power_on(lab, lab.hosts)
 
 
@@ -302,17 +305,17 @@ def _copy(source: Path, target: Path) -> None:
 
 
 def status(lab: Settings) -> dict[str, Any]:
-    """What exists of the lab."""
-    cut = sorted(" - ".join(pair) for pair in network.cuts(lab)) if network.complete(lab) else []
+    """Return the state of the lab."""
+    cut = sorted(" - ".join(pair) for pair in network.cuts(lab)) if network.is_complete(lab) else []
     return {
         "name": lab.name,
-        "made": made(lab),
+        "made": manifest(lab),
         "network": network.leftovers(lab),
         "cut": cut,
         "hosts": [machine.describe(host) for host in lab.hosts],
         "processes": sorted(
             path.name.removesuffix(".pid.json")
             for path in lab.run_dir.glob("*.pid.json")
-            if processes.recorded(path) is not None
+            if processes.find_running(path) is not None
         ),
     }

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Layouts: how an operator has set up the sequencer that the lab's first host runs."""
+"""Layouts describe how an operator has installed the sequencer on the lab's first host."""
 
 from __future__ import annotations
 
@@ -49,10 +49,10 @@ class Layout:
     files: dict[str, str] = field(default_factory=dict)
     inventory_vars: dict[str, Any] = field(default_factory=dict)
     ipv6: bool = False
-    """Whether members reach each other over IPv6, where the lab machine can."""
+    """Whether members reach each other over IPv6, if the lab machine supports it."""
 
     def names(self, *, address: str, da_address: str, application: str = "") -> dict[str, str]:
-        """The values of the placeholders for a host with this address; `application` in place of the layout's own."""
+        """Return the placeholder values for a host with this address. `application` overrides the layout's flags."""
         ports = {f"{kind}_port": str(port) for kind, port in self.ports.items()}
         return {
             "address": address,
@@ -72,7 +72,7 @@ class Layout:
 
 
 def render(text: str, names: dict[str, str]) -> str:
-    """Fill the `@name@` placeholders of `text`; LabError for a name that is not there."""
+    """Fill the `@name@` placeholders of `text`. Raise LabError for an unknown name."""
 
     def value(match: re.Match[str]) -> str:
         try:
@@ -84,16 +84,16 @@ def render(text: str, names: dict[str, str]) -> str:
     return _PLACEHOLDER.sub(value, text)
 
 
-def available(folder: Path = LAYOUTS) -> list[str]:
-    """Names of the layouts that exist."""
-    return sorted(path.stem for path in folder.glob("*.yml"))
+def available(directory: Path = LAYOUTS) -> list[str]:
+    """Return the names of all layouts."""
+    return sorted(path.stem for path in directory.glob("*.yml"))
 
 
-def load(name: str, folder: Path = LAYOUTS) -> Layout:
-    """Read the layout `name`; LabError when it is missing, incomplete or has keys that mean nothing."""
-    path = folder / f"{name}.yml"
-    if name not in available(folder):
-        raise LabError(f"LAB_LAYOUT={name}: no such layout; there are: {', '.join(available(folder))}")
+def load(name: str, directory: Path = LAYOUTS) -> Layout:
+    """Read the layout `name`. Raise LabError if it is missing, incomplete or has unknown keys."""
+    path = directory / f"{name}.yml"
+    if name not in available(directory):
+        raise LabError(f"LAB_LAYOUT={name}: no such layout; there are: {', '.join(available(directory))}")
     data = yaml.safe_load(path.read_text(encoding="utf-8"))
     unknown = sorted(set(data) - _KEYS)
     missing = sorted(_KEYS - {"drop_ins", "files", "inventory_vars", "ipv6"} - set(data))
@@ -103,7 +103,7 @@ def load(name: str, folder: Path = LAYOUTS) -> Layout:
 
 
 def merge_settings(document: dict[str, Any], settings: dict[str, Any]) -> dict[str, Any]:
-    """A copy of a parsed evnode.yaml with dotted `settings` put in their sections."""
+    """Return a copy of a parsed evnode.yaml with the dotted `settings` merged into their sections."""
     merged: dict[str, Any] = {key: dict(value) if isinstance(value, dict) else value for key, value in document.items()}
     for dotted, value in settings.items():
         *sections, leaf = dotted.split(".")

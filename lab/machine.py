@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One host: an overlay over the image, booted by systemd-nspawn.
+"""One host: an overlay on the image, booted by systemd-nspawn.
 
-The overlay is mounted in a mount namespace that only the machine has, so a machine that dies leaves no mount behind.
-The machine lives in cgroups of its own; what is in them belongs to it, whatever became of its record.
+The overlay is mounted in the machine's private mount namespace, so a machine that dies leaves no mount behind. The
+machine has its own cgroups, which identify its processes even if its PID record is lost.
 """
 
 from __future__ import annotations
@@ -25,15 +25,15 @@ from lab.shell import run, wait_for
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-# As lab/image/setup.sh makes them.
+# Must match lab/image/setup.sh.
 _OPERATOR_UID, _USERS_GID = 1000, 100
 
-# Expects: the options of the overlay, root, then the command of the machine.
+# Arguments: the overlay's options, its mount point, then the command that boots the machine.
 _MOUNT_AND_BOOT = 'mount -t overlay overlay -o "$1" "$2" || exit 1; shift 2; exec "$@"'
 
 
 def cgroups(host: Host, create: bool = False) -> list[Path]:
-    """The machine's cgroups, one in each hierarchy that systemd uses for processes."""
+    """Return the machine's cgroups, one in each hierarchy that systemd uses for processes."""
     base = Path("/sys/fs/cgroup")
     roots = [root for root in (base / "systemd", base / "unified") if (root / "cgroup.procs").exists()]
     if not roots and (base / "cgroup.controllers").exists():
@@ -52,16 +52,16 @@ def cgroups(host: Host, create: bool = False) -> list[Path]:
     return found
 
 
-def _below(group: Path) -> list[Path]:
-    """A cgroup and all in it, as far as they do not vanish meanwhile."""
-    return [Path(folder) for folder, _folders, _files in os.walk(group)]
+def _cgroup_tree(group: Path) -> list[Path]:
+    """Return a cgroup and its descendants, skipping those that vanish during the walk."""
+    return [Path(directory) for directory, _subdirectories, _files in os.walk(group)]
 
 
 def pids(host: Host, unit: str = "") -> set[int]:
-    """The processes of a host, or of one of its units, as the lab machine numbers them."""
+    """Return the processes of a host, or of one of its units, as PIDs of the lab machine."""
     found: set[int] = set()
     for group in cgroups(host):
-        for path in _below(group):
+        for path in _cgroup_tree(group):
             if unit and path.name != unit:
                 continue
             with contextlib.suppress(OSError):
@@ -70,16 +70,16 @@ def pids(host: Host, unit: str = "") -> set[int]:
 
 
 def write_identity(host: Host, *, public_key: str, host_key: Path) -> None:
-    """Write what makes this host itself, before its first boot: name, machine id, ssh keys."""
-    shutil.rmtree(host.folder, ignore_errors=True)
-    for folder in (host.upper, host.folder / "work", host.folder / "root"):
-        folder.mkdir(parents=True)
-    # The upper folder's own mode and owner become those of the host's root folder.
+    """Write the host's identity before its first boot: name, machine ID and SSH keys."""
+    shutil.rmtree(host.directory, ignore_errors=True)
+    for directory in (host.upper, host.directory / "work", host.directory / "root"):
+        directory.mkdir(parents=True)
+    # The host's root directory gets the mode and owner of the upper directory.
     host.upper.chmod(0o755)
     etc = host.upper / "etc"
     (etc / "ssh").mkdir(parents=True)
     (etc / "hostname").write_text(f"{host.name}\n", encoding="ascii")
-    # Debian's own way: the name resolves to loopback, not to the address that others know.
+    # As on Debian, the host name resolves to loopback, not to the host's network address.
     (etc / "hosts").write_text(f"127.0.0.1\tlocalhost\n127.0.1.1\t{host.name}\n", encoding="ascii")
     (etc / "machine-id").write_text(f"{uuid.uuid4().hex}\n", encoding="ascii")
     shutil.copy(host_key, etc / "ssh" / "ssh_host_ed25519_key")
@@ -95,40 +95,40 @@ def write_identity(host: Host, *, public_key: str, host_key: Path) -> None:
         os.chown(path, _OPERATOR_UID, _USERS_GID)
 
 
-def install_program(host: Host, source: Path, path: str) -> None:
-    """Copy a program of the lab machine to where a host runs it.
+def install_binary(host: Host, source: Path, path: str) -> None:
+    """Copy a binary from the lab machine to a host.
 
-    By a process of its own: a command that another thread starts while this one copies would inherit the open file, and
-    until that command runs, Linux refuses to execute the copy ("Text file busy").
+    The copy runs in a separate process. Otherwise a command that another thread forks during the copy would inherit the
+    open file, and until that command calls exec, Linux refuses to execute the copy ("Text file busy").
     """
     run(["install", "-m", "0755", str(source), str(root(host) / path.lstrip("/"))])
 
 
 def is_on(host: Host) -> bool:
-    """Whether the machine runs."""
-    return processes.recorded(host.record) is not None
+    """Return whether the machine is running."""
+    return processes.find_running(host.record) is not None
 
 
 def power_on(host: Host, image: Path) -> None:
-    """Start the machine; returns at once. Does nothing when it is on."""
+    """Start the machine without waiting for its boot. Do nothing if it is already running."""
     if is_on(host):
         return
     clear(host)
     if not host.upper.is_dir():
         raise LabError(f"{host.name} does not exist: {host.upper} is missing; run `python3 -m lab up`")
-    shutil.rmtree(host.folder / "work", ignore_errors=True)
-    (host.folder / "work").mkdir()
+    shutil.rmtree(host.directory / "work", ignore_errors=True)
+    (host.directory / "work").mkdir()
     argv = ["unshare", "--mount", "--propagation", "private", "sh", "-c", _MOUNT_AND_BOOT, "machine"]
-    options = f"lowerdir={image},upperdir={host.upper},workdir={host.folder / 'work'}"
+    options = f"lowerdir={image},upperdir={host.upper},workdir={host.directory / 'work'}"
     if os.environ.get("LAB_VOLATILE"):
-        # No write waits for the disk. All labs share it, and preflight would refuse it while another one writes much.
+        # fsync returns immediately. All labs share one disk, which preflight rejects while another lab writes heavily.
         options += ",volatile"
-    argv += [options, str(host.folder / "root")]
-    argv += ["systemd-nspawn", "--boot", f"--directory={host.folder / 'root'}", f"--machine={host.machine}"]
+    argv += [options, str(host.directory / "root")]
+    argv += ["systemd-nspawn", "--boot", f"--directory={host.directory / 'root'}", f"--machine={host.machine}"]
     argv += [f"--hostname={host.name}", "--keep-unit", "--register=no", f"--network-namespace-path={host.netns_path}"]
-    # A host closes ports with its own firewall; the network namespace is the machine's alone.
+    # Hosts run their own firewall. This is safe, because each has its own network namespace.
     argv += ["--capability=CAP_NET_ADMIN"]
-    # What a container engine on a host uses.
+    # A container engine on the host needs these system calls.
     argv += ["--system-call-filter=@keyring bpf"]
     argv += ["--resolv-conf=off", "--timezone=off", "--link-journal=no"]
     env = {"PATH": PATH, "LC_ALL": "C", "SYSTEMD_NSPAWN_LOCK": "0"}
@@ -144,9 +144,9 @@ def console_tail(host: Host, lines: int = 3) -> str:
     return " / ".join(line.strip() for line in text.splitlines()[-lines:] if line.strip())
 
 
-def leader(host: Host) -> int | None:
-    """Pid, on the lab machine, of the machine's own process 1; None while it has none."""
-    supervisor = processes.recorded(host.record)
+def init_pid(host: Host) -> int | None:
+    """Return the lab machine's PID of the host's PID 1, or None if it has none."""
+    supervisor = processes.find_running(host.record)
     if supervisor is None:
         return None
     for pid in processes.children(supervisor.pid):
@@ -159,22 +159,22 @@ def leader(host: Host) -> int | None:
 
 
 def root(host: Host) -> Path:
-    """The root folder of the running machine, as the lab machine sees it; LabError when the machine is off."""
-    return Path(f"/proc/{_leader(host)}/root")
+    """Return the root directory of a running host, as seen from the lab machine. Raise LabError if the host is off."""
+    return Path(f"/proc/{_require_init_pid(host)}/root")
 
 
-def _leader(host: Host) -> int:
-    pid = leader(host)
+def _require_init_pid(host: Host) -> int:
+    pid = init_pid(host)
     if pid is None:
         raise LabError(f"{host.name} is off; turn it on with `python3 -m lab power-on {host.name}`")
     return pid
 
 
 def enter_argv(host: Host, command: Sequence[str]) -> list[str]:
-    """The command that runs `command` as root inside the machine; LabError when the machine is off."""
-    where = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wdns=/"]
+    """Return the command line that runs `command` as root inside the machine. Raise LabError if the machine is off."""
+    namespaces = ["--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup", "--root", "--wdns=/"]
     env = ["env", "-i", f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", f"TERM={os.environ.get('TERM', 'dumb')}"]
-    return ["nsenter", f"--target={_leader(host)}", *where, "--", *env, *command]
+    return ["nsenter", f"--target={_require_init_pid(host)}", *namespaces, "--", *env, *command]
 
 
 def execute(
@@ -184,38 +184,38 @@ def execute(
     return run(enter_argv(host, command), check=check, stdin=stdin, timeout=timeout)
 
 
-def booted(host: Host) -> str | None:
-    """None when the machine has finished booting, else what is missing, in words. LabError when it died."""
+def boot_problem(host: Host) -> str | None:
+    """Return why the machine has not finished booting, or None if it has. Raise LabError if it died."""
     if not is_on(host):
-        raise LabError(f"{host.name} ended while booting; {host.console} ends with: {console_tail(host)}")
-    if leader(host) is None:
+        raise LabError(f"{host.name} exited while booting; {host.console} ends with: {console_tail(host)}")
+    if init_pid(host) is None:
         return f"{host.name} has no process 1"
     state = execute(host, ["systemctl", "is-system-running"], check=False).stdout.strip()
     if state == "degraded":
         failed = execute(host, ["systemctl", "list-units", "--failed", "--plain", "--no-legend"], check=False).stdout
-        own = [line.split()[0] for line in failed.splitlines() if line.strip()]
-        # A chain that failed is the scenario's business, not the boot's.
-        return None if own else f"{host.name} is degraded"
+        failed_units = [line.split()[0] for line in failed.splitlines() if line.strip()]
+        # Failed units, such as the node's, are for the scenario to check. They do not fail the boot.
+        return None if failed_units else f"{host.name} is degraded"
     return None if state == "running" else f"{host.name} is {state or 'not answering'}"
 
 
 def shutdown(host: Host, timeout: float = 90.0) -> None:
-    """Power the machine off cleanly; LabError when it has not ended in time."""
-    machine = processes.recorded(host.record)
+    """Shut the machine down cleanly. Raise LabError on timeout."""
+    machine = processes.find_running(host.record)
     if machine is not None:
         processes.signal_process(machine, signal.SIGTERM)
-        wait_for(f"power-off of {host.name}", lambda: _still(host, machine), timeout=timeout)
+        wait_for(f"power-off of {host.name}", lambda: _shutdown_problem(host, machine), timeout=timeout)
     clear(host)
 
 
-def _still(host: Host, machine: processes.Recorded) -> str | None:
+def _shutdown_problem(host: Host, machine: processes.ProcessRecord) -> str | None:
     processes.reap()
     return f"still on; console: {console_tail(host)}" if machine.alive() else None
 
 
 def power_cut(host: Host) -> None:
-    """Kill the machine's process 1, and with it every process of the machine, at once and without notice."""
-    pid = leader(host)
+    """Send SIGKILL to the machine's PID 1, which kills all its processes immediately."""
+    pid = init_pid(host)
     if pid is not None:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGKILL)
@@ -223,12 +223,12 @@ def power_cut(host: Host) -> None:
 
 
 def clear(host: Host) -> None:
-    """Kill whatever is left of the machine and remove its traces outside its folder."""
+    """Kill the machine's remaining processes, and remove everything it left outside its directory."""
 
     def survivors() -> str | None:
         processes.reap()
         running = pids(host)
-        machine = processes.recorded(host.record)
+        machine = processes.find_running(host.record)
         if machine is not None:
             running.add(machine.pid)
         for pid in running:
@@ -239,8 +239,8 @@ def clear(host: Host) -> None:
     wait_for(f"end of all processes of {host.name}", survivors, timeout=15, interval=0.02)
     host.record.unlink(missing_ok=True)
     for group in cgroups(host):
-        # Children first; the lab's own folder goes with its last host.
-        for path in [*sorted(_below(group), reverse=True), group.parent]:
+        # Remove children first. The lab's parent cgroup is removed with its last host.
+        for path in [*sorted(_cgroup_tree(group), reverse=True), group.parent]:
             with contextlib.suppress(OSError):
                 path.rmdir()
     for kind in ("propagate", "unix-export"):
@@ -249,8 +249,8 @@ def clear(host: Host) -> None:
 
 
 def describe(host: Host) -> dict[str, object]:
-    """The machine's state for `status`."""
-    pid = leader(host)
+    """Return the machine's state for `status`."""
+    pid = init_pid(host)
     data: dict[str, object] = {"host": host.name, "address": host.address, "on": pid is not None, "pid": pid}
     if pid is not None:
         data["system"] = execute(host, ["systemctl", "is-system-running"], check=False).stdout.strip()

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's network: one switch in a namespace of its own, one port a host, one for the lab machine.
+"""The lab's network: a switch in its own namespace, with a port for each host and one for the lab machine.
 
-The switch is not in the lab machine's namespace so that no firewall of the lab machine stands between the hosts,
-and so that cutting a link is a rule on the switch, which a host cannot see and cannot flush.
+The separate namespace keeps the lab machine's firewall out of the path between hosts. It also makes a partition a rule
+on the switch, which a host can neither see nor flush.
 """
 
 from __future__ import annotations
@@ -26,23 +26,23 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 @contextlib.contextmanager
 def inside(netns: Path) -> Iterator[None]:
-    """Run the calling thread in a network namespace; OSError when it is gone.
+    """Run the calling thread in a network namespace. Raise OSError if the namespace no longer exists.
 
-    Sockets made meanwhile stay there for good, and so do threads and processes started meanwhile.
+    Sockets, threads and processes that are created in this context stay in the namespace.
     """
-    here = os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+    original = os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
     try:
-        there = os.open(netns, os.O_RDONLY | os.O_CLOEXEC)
+        target = os.open(netns, os.O_RDONLY | os.O_CLOEXEC)
         try:
-            _setns(there)
+            _setns(target)
         finally:
-            os.close(there)
+            os.close(target)
         try:
             yield
         finally:
-            _setns(here)
+            _setns(original)
     finally:
-        os.close(here)
+        os.close(original)
 
 
 def _setns(descriptor: int) -> None:
@@ -51,12 +51,12 @@ def _setns(descriptor: int) -> None:
         raise OSError(number, f"setns: {os.strerror(number)}")
 
 
-def _in(netns: str, *argv: str, stdin: str | None = None) -> None:
+def _run_in_netns(netns: str, *argv: str, stdin: str | None = None) -> None:
     run(["ip", "netns", "exec", netns, *argv], stdin=stdin)
 
 
 def owner_of(uplink: str) -> str | None:
-    """Name of the lab that has this uplink interface; None when there is no such interface."""
+    """Return the name of the lab that owns this uplink interface, or None if the interface does not exist."""
     path = Path("/sys/class/net") / uplink
     if not path.exists():
         return None
@@ -72,7 +72,7 @@ def has_ipv6() -> bool:
 
 
 def create(lab: Settings) -> None:
-    """Make the switch, the hosts' namespaces and the cables. LabError when another lab has this index."""
+    """Create the switch, the hosts' namespaces and the veth pairs. Raise LabError if another lab has this index."""
     owner = owner_of(lab.uplink)
     if owner is not None and owner != lab.name:
         raise LabError(
@@ -83,8 +83,8 @@ def create(lab: Settings) -> None:
     destroy(lab)
     run(["ip", "netns", "add", lab.switch_netns])
     with inside(Path("/run/netns") / lab.switch_netns):
-        # Namespaces that are made from here get a small table of sockets each. To list its own, a host would otherwise
-        # walk through that of the lab machine, which is sized for all of its memory. Linux has this since 6.1.
+        # Give each namespace created from here its own small socket table (Linux 6.1 or later). Otherwise, to list its
+        # sockets, a host walks the lab machine's table, which is sized for all of its memory.
         with contextlib.suppress(OSError):
             Path("/proc/sys/net/ipv4/tcp_child_ehash_entries").write_text("8192", encoding="ascii")
         run(["ip", "-batch", "-"], stdin="".join(f"netns add {host.netns}\n" for host in lab.hosts))
@@ -108,7 +108,7 @@ def create(lab: Settings) -> None:
         if has_ipv6():
             commands.append(f"-n {host.netns} address add {host.address6}/64 dev eth0 nodad")
     run(["sh", "-e", "-c", "\n".join(f"ip {command}" for command in commands)])
-    _in(lab.switch_netns, "nft", "-f", "-", stdin=outside_rules(lab))
+    _run_in_netns(lab.switch_netns, "nft", "-f", "-", stdin=outside_rules(lab))
 
 
 def _refuse_taken_subnet(lab: Settings) -> None:
@@ -119,21 +119,21 @@ def _refuse_taken_subnet(lab: Settings) -> None:
 
 
 def destroy(lab: Settings) -> None:
-    """Remove everything that `create` makes, whatever of it exists."""
+    """Remove whatever exists of the network that `create` sets up."""
     if owner_of(lab.uplink) == lab.name:
         run(["ip", "link", "del", lab.uplink], check=False)
-    for netns in (*(host.netns for host in lab.possible), lab.switch_netns):
+    for netns in (*(host.netns for host in lab.all_hosts), lab.switch_netns):
         if (Path("/run/netns") / netns).exists():
             run(["ip", "netns", "del", netns])
 
 
 def leftovers(lab: Settings) -> list[str]:
-    """What of the network exists, in words."""
-    found = [netns for netns in [lab.switch_netns, *(host.netns for host in lab.possible)] if _netns_exists(netns)]
+    """Return the names of the lab's namespaces and interfaces that exist."""
+    found = [netns for netns in [lab.switch_netns, *(host.netns for host in lab.all_hosts)] if _netns_exists(netns)]
     return found + ([lab.uplink] if owner_of(lab.uplink) == lab.name else [])
 
 
-def complete(lab: Settings) -> bool:
+def is_complete(lab: Settings) -> bool:
     """Whether all parts of the network exist."""
     return len(leftovers(lab)) == len(lab.hosts) + 2
 
@@ -143,14 +143,14 @@ def _netns_exists(netns: str) -> bool:
 
 
 def outside_rules(lab: Settings) -> str:
-    """The switch's nftables program that lets only hosts reach the two Raft ports, as a firewall does."""
+    """Return the switch's nftables rules that let only hosts reach the two Raft ports, like a firewall."""
     port = lab.layout.ports["raft"]
     rule = f'iifname "uplink" tcp dport {port}-{port + 1} drop'
     return f"table bridge outside {{\n  chain forward {{\n    type filter hook forward priority 1; {rule}\n  }}\n}}\n"
 
 
 def cut_rules(cuts: Iterable[tuple[str, str]]) -> str:
-    """The switch's nftables program for pairs of ports that must not reach each other; "*" is every port."""
+    """Return the switch's nftables rules that disconnect these pairs of ports. "*" matches every port."""
     rules = []
     for one, other in sorted(cuts):
         for source, target in ((one, other), (other, one)):
@@ -165,7 +165,7 @@ def _cuts_file(lab: Settings) -> Path:
 
 
 def cuts(lab: Settings) -> set[tuple[str, str]]:
-    """The pairs of ports that are cut now."""
+    """Return the pairs of ports that are currently disconnected."""
     try:
         return {(one, other) for one, other in json.loads(_cuts_file(lab).read_text(encoding="utf-8"))}
     except FileNotFoundError:
@@ -173,18 +173,18 @@ def cuts(lab: Settings) -> set[tuple[str, str]]:
 
 
 def set_cuts(lab: Settings, wanted: set[tuple[str, str]]) -> None:
-    """Cut exactly these pairs, at once."""
-    _in(lab.switch_netns, "nft", "-f", "-", stdin=cut_rules(wanted))
+    """Atomically disconnect exactly these pairs of ports."""
+    _run_in_netns(lab.switch_netns, "nft", "-f", "-", stdin=cut_rules(wanted))
     lab.run_dir.mkdir(parents=True, exist_ok=True)
     _cuts_file(lab).write_text(json.dumps(sorted(wanted)), encoding="utf-8")
 
 
 def partition(lab: Settings, host: Host, peers: list[Host]) -> None:
-    """Cut a host off from `peers`, or from everything (the lab machine too) when there are none named."""
+    """Disconnect a host from `peers`, or from everything, including the lab machine, if `peers` is empty."""
     pairs = {(host.port, peer.port) for peer in peers} or {(host.port, "*")}
     set_cuts(lab, cuts(lab) | pairs)
 
 
 def heal(lab: Settings, host: Host) -> None:
-    """Take back every cut that the host is part of."""
+    """Remove every partition that involves the host."""
     set_cuts(lab, {pair for pair in cuts(lab) if host.port not in pair})

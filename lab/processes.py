@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Processes that outlive the command which started them: recorded by pid and start time, ended by both."""
+"""Background processes that outlive the command that started them, identified by PID and start time."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ _STARTED: set[int] = set()
 
 
 @dataclass(frozen=True)
-class Recorded:
-    """A process as it was recorded; `start` tells it from a later one with the same pid."""
+class ProcessRecord:
+    """A recorded process. `start` distinguishes it from a later process with the same PID."""
 
     pid: int
     start: int
@@ -31,13 +31,13 @@ class Recorded:
 
 
 def parse_stat(text: str) -> tuple[str, int, int]:
-    """State letter, parent pid and start time (clock ticks since boot) from a /proc/<pid>/stat line."""
+    """Return the state letter, parent PID and start time (clock ticks since boot) from /proc/<pid>/stat."""
     fields = text.rpartition(")")[2].split()
     return fields[0], int(fields[1]), int(fields[19])
 
 
 def start_time(pid: int) -> int | None:
-    """Start time of a living process; None for a dead one or a zombie."""
+    """Return the start time of a running process, or None if it is dead or a zombie."""
     try:
         state, _parent, start = parse_stat(Path(f"/proc/{pid}/stat").read_text(encoding="ascii", errors="replace"))
     except (OSError, IndexError, ValueError):
@@ -46,7 +46,7 @@ def start_time(pid: int) -> int | None:
 
 
 def children(pid: int) -> list[int]:
-    """Pids of the direct children of a process, of all its threads."""
+    """Return the PIDs of the direct children of all threads of a process."""
     found: list[int] = []
     for path in Path(f"/proc/{pid}/task").glob("*/children"):
         with contextlib.suppress(OSError):
@@ -62,8 +62,8 @@ def start(
     env: Mapping[str, str] | None = None,
     cgroups: Iterable[Path] = (),
     cwd: Path | None = None,
-) -> Recorded:
-    """Start a process in a session of its own, inside `cgroups`, and record it in the file `record`."""
+) -> ProcessRecord:
+    """Start a process in its own session, inside `cgroups`, and record it in the file `record`."""
     log.parent.mkdir(parents=True, exist_ok=True)
     record.parent.mkdir(parents=True, exist_ok=True)
     groups = list(cgroups)
@@ -83,27 +83,30 @@ def start(
             preexec_fn=enter,
             cwd=cwd,
         )
-    # Reaped by init later: it is meant to outlive this command.
+    # The process is meant to outlive this command, so init reaps it later.
     process.returncode = 0
     _STARTED.add(process.pid)
-    found = Recorded(process.pid, start_time(process.pid) or 0)
+    found = ProcessRecord(process.pid, start_time(process.pid) or 0)
     record.write_text(json.dumps({"pid": found.pid, "start": found.start, "argv": list(argv)}), encoding="utf-8")
     return found
 
 
-def recorded(record: Path) -> Recorded | None:
-    """The living process of a record file; None when there is no record or that process is gone."""
+def find_running(record: Path) -> ProcessRecord | None:
+    """Return the process of a record file, or None if there is no record or the process has exited."""
     try:
         data = json.loads(record.read_text(encoding="utf-8"))
-        found = Recorded(int(data["pid"]), int(data["start"]))
+        found = ProcessRecord(int(data["pid"]), int(data["start"]))
     except (OSError, ValueError, KeyError, TypeError):
         return None
     return found if found.alive() else None
 
 
-def end(record: Path, *, soft: float) -> bool:
-    """End the recorded process: SIGTERM, up to `soft` seconds, then SIGKILL. Removes the record; True if it lived."""
-    found = recorded(record)
+def terminate(record: Path, *, soft: float) -> bool:
+    """Stop the recorded process and remove the record. Return whether the process was running.
+
+    Send SIGTERM, wait up to `soft` seconds, then send SIGKILL.
+    """
+    found = find_running(record)
     if found is not None:
         if soft > 0:
             signal_process(found, signal.SIGTERM)
@@ -115,7 +118,7 @@ def end(record: Path, *, soft: float) -> bool:
     return found is not None
 
 
-def signal_process(process: Recorded, number: signal.Signals) -> None:
+def signal_process(process: ProcessRecord, number: signal.Signals) -> None:
     """Send a signal unless the process is gone."""
     if process.alive():
         with contextlib.suppress(ProcessLookupError):
@@ -123,7 +126,7 @@ def signal_process(process: Recorded, number: signal.Signals) -> None:
 
 
 def reap() -> None:
-    """Collect what this process has started here and what has ended since, so that it does not stay as a zombie."""
+    """Reap the processes that `start` launched and that have since exited, so that they do not remain as zombies."""
     for pid in list(_STARTED):
         with contextlib.suppress(ChildProcessError):
             if os.waitpid(pid, os.WNOHANG)[0] == 0:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Talk to a node from inside a host, on the host's own loopback if nothing else is said."""
+"""An RPC client that connects to a node from inside its host, by default on loopback."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from lab.settings import Host
 
 
 class RpcError(Exception):
-    """The node did not answer, or not with what was asked for; the message says which."""
+    """The node did not respond, or sent an unexpected response."""
 
 
 class _Connection(http.client.HTTPConnection):
-    """An HTTP connection whose socket is made in a host's network namespace."""
+    """An HTTP connection whose socket is created in a host's network namespace."""
 
     def __init__(self, host: Host, address: str, port: int, timeout: float) -> None:
         super().__init__(address, port, timeout=timeout)
@@ -32,15 +32,15 @@ class _Connection(http.client.HTTPConnection):
             try:
                 self.sock = socket.create_connection((self.host, self.port), self.timeout)
             except ConnectionRefusedError:
-                # A chain may have its listeners at the private address of the host only.
+                # A node may listen only on the host's private address.
                 self.sock = socket.create_connection((self._address, self.port), self.timeout)
-        # Head and body are two writes; without this each call costs 40 ms.
+        # Headers and body are two writes. Without TCP_NODELAY, each call takes 40 ms.
         self.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
 
 @dataclass(frozen=True)
 class Block:
-    """A block as the node's RPC gives it. `time_ns` is nanoseconds since 1970."""
+    """A block as the node's RPC returns it. `time_ns` is nanoseconds since the epoch."""
 
     height: int
     time_ns: int
@@ -50,43 +50,46 @@ class Block:
 
 
 class Node:
-    """The RPC of the node on one host; a connection is kept between calls. Not for use from several threads."""
+    """An RPC client for the node on one host. It reuses its connection, and is not thread-safe."""
 
     def __init__(self, host: Host, port: int, *, address: str = "127.0.0.1", timeout: float = 3.0) -> None:
         self._connection = _Connection(host, address, port, timeout)
-        self._where = f"{host.name} {address}:{port}"
+        self._endpoint = f"{host.name} {address}:{port}"
 
     def call(self, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
-        """POST `body` as JSON, or GET when there is none. RpcError for anything but a JSON object and status 200."""
+        """POST `body` as JSON, or GET without one.
+
+        Raise RpcError unless the response is a JSON object with status 200.
+        """
         method = "GET" if body is None else "POST"
         payload = None if body is None else json.dumps(body)
         try:
             self._connection.request(method, path, payload, {"Content-Type": "application/json"})
-            answer = self._connection.getresponse()
-            data = answer.read()
+            response = self._connection.getresponse()
+            data = response.read()
         except (OSError, http.client.HTTPException) as error:
             self._connection.close()
-            raise RpcError(f"{self._where}{path}: {error or type(error).__name__}") from error
+            raise RpcError(f"{self._endpoint}{path}: {error or type(error).__name__}") from error
         try:
             parsed = json.loads(data)
         except ValueError:
             parsed = None
-        if answer.status != 200 or not isinstance(parsed, dict):
-            raise RpcError(f"{self._where}{path}: status {answer.status}, {data[:200]!r}")
+        if response.status != 200 or not isinstance(parsed, dict):
+            raise RpcError(f"{self._endpoint}{path}: status {response.status}, {data[:200]!r}")
         return parsed
 
     def height(self) -> int:
-        """Height of the last block in the node's store; 0 before the first."""
+        """Return the height of the last block in the node's store, or 0 if it has none."""
         state = self.call("/evnode.v1.StoreService/GetState", {}).get("state", {})
         return int(state.get("lastBlockHeight", 0))
 
     def block(self, height: int) -> Block:
-        """One block; RpcError when the node does not have it."""
+        """Return one block. Raise RpcError if the node does not have it."""
         found = self.call("/evnode.v1.StoreService/GetBlock", {"height": str(height)})
         return parse_block(found)
 
     def is_leader(self) -> bool | None:
-        """Whether the node leads a Raft cluster; None when it is not a Raft member."""
+        """Return whether the node is the Raft leader, or None if it is not a Raft member."""
         try:
             return bool(self.call("/raft/node").get("is_leader"))
         except RpcError:
@@ -96,12 +99,12 @@ class Node:
         self._connection.close()
 
 
-def parse_block(answer: dict[str, Any]) -> Block:
-    """A block out of the answer to GetBlock; RpcError when it has no header."""
-    block = answer.get("block", {})
+def parse_block(response: dict[str, Any]) -> Block:
+    """Parse a GetBlock response. Raise RpcError if it has no header."""
+    block = response.get("block", {})
     header = block.get("header", {}).get("header")
     if not isinstance(header, dict):
-        raise RpcError(f"no header in {json.dumps(answer)[:200]}")
+        raise RpcError(f"no header in {json.dumps(response)[:200]}")
     transactions = block.get("data", {}).get("txs", [])
     return Block(
         height=int(header.get("height", 0)),

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run the Molecule scenarios: `python3 -m lab.scenarios [--extended | NAME ...]`.
 
-Every scenario runs, whatever became of those before it, and its output is printed in one piece. The table at the end
-has a duration for each. LABS is how many run at the same time, each in a lab of its own: a migration waits so often
-that one alone leaves half of two cores unused.
+Every scenario runs even if an earlier one failed, and its output is printed in one piece. The table at the end has the
+duration of each. LABS scenarios run in parallel, each in its own lab: a migration waits so often that a single one
+leaves half of two cores idle.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from lab import execution, fleet
-from lab.settings import CHECKOUT, Settings, beside, from_environment
-from lab.shell import end_on_sigterm
+from lab.settings import CHECKOUT, Settings, from_environment, parallel_labs
+from lab.shell import exit_on_sigterm
 
-# They need what `make geth` builds.
+# These need the client that `make geth` builds.
 _EVM = ("adopt", "evm", "images")
 # Left out unless they are named or --extended is given, to keep `make test-all` under an hour on two cores.
 _EXTENDED = (
@@ -42,7 +42,7 @@ _EXTENDED = (
     "ports",
     "setups",
 )
-# Longest first, so that the last one to end is not one that was begun last.
+# Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
     "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "older_debian", "copy",
     "servers", "migrate", "gates", "default", "addresses", "alternative", "account", "adopted", "refusals", "history",
@@ -51,16 +51,16 @@ _LONGEST = (
 
 
 class Result(NamedTuple):
-    """How a scenario ended, and after how many seconds."""
+    """The exit code and duration of a scenario."""
 
     name: str
     code: int
     seconds: float
 
 
-def find(folder: Path) -> list[str]:
-    """Names of the scenarios in a `molecule` folder, the longest first."""
-    names = {path.parent.name for path in folder.glob("*/molecule.yml")}
+def find(directory: Path) -> list[str]:
+    """Return the names of the scenarios in a `molecule` directory, longest first."""
+    names = {path.parent.name for path in directory.glob("*/molecule.yml")}
     return [name for name in _LONGEST if name in names] + sorted(names - set(_LONGEST))
 
 
@@ -72,12 +72,12 @@ def select(known: Sequence[str], argv: Sequence[str]) -> list[str]:
 
 
 def _run(name: str, lab: Settings) -> Result:
-    programs = Path(sys.executable).parent
-    argv = [str(programs / "molecule"), "test", "--scenario-name", name]
+    bin_dir = Path(sys.executable).parent
+    argv = [str(bin_dir / "molecule"), "test", "--scenario-name", name]
     if name != "default":
         # The next scenario takes the lab down, which is faster without a playbook.
         argv += ["--destroy", "never"]
-    path = f"{programs}{os.pathsep}{os.environ.get('PATH', '')}"
+    path = f"{bin_dir}{os.pathsep}{os.environ.get('PATH', '')}"
     begin = time.monotonic()
     print(f"--- {name} begins", flush=True)
     done = subprocess.run(
@@ -95,36 +95,36 @@ def _run(name: str, lab: Settings) -> Result:
 
 
 def table(results: Sequence[Result]) -> str:
-    """One line a scenario: name, outcome, seconds."""
+    """Format one line per scenario: name, outcome and seconds."""
     width = max((len(result.name) for result in results), default=0)
     lines = []
     for result in results:
-        ended = "passed" if result.code == 0 else f"FAILED ({result.code})"
-        lines.append(f"{result.name:<{width}}  {ended:<12} {result.seconds:7.1f} s")
+        outcome = "passed" if result.code == 0 else f"FAILED ({result.code})"
+        lines.append(f"{result.name:<{width}}  {outcome:<12} {result.seconds:7.1f} s")
     return "\n".join(lines)
 
 
-def _all(names: Sequence[str], labs: Sequence[Settings]) -> list[Result]:
-    """Run scenarios, each in the next lab that is free."""
+def _run_all(names: Sequence[str], labs: Sequence[Settings]) -> list[Result]:
+    """Run each scenario in the next free lab."""
     free: queue.SimpleQueue[Settings] = queue.SimpleQueue()
     for lab in labs:
         free.put(lab)
 
-    def one(name: str) -> Result:
+    def run_in_free_lab(name: str) -> Result:
         lab = free.get()
         try:
-            # A new lab would have as many hosts, and the layout, of one that is there.
+            # A new lab would otherwise inherit the host count and the layout of the existing one.
             fleet.down(lab)
             return _run(name, lab)
         finally:
             free.put(lab)
 
     with concurrent.futures.ThreadPoolExecutor(len(labs)) as pool:
-        return list(pool.map(one, names))
+        return list(pool.map(run_in_free_lab, names))
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run the selected scenarios; 0 when every one passed."""
+    """Run the selected scenarios, and return 0 if all passed."""
     known = find(CHECKOUT / "molecule")
     unknown = sorted(set(argv) - {*known, "--extended"})
     if unknown:
@@ -133,16 +133,16 @@ def main(argv: Sequence[str]) -> int:
     names = select(known, argv)
     if "--extended" in argv:
         os.environ["LAB_EXTENDED"] = "1"
-    skipped = [name for name in names if name in _EVM and execution.program(CHECKOUT) is None]
+    skipped = [name for name in names if name in _EVM and execution.find_binary(CHECKOUT) is None]
     if skipped and argv:
         print(f"{', '.join(skipped)}: no execution client here; run `make geth` first", file=sys.stderr)
         return 2
     names = [name for name in names if name not in skipped]
-    labs = beside(from_environment(), min(len(names), int(os.environ.get("LABS") or 3)))
-    end_on_sigterm()
+    labs = parallel_labs(from_environment(), min(len(names), int(os.environ.get("LABS") or 3)))
+    exit_on_sigterm()
     results = []
     try:
-        results = _all(names, labs)
+        results = _run_all(names, labs)
     finally:
         for lab in labs:
             fleet.down(lab)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which lab: name, addresses and folders, all from the environment and the checkout."""
+"""The name, addresses and directories of a lab, derived from the environment and the checkout."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from lab.image import DEFAULT_RELEASE, RELEASES, Spec
 from lab.layout import Layout, load
 
 CHECKOUT = Path(__file__).resolve().parent.parent
-MOST_HOSTS = 5
+MAX_HOSTS = 5
 LOGIN_USER = "operator"
 
 
@@ -63,34 +63,34 @@ class Host:
         return f"evlab-{self.lab}-{self.name}"
 
     @property
-    def folder(self) -> Path:
+    def directory(self) -> Path:
         return self.state / "hosts" / self.name
 
     @property
     def upper(self) -> Path:
-        """Everything that this host has written: the upper folder of its overlay."""
-        return self.folder / "upper"
+        """The upper directory of the host's overlay, which contains everything that the host has written."""
+        return self.directory / "upper"
 
     @property
     def console(self) -> Path:
-        return self.folder / "console.log"
+        return self.directory / "console.log"
 
     @property
     def record(self) -> Path:
-        """Where the pid of the running machine is kept; in /run, so that a reboot forgets it."""
+        """The PID record of the running machine. It is in /run, so that a reboot clears it."""
         return self.run_dir / f"{self.name}.json"
 
 
 @dataclass(frozen=True)
 class Settings:
-    """A lab as asked for by the environment."""
+    """The configuration of a lab."""
 
     name: str
     index: int
     layout: Layout
     checkout: Path
     cache: Path
-    size: int = MOST_HOSTS
+    size: int = MAX_HOSTS
     image: Spec = field(default_factory=Spec)
 
     @property
@@ -133,28 +133,28 @@ class Settings:
 
     @property
     def hosts(self) -> list[Host]:
-        return self.possible[: self.size]
+        return self.all_hosts[: self.size]
 
     @property
-    def possible(self) -> list[Host]:
+    def all_hosts(self) -> list[Host]:
         """Every host that an earlier lab of this name may have had."""
-        return [Host(self.name, self.index, number, self.state, self.run_dir) for number in range(1, MOST_HOSTS + 1)]
+        return [Host(self.name, self.index, number, self.state, self.run_dir) for number in range(1, MAX_HOSTS + 1)]
 
     def host(self, name: str) -> Host:
-        """The host of that name; LabError when there is none."""
+        """Return the host of that name. Raise LabError if there is none."""
         for host in self.hosts:
             if host.name == name:
                 return host
         raise LabError(f"no host {name!r} in the lab; there are: {', '.join(host.name for host in self.hosts)}")
 
 
-def made_path(checkout: Path, name: str) -> Path:
-    """Where a lab keeps what its hosts were made from."""
+def manifest_path(checkout: Path, name: str) -> Path:
+    """Return the path of the file that records the parameters a lab was created with."""
     return checkout / "build" / "lab" / name / "made.json"
 
 
-def made(path: Path) -> dict[str, Any] | None:
-    """What an existing lab was made from; None when there is none."""
+def read_manifest(path: Path) -> dict[str, Any] | None:
+    """Return the parameters that an existing lab was created with, or None if there is no lab."""
     try:
         data: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
     except (OSError, ValueError):
@@ -163,12 +163,12 @@ def made(path: Path) -> dict[str, Any] | None:
 
 
 def index_for(name: str) -> int:
-    """A stable number 0..9 for a lab's name: `lab` is 0, others are spread over 1..9."""
+    """Return a stable index for a lab's name: 0 for `lab`, and 1 to 9 for other names."""
     return 0 if name == "lab" else 1 + zlib.crc32(name.encode()) % 9
 
 
-def beside(first: Settings, count: int) -> list[Settings]:
-    """Labs that can be up at the same time, named and numbered after the first, which is none of them."""
+def parallel_labs(first: Settings, count: int) -> list[Settings]:
+    """Return `count` labs that can run in parallel with each other and with `first`, from which they are derived."""
     indexes = [index for index in range(1, 10) if index != first.index]
     start = first.index % len(indexes)
     numbers = [*indexes[start:], *indexes[:start]]
@@ -179,28 +179,28 @@ def beside(first: Settings, count: int) -> list[Settings]:
 
 
 def from_environment(environ: Mapping[str, str] = os.environ, checkout: Path = CHECKOUT) -> Settings:
-    """Read LAB_* and EVNODE_LAB_CACHE (lab/README.md lists them); LabError for what cannot be used.
+    """Read LAB_* and EVNODE_LAB_CACHE, which lab/README.md lists. Raise LabError for an invalid value.
 
-    What is not set there is taken from the lab of that name, if one exists.
+    Unset values are taken from the existing lab of that name, if there is one.
     """
     name = environ.get("LAB_NAME") or "lab"
     if not re.fullmatch(r"[a-z][a-z0-9-]{0,19}", name):
         raise LabError(f"LAB_NAME={name!r}: expected a lower-case letter, then up to 19 letters, digits or hyphens")
-    exists = made(made_path(checkout, name)) or {}
-    index = environ.get("LAB_INDEX") or str(exists.get("index", index_for(name)))
+    existing = read_manifest(manifest_path(checkout, name)) or {}
+    index = environ.get("LAB_INDEX") or str(existing.get("index", index_for(name)))
     if not re.fullmatch(r"[0-9]", index):
         raise LabError(f"LAB_INDEX={index!r}: expected one digit, 0 to 9")
-    size = environ.get("LAB_HOSTS") or str(exists.get("hosts", MOST_HOSTS))
+    size = environ.get("LAB_HOSTS") or str(existing.get("hosts", MAX_HOSTS))
     if size not in ("3", "5"):
         raise LabError(f"LAB_HOSTS={size!r}: expected 3 or 5")
-    release = environ.get("LAB_DEBIAN") or str(exists.get("release", DEFAULT_RELEASE))
+    release = environ.get("LAB_DEBIAN") or str(existing.get("release", DEFAULT_RELEASE))
     if release not in RELEASES:
         raise LabError(f"LAB_DEBIAN={release!r}: expected one of {', '.join(RELEASES)}")
     cache = environ.get("EVNODE_LAB_CACHE") or "~/.cache/evnode-lab"
     return Settings(
         name=name,
         index=int(index),
-        layout=load(environ.get("LAB_LAYOUT") or str(exists.get("layout", "default"))),
+        layout=load(environ.get("LAB_LAYOUT") or str(existing.get("layout", "default"))),
         checkout=checkout,
         cache=Path(cache).expanduser().resolve(),
         size=int(size),

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Commands on the lab machine."""
+"""Run commands on the lab machine."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ def run(
     timeout: float = 60.0,
     env: Mapping[str, str] | None = None,
 ) -> subprocess.CompletedProcess[str]:
-    """Run a command and return its result, output captured as text.
+    """Run a command and return its result, with the output captured as text.
 
-    Raises LabError with the command's own words when `check` is true and it fails, and always when it
-    takes longer than `timeout` seconds or does not exist.
+    Raise LabError if the command does not exist or takes longer than `timeout` seconds. With `check`, also raise it if
+    the command fails, and include its output.
     """
     try:
-        done = subprocess.run(
+        result = subprocess.run(
             list(argv),
             input=stdin if stdin is not None else "",
             capture_output=True,
@@ -44,17 +44,17 @@ def run(
     except FileNotFoundError as error:
         raise LabError(f"`{argv[0]}` is not installed on the lab machine; run `make tools`") from error
     except subprocess.TimeoutExpired as error:
-        raise LabError(f"`{' '.join(argv)}` did not end within {timeout:g} s") from error
-    if check and done.returncode != 0:
-        words = (done.stderr.strip() or done.stdout.strip() or "no output").splitlines()
-        raise LabError(f"`{' '.join(argv)}` ended with {done.returncode}: {' / '.join(words[-4:])}")
-    return done
+        raise LabError(f"`{' '.join(argv)}` did not finish within {timeout:g} s") from error
+    if check and result.returncode != 0:
+        lines = (result.stderr.strip() or result.stdout.strip() or "no output").splitlines()
+        raise LabError(f"`{' '.join(argv)}` exited with {result.returncode}: {' / '.join(lines[-4:])}")
+    return result
 
 
 def wait_for(what: str, probe: Callable[[], str | None], *, timeout: float, interval: float = 0.1) -> float:
-    """Call `probe` until it returns None (done) and return the seconds it took.
+    """Poll `probe` until it returns None, and return the elapsed seconds.
 
-    `probe` returns what is still missing, in words; the last of them is in the LabError raised after `timeout`.
+    Until then, `probe` returns what is still missing. The LabError raised after `timeout` includes its last result.
     """
     begin = time.monotonic()
     while True:
@@ -67,8 +67,8 @@ def wait_for(what: str, probe: Callable[[], str | None], *, timeout: float, inte
         time.sleep(interval)
 
 
-def on_change(path: Path, read: Callable[[], _T]) -> Callable[[], _T]:
-    """What `read` finds, read again only when the file has another size: many looks must not take the hosts' CPU."""
+def cache_until_resized(path: Path, read: Callable[[], _T]) -> Callable[[], _T]:
+    """Cache the result of `read` until the size of the file changes, so that polling does not take the hosts' CPU."""
     last: list[tuple[int, _T]] = []
 
     def latest() -> _T:
@@ -80,6 +80,6 @@ def on_change(path: Path, read: Callable[[], _T]) -> Callable[[], _T]:
     return latest
 
 
-def end_on_sigterm() -> None:
-    """Let SIGTERM end this program as an exception does, so that what it began is taken down as well."""
+def exit_on_sigterm() -> None:
+    """Turn SIGTERM into SystemExit, so that cleanup handlers run."""
     signal.signal(signal.SIGTERM, lambda *_what: sys.exit(1))

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes whose writes reach the disk late, as on a busy or a remote one."""
+"""Slow down the nodes' disk writes, to simulate a busy or remote disk."""
 
 from __future__ import annotations
 
@@ -19,24 +19,24 @@ _CALLS = "fsync,fdatasync,msync,sync_file_range"
 
 
 @contextlib.contextmanager
-def of_all_nodes(lab: Settings, seconds: float) -> Iterator[None]:
-    """Have every write that a running node forces to disk take this much longer; one that starts later is as usual."""
+def delay_fsync(lab: Settings, seconds: float) -> Iterator[None]:
+    """Delay every fsync of the running nodes by `seconds`. Nodes that start later are not affected."""
     if not seconds:
         yield
         return
-    program = shutil.which("strace")
-    if program is None:
+    strace = shutil.which("strace")
+    if strace is None:
         raise LabError("expected strace, which delays the writes, found none: apt-get install strace")
-    tracing = []
+    tracers = []
     try:
         for host in lab.hosts:
-            # Threads of one process are followed; the command of a unit that starts more than one has several.
+            # strace follows threads, but a unit may have several processes, and each needs its own tracer.
             for pid in machine.pids(host, f"{lab.layout.unit}.service"):
-                argv = [program, "--follow-forks", "--quiet=all", "--output=/dev/null", f"--trace={_CALLS}"]
+                argv = [strace, "--follow-forks", "--quiet=all", "--output=/dev/null", f"--trace={_CALLS}"]
                 argv += [f"--inject={_CALLS}:delay_exit={int(seconds * 1e6)}", f"--attach={pid}"]
-                tracing.append(subprocess.Popen(argv, stderr=subprocess.DEVNULL))
+                tracers.append(subprocess.Popen(argv, stderr=subprocess.DEVNULL))
         yield
     finally:
-        for process in tracing:
+        for process in tracers:
             process.send_signal(signal.SIGTERM)
             process.wait(timeout=10)

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Send transactions to a chain, remember what it accepted, and count later what became of each.
+"""Send transactions to a chain, record which were accepted, and check later whether each was included.
 
-`python3 -m lab traffic start HOST`, `stop`, `check HOST`. The log has one JSON object a line:
-`{"tx": "key=value", "at": <seconds since 1970>, "host": "node-1", "outcome": "accepted"}`; an outcome is
-`accepted` (202), `refused` (an answer other than 202, or no connection: certainly not in the chain's memory)
-or `unknown` (sent, but no answer came).
+Use `python3 -m lab traffic start HOST`, `stop` and `check HOST`. The log has one JSON object per line, such as `{"tx":
+"key=value", "at": <seconds since the epoch>, "host": "node-1", "outcome": "accepted"}`. The outcome is `accepted`
+(status 202), `refused` (another status or no connection, so the node certainly does not have it) or `unknown` (sent,
+but no response).
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from lab.shell import wait_for
 
 @dataclass(frozen=True)
 class Attempt:
-    """One transaction that was offered. `at` is seconds since 1970, taken when the answer was there."""
+    """One submitted transaction. `at` is the time of the response, in seconds since the epoch."""
 
     tx: str
     at: float
@@ -42,8 +42,8 @@ class Attempt:
 
 
 @dataclass(frozen=True)
-class Verdict:
-    """What became of the accepted transactions; lists are in the order of sending."""
+class TrafficReport:
+    """Which of the accepted transactions were included. Lists are in the order of sending."""
 
     accepted: int
     once: int
@@ -65,14 +65,14 @@ def _record(lab: Settings) -> Path:
 
 
 class Sender:
-    """Offers transactions to the application port of a host over one connection, which is made anew after an error."""
+    """Submits transactions to a host's application port over one connection, and reconnects after an error."""
 
     def __init__(self, address: str, port: int, host: str, timeout: float = 2.0) -> None:
         self._address, self._port, self._host, self._timeout = address, port, host, timeout
         self._connection: http.client.HTTPConnection | None = None
 
     def offer(self, tx: str) -> Attempt:
-        """Offer one transaction and say what came of it."""
+        """Submit one transaction and return the outcome."""
         sent = False
         try:
             if self._connection is None:
@@ -80,20 +80,22 @@ class Sender:
                 self._connection.connect()
             sent = True
             self._connection.request("POST", "/tx", tx)
-            answer = self._connection.getresponse()
-            answer.read()
+            response = self._connection.getresponse()
+            response.read()
         except (OSError, http.client.HTTPException) as error:
             if self._connection is not None:
                 self._connection.close()
             self._connection = None
             outcome = "unknown" if sent else "refused"
             return Attempt(tx, time.time(), self._host, outcome, f"{type(error).__name__}: {error}")
-        outcome = "accepted" if answer.status == 202 else "refused"
-        return Attempt(tx, time.time(), self._host, outcome, "" if answer.status == 202 else f"status {answer.status}")
+        outcome = "accepted" if response.status == 202 else "refused"
+        return Attempt(
+            tx, time.time(), self._host, outcome, "" if response.status == 202 else f"status {response.status}"
+        )
 
 
 def transactions(run: str) -> Iterator[str]:
-    """Transactions with keys that occur once in the world."""
+    """Yield transactions with globally unique keys."""
     number = 0
     while True:
         number += 1
@@ -101,7 +103,7 @@ def transactions(run: str) -> Iterator[str]:
 
 
 def send(lab: Settings, host_name: str, rate: float) -> None:
-    """Offer `rate` transactions a second to a host until SIGTERM, appending every attempt to the log."""
+    """Submit `rate` transactions per second to a host until SIGTERM, and append every attempt to the log."""
     host = lab.host(host_name)
     stopped = False
 
@@ -117,16 +119,16 @@ def send(lab: Settings, host_name: str, rate: float) -> None:
             if stopped:
                 return
             log.write(json.dumps(asdict(sender.offer(tx))) + "\n")
-            # A node that was slow to answer is not flooded afterwards.
+            # Do not send a burst to catch up after a slow response.
             due = max(due + 1 / rate, time.monotonic())
             time.sleep(max(0.0, due - time.monotonic()))
 
 
 def start(lab: Settings, host_name: str, rate: float) -> None:
-    """Start a sender in the background; it is ended by `stop` or by the lab's `down`. LabError when one runs."""
+    """Start a background sender, which runs until `stop` or the lab's `down`. Raise LabError if one is running."""
     lab.host(host_name)
-    if processes.recorded(_record(lab)) is not None:
-        raise LabError("a traffic sender runs already; end it with `python3 -m lab traffic stop`")
+    if processes.find_running(_record(lab)) is not None:
+        raise LabError("a traffic sender is already running; stop it with `python3 -m lab traffic stop`")
     if not lab.state.is_dir():
         raise LabError(f"there is no lab {lab.name!r}; run `python3 -m lab chain-up`")
     argv = [sys.executable, "-m", "lab.traffic", host_name, str(rate)]
@@ -137,19 +139,19 @@ def start(lab: Settings, host_name: str, rate: float) -> None:
 
     def missing() -> str | None:
         if not sender.alive():
-            raise LabError(f"the traffic sender ended at once; see {lab.state / 'traffic.log'}")
+            raise LabError(f"the traffic sender exited immediately; see {lab.state / 'traffic.log'}")
         return None if len(read(log_path(lab))) > before else "nothing sent yet"
 
     wait_for("first transaction", missing, timeout=15)
 
 
 def stop(lab: Settings) -> bool:
-    """End the sender; True when one was running."""
-    return processes.end(_record(lab), soft=5)
+    """Stop the sender, and return whether one was running."""
+    return processes.terminate(_record(lab), soft=5)
 
 
 def read(log: Path) -> list[Attempt]:
-    """All attempts of a log; a line that is being written is left out."""
+    """Return all attempts in a log, skipping a partially written last line."""
     try:
         text = log.read_text(encoding="utf-8")
     except FileNotFoundError:
@@ -157,7 +159,7 @@ def read(log: Path) -> list[Attempt]:
     return [Attempt(**json.loads(line)) for line in text.splitlines(keepends=True) if line.endswith("\n")]
 
 
-def judge(attempts: Iterable[Attempt], blocks: Iterable[tuple[int, Iterable[bytes]]]) -> Verdict:
+def evaluate(attempts: Iterable[Attempt], blocks: Iterable[tuple[int, Iterable[bytes]]]) -> TrafficReport:
     """Compare attempts with the transactions of blocks, given as (height, transactions)."""
     seen: Counter[str] = Counter()
     heights = []
@@ -168,7 +170,7 @@ def judge(attempts: Iterable[Attempt], blocks: Iterable[tuple[int, Iterable[byte
     for attempt in attempts:
         by_outcome[attempt.outcome].append(attempt)
     accepted = by_outcome["accepted"]
-    return Verdict(
+    return TrafficReport(
         accepted=len(accepted),
         once=sum(1 for attempt in accepted if seen[attempt.tx] == 1),
         missing=[attempt for attempt in accepted if seen[attempt.tx] == 0],
@@ -181,13 +183,13 @@ def judge(attempts: Iterable[Attempt], blocks: Iterable[tuple[int, Iterable[byte
     )
 
 
-def check(lab: Settings, host_name: str, settle: float = 10.0) -> Verdict:
-    """Read the whole chain from a host's node and judge every attempt.
+def check(lab: Settings, host_name: str, settle: float = 10.0) -> TrafficReport:
+    """Read the whole chain from a host's node, and check every attempt against it.
 
-    Waits up to `settle` seconds for transactions that were accepted and are in no block yet.
+    Wait up to `settle` seconds for accepted transactions that are not in a block yet.
     """
     host = lab.host(host_name)
-    # A node that has just been started does not answer yet.
+    # A node that has just started does not respond yet.
     chain.wait_for_blocks(lab, host, above=0)
     rpc = chain.node(lab, host)
     blocks: dict[int, tuple[bytes, ...]] = {}
@@ -196,11 +198,11 @@ def check(lab: Settings, host_name: str, settle: float = 10.0) -> Verdict:
         while True:
             for height in range(len(blocks) + 1, rpc.height() + 1):
                 blocks[height] = rpc.block(height).transactions
-            verdict = judge(read(log_path(lab)), blocks.items())
-            # Counted from the first complete look, because reading a long chain takes its time.
+            report = evaluate(read(log_path(lab)), blocks.items())
+            # The timeout starts after the first complete pass, because reading a long chain takes time.
             deadline = deadline if deadline is not None else time.monotonic() + settle
-            if not verdict.missing or time.monotonic() >= deadline:
-                return verdict
+            if not report.missing or time.monotonic() >= deadline:
+                return report
             time.sleep(0.5)
     finally:
         rpc.close()

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every scenario starts from: a fresh lab with a chain on node-1, and a controller to run playbooks on.
+"""Fixtures for every scenario: a fresh lab with a chain on node-1, and a controller that runs playbooks.
 
-A scenario's module may set `LAYOUT` to the name of a lab layout, `HOSTS` to another number of hosts than five,
-`DEBIAN` to the release that the hosts run, `PACKAGES` to further Debian packages of the hosts, `VOLATILE` to False for
-hosts that wait for the disk, `EXECUTION` to an execution client, `SETTINGS` to what the inventory sets for the group of
-the members, and `ANSIBLE` to another virtual environment whose ansible-core is to be used.
+A scenario's module may set `LAYOUT` (the name of a lab layout), `HOSTS` (the number of hosts, default five), `DEBIAN`
+(the hosts' release), `PACKAGES` (additional Debian packages), `VOLATILE` (False for a real fsync), `EXECUTION` (an
+execution client), `SETTINGS` (inventory variables for the members' group) and `ANSIBLE` (another virtual environment
+whose ansible-core is used).
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ import pytest
 import testinfra
 
 from lab import chain, fleet, image, network, traffic
-from lab.settings import CHECKOUT, MOST_HOSTS, Settings, from_environment
-from lab.trial.play import Controller, program
+from lab.settings import CHECKOUT, MAX_HOSTS, Settings, from_environment
+from lab.testkit.playbook import Controller, ansible_binary
 
 _NOTES: list[str] = []
 _DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
@@ -30,19 +30,19 @@ _DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
 
 @pytest.fixture(scope="module")
 def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
-    """A new lab with a producing chain; afterwards its network is whole and nothing is sent to it any more.
+    """A new lab with a chain that is producing blocks. The teardown heals partitions and stops the traffic.
 
     An indirect parameter selects the Debian release.
     """
     os.environ["LAB_LAYOUT"] = getattr(request.module, "LAYOUT", "default")
-    os.environ["LAB_HOSTS"] = str(getattr(request.module, "HOSTS", MOST_HOSTS))
+    os.environ["LAB_HOSTS"] = str(getattr(request.module, "HOSTS", MAX_HOSTS))
     os.environ["LAB_EXECUTION"] = getattr(request.module, "EXECUTION", "")
     os.environ["LAB_DEBIAN"] = getattr(request, "param", None) or getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
     settings = from_environment()
     with fleet.exclusive(settings):
-        # Not restored from a saved one: a DA node would remember blocks that the chain is about to make again.
+        # Not restored from a snapshot: the DA node would remember blocks that the chain is about to produce again.
         fleet.down(settings)
         chain.up(settings)
     yield settings
@@ -51,8 +51,8 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
 
 
 @pytest.fixture(scope="module")
-def folder(request: pytest.FixtureRequest) -> Path:
-    """Where a scenario keeps its logs: `build/scenarios/<scenario>`, emptied first."""
+def directory(request: pytest.FixtureRequest) -> Path:
+    """The scenario's log directory, `build/scenarios/<scenario>`, which is emptied first."""
     path = CHECKOUT / "build" / "scenarios" / request.path.parent.name
     shutil.rmtree(path, ignore_errors=True)
     path.mkdir(parents=True)
@@ -60,15 +60,15 @@ def folder(request: pytest.FixtureRequest) -> Path:
 
 
 @pytest.fixture(scope="module")
-def controller(request: pytest.FixtureRequest, lab: Settings, folder: Path) -> Controller:
+def controller(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Controller:
     """Runs `migrate.yml` of this checkout."""
-    ansible = program("ansible-playbook", getattr(request.module, "ANSIBLE", ""))
-    return Controller(lab, folder, ansible=ansible, settings=getattr(request.module, "SETTINGS", None))
+    ansible = ansible_binary("ansible-playbook", getattr(request.module, "ANSIBLE", ""))
+    return Controller(lab, directory, ansible=ansible, settings=getattr(request.module, "SETTINGS", None))
 
 
 @pytest.fixture(scope="module")
 def hosts(lab: Settings) -> dict[str, Any]:
-    """The five hosts for Testinfra, as root."""
+    """The hosts for Testinfra, as root."""
     return {
         host.name: testinfra.get_host(f"ansible://{host.name}", ansible_inventory=str(lab.inventory), sudo=True)
         for host in lab.hosts
@@ -77,7 +77,7 @@ def hosts(lab: Settings) -> dict[str, Any]:
 
 @pytest.fixture(scope="session")
 def note() -> Callable[[str], None]:
-    """Keep a sentence for the end of the scenario's output: figures that are worth reading when all is well."""
+    """Add a line to the summary at the end of the scenario, for figures that are of interest even if it passes."""
     return _NOTES.append
 
 
@@ -89,7 +89,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Show what the tests noted."""
+    """Print the tests' notes."""
     if _NOTES:
         terminalreporter.section("seen")
         for line in _NOTES:

@@ -1,4 +1,4 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Migrations during which something dies, drawn by a seed, and what has to hold afterwards."""
+"""Inject a fault, chosen by a seed, into a run, and check the invariants afterwards."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What dies, where and when. A case is a pure function of its seed."""
+"""The fault, its victims and its trigger for each case. A case is a pure function of its seed."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from functools import cache
 from typing import NamedTuple
 
 
-class Place(NamedTuple):
-    """A moment of the run that leads on from a starting point: an event in the journal of a host.
+class Trigger(NamedTuple):
+    """The point in a run from the state `start` at which a fault is injected: an event in the journal of a host.
 
-    Where the host is `TASK`, it is the beginning of a task of the playbook. `a > b` is the first b after a.
+    If the host is `TASK`, the event is the start of a playbook task. `a > b` means the first b after a.
     """
 
     start: str
@@ -22,16 +22,16 @@ class Place(NamedTuple):
     host: str
 
 
-def _places(start: str, **by_host: Sequence[str]) -> list[Place]:
-    return [Place(start, event, host.replace("_", "-")) for host, events in by_host.items() for event in events]
+def _triggers(start: str, **by_host: Sequence[str]) -> list[Trigger]:
+    return [Trigger(start, event, host.replace("_", "-")) for host, events in by_host.items() for event in events]
 
 
 TASK = "task"
-# Tasks that change something before the cutover, and every event that a run writes into a member's journal: a trial
-# checks that there are no others.
+# Tasks that change something before the cutover, and every event that a run writes to a member's journal. The runner
+# checks that there are no other events.
 PREPARING = [
     *(
-        Place("single", task, TASK)
+        Trigger("single", task, TASK)
         for task in (
             "Create the service account and directories",
             "Install the binary or directory on the new members",
@@ -42,11 +42,11 @@ PREPARING = [
             "Write the member's evnode.yaml and command line",
         )
     ),
-    Place("staged", "Add the systemd drop-in to the sequencer's unit (no restart)", TASK),
-    *_places("staged", node_1=("sealing", "sealed"), node_2=("sealing", "sealed")),
+    Trigger("staged", "Add the systemd drop-in to the sequencer's unit (no restart)", TASK),
+    *_triggers("staged", node_1=("sealing", "sealed"), node_2=("sealing", "sealed")),
 ]
 COPYING = [
-    Place("copied", task, TASK)
+    Trigger("copied", task, TASK)
     for task in (
         "Generate a one-time SSH key for the copy",
         "Start a temporary SSH server for the new members",
@@ -58,39 +58,38 @@ COPYING = [
 ]
 _ARMING = ("handover_start", "handover_open", "member_armed", "armed", "intake_closed")
 HANDOVER = [
-    *_places(
+    *_triggers(
         "staged",
         node_1=(*_ARMING, "frozen", "acknowledged", "committed", "handover_closed"),
         node_2=("handover_start", "handover_open", "holding", "committed", "handover_closed"),
     ),
-    *_places(
+    *_triggers(
         "cluster",
         node_1=(*_ARMING, "leaving_cluster", "frozen", "acknowledged", "committed", "handover_closed"),
         node_2=("handover_start", "handover_open", "left_cluster", "holding", "committed", "handover_closed"),
     ),
 ]
 AFTERWARDS = [
-    *_places("staged", node_2=("settling", "settled")),
-    *_places("cluster", node_1=("cleaned",), node_2=("cleaned",)),
+    *_triggers("staged", node_2=("settling", "settled")),
+    *_triggers("cluster", node_1=("cleaned",), node_2=("cleaned",)),
 ]
-# The cluster is to have three members instead of five: back to the single sequencer, and on to the new cluster.
-CHANGED = _places(
+# Shrink the cluster from five members to three: roll back to the single sequencer, then cut over to the new cluster.
+MEMBERSHIP_CHANGE = _triggers(
     "members",
     node_1=("leaving_cluster", "committed", "cleaned", "sealed > frozen", "sealed > committed"),
     node_2=("left_cluster", "holding", "cleaned", "sealed > holding", "sealed > committed"),
 )
-# Every member of a cluster is restarted with another setting, another member leads, or a new machine takes the
-# place of the lost node-3.
-KEPT = [
-    *_places("restarted", node_1=("settling", "settled"), node_2=("settling", "settled")),
-    *_places("led", node_1=("relieving", "relieved")),
-    *_places("wiped", node_3=("sealing", "sealed", "settling", "settled")),
+# A rolling restart with a new setting, a leadership transfer, or the replacement of the lost node-3.
+OPERATIONS = [
+    *_triggers("restarted", node_1=("settling", "settled"), node_2=("settling", "settled")),
+    *_triggers("led", node_1=("relieving", "relieved")),
+    *_triggers("wiped", node_3=("sealing", "sealed", "settling", "settled")),
 ]
-# These depend on which member happens to lead.
-MAYBE = {"settling", "settled", "relieving", "relieved"}
-PLACES = [*PREPARING, *COPYING, *HANDOVER, *AFTERWARDS, *CHANGED, *KEPT]
+# These events depend on which member happens to be the leader.
+OPTIONAL_EVENTS = {"settling", "settled", "relieving", "relieved"}
+TRIGGERS = [*PREPARING, *COPYING, *HANDOVER, *AFTERWARDS, *MEMBERSHIP_CHANGE, *OPERATIONS]
 
-STARTS = sorted({place.start for place in PLACES})
+STARTS = sorted({trigger.start for trigger in TRIGGERS})
 
 CONTROLLER = "controller killed"
 REBOOT = "reboot"
@@ -111,10 +110,10 @@ VICTIMS = (("node-1",), ("node-2",), ("node-3", "node-4"))
 
 
 class Case(NamedTuple):
-    """One fault in one run. `delay_s` is how long after the event it comes, `then` what is run afterwards."""
+    """One fault in one run. It is injected `delay_s` after the trigger, and `then` is the run that follows."""
 
     seed: int
-    place: Place
+    trigger: Trigger
     fault: str
     victims: tuple[str, ...]
     delay_s: float
@@ -122,66 +121,66 @@ class Case(NamedTuple):
 
     def __str__(self) -> str:
         who = f" on {', '.join(self.victims)}" if self.victims else ""
-        when = f"{self.delay_s * 1000:.0f} ms after {self.place.event} of {self.place.host}"
-        return f"seed {self.seed}: {self.place.start}, {self.fault}{who}, {when}, then {self.then}"
+        when = f"{self.delay_s * 1000:.0f} ms after {self.trigger.event} of {self.trigger.host}"
+        return f"seed {self.seed}: {self.trigger.start}, {self.fault}{who}, {when}, then {self.then}"
 
 
-# Before chance chooses: a controller that is gone, and a host that boots and has to hear afterwards how it ended.
+# These come before the random cases: a killed controller, and a host that reboots and must learn the outcome.
 _FIRST = [
-    *((place, CONTROLLER, ()) for place in PLACES),
-    *((place, REBOOT, (place.host,)) for place in HANDOVER),
+    *((trigger, CONTROLLER, ()) for trigger in TRIGGERS),
+    *((trigger, REBOOT, (trigger.host,)) for trigger in HANDOVER),
 ]
 
 
 @cache
-def _order() -> list[tuple[Place, str, tuple[str, ...]]]:
-    """All combinations: `_FIRST`, then the others shuffled, always in the same way."""
+def _order() -> list[tuple[Trigger, str, tuple[str, ...]]]:
+    """Return all combinations: `_FIRST`, then the others in a fixed shuffled order."""
     others = [
-        (place, fault, victims)
-        for place in PLACES
+        (trigger, fault, victims)
+        for trigger in TRIGGERS
         for fault in FAULTS
         for victims in VICTIMS
-        if (place in [*HANDOVER, *CHANGED] or not fault.startswith("handover"))
-        and (place, fault, victims) not in _FIRST
+        if (trigger in [*HANDOVER, *MEMBERSHIP_CHANGE] or not fault.startswith("handover"))
+        and (trigger, fault, victims) not in _FIRST
     ]
     random.Random(0).shuffle(others)
     return [*_FIRST, *others]
 
 
 def draw(seed: int) -> Case:
-    """The case of a seed. Consecutive seeds go through all combinations; when exactly, and what then, is chance."""
+    """Return the case of a seed. Consecutive seeds cover all combinations. The delay and the next run are random."""
     order = _order()
-    chance = random.Random(seed)
-    place, fault, victims = order[seed % len(order)]
-    # Half of them at once, where two writes are closest together; and so every place the first time.
-    late = round(chance.uniform(0, 1.5), 3)
-    at_once = chance.random() < 0.5 or seed < len(_FIRST)
-    then = chance.choice(("the same again", "rollback" if place.start != "cluster" else "migrate"))
-    if place.start in ("members", "restarted", "led", "wiped"):
+    rng = random.Random(seed)
+    trigger, fault, victims = order[seed % len(order)]
+    # Inject half of the faults immediately, when two writes are closest together, and all those of `_FIRST`.
+    delay_s = round(rng.uniform(0, 1.5), 3)
+    immediate = rng.random() < 0.5 or seed < len(_FIRST)
+    then = rng.choice(("the same again", "rollback" if trigger.start != "cluster" else "migrate"))
+    if trigger.start in ("members", "restarted", "led", "wiped"):
         then = "the same again"
-    return Case(seed, place, fault, victims, 0.0 if at_once else late, then)
+    return Case(seed, trigger, fault, victims, 0.0 if immediate else delay_s, then)
 
 
 def combinations() -> int:
-    """How many seeds it takes to have had every fault at every place with every choice of victims."""
+    """Return the number of seeds that covers every fault at every trigger with every choice of victims."""
     return len(_order())
 
 
 class Row(NamedTuple):
-    """How a case went: in what state the fault left the chain, and what was wrong."""
+    """The result of a case: the state that the fault left the chain in, and any problems."""
 
     case: Case
     ended: str
     seconds: float
-    pause_s: float | None
-    wrong: Sequence[str]
+    downtime_s: float | None
+    problems: Sequence[str]
 
 
 def table(rows: Sequence[Row]) -> str:
-    """A line a case: what it was, how it ended, the longest time without a block, seconds, and what was wrong."""
+    """Format one line per case: description, end state, downtime, duration and problems."""
     lines = []
     for row in sorted(rows, key=lambda row: row.case.seed):
-        pause = "" if row.pause_s is None else f"{row.pause_s:.1f} s"
-        verdict = "; ".join(row.wrong) if row.wrong else "ok"
-        lines.append(f"{row.case!s:<125} {row.ended:<8} {pause:>8} {row.seconds:5.0f} s  {verdict}")
+        downtime = "" if row.downtime_s is None else f"{row.downtime_s:.1f} s"
+        result = "; ".join(row.problems) if row.problems else "ok"
+        lines.append(f"{row.case!s:<125} {row.ended:<8} {downtime:>8} {row.seconds:5.0f} s  {result}")
     return "\n".join(lines)

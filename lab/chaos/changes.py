@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m lab.chaos.changes`: a running cluster gets other members again and again, with nothing in its way.
+"""`python -m lab.chaos.changes`: change the membership of a running cluster repeatedly, without faults.
 
-Five become three, three become five, and a host gets another machine under its old name. The old machine comes back
-later, with everything that made it a member: nobody may listen to it.
+The cluster shrinks from five members to three, grows back to five, and a host is replaced under its old name. The old
+machine then comes back with all its member state, and the cluster must ignore it.
 """
 
 from __future__ import annotations
@@ -18,79 +18,81 @@ from pathlib import Path
 from typing import NamedTuple
 
 from lab import fleet, machine
-from lab.chaos.trial import FINISH, Trial, repeat
+from lab.chaos.runner import FINISH, ChaosRunner, repeat
 from lab.settings import CHECKOUT
-from lab.trial import history
+from lab.testkit import history
 
-FOLDER = CHECKOUT / "build" / "changes"
+OUTPUT_DIR = CHECKOUT / "build" / "changes"
 KINDS = ("five to three", "three to five", "another machine")
-# For so many blocks the old machine has time to do harm.
-_VISIT = 10
+# The number of blocks for which the old machine runs and could do harm.
+_STALE_MEMBER_BLOCKS = 10
 
 
 class Change(NamedTuple):
-    """What was changed, the longest time without a block in seconds, and what was wrong."""
+    """The kind of change, its downtime in seconds, and any problems."""
 
     kind: str
-    pause_s: float
-    wrong: Sequence[str]
+    downtime_s: float
+    problems: Sequence[str]
 
     def __str__(self) -> str:
-        return f"{self.kind}: {self.pause_s:.2f} s without a block: {'; '.join(self.wrong) or 'ok'}"
+        return f"{self.kind}: {self.downtime_s:.2f} s without a block: {'; '.join(self.problems) or 'ok'}"
 
 
-def change(trial: Trial, number: int) -> Change:
-    """Give the cluster other members."""
+def change_membership(runner: ChaosRunner, number: int) -> Change:
+    """Make the next membership change."""
     kind = KINDS[(number - 1) % len(KINDS)]
-    lab, host = trial.lab, trial.lab.hosts[2]
-    trial.members = lab.hosts[:3] if kind == "five to three" else lab.hosts
+    lab, host = runner.lab, runner.lab.hosts[2]
+    runner.members = lab.hosts[:3] if kind == "five to three" else lab.hosts
     old = lab.state / "old-disk"
     if kind == "another machine":
         machine.power_cut(host)
         host.upper.rename(old)
         fleet.replace(lab, host)
-    made = trial.so_far()
-    outcome = trial.play(f"{number}", *FINISH["members"])
-    wrong = [outcome.errors(6)] if outcome.code != 0 else []
-    wrong += history.cluster_problems(lab, made[-2].height, history.parent_hash(made[-1]), trial.members)
-    pause = history.longest_pause_s(lab, lab.hosts[0], made[-1].height)
+    blocks = runner.all_blocks()
+    outcome = runner.play(f"{number}", *FINISH["members"])
+    problems = [outcome.errors(6)] if outcome.code != 0 else []
+    problems += history.cluster_problems(lab, blocks[-2].height, history.parent_hash(blocks[-1]), runner.members)
+    downtime = history.max_block_gap_s(lab, lab.hosts[0], blocks[-1].height)
     if kind == "another machine":
-        wrong += _visited(trial, old)
-    now = trial.so_far()
-    wrong += [f"block {was.height} has changed" for was, found in zip(made, now, strict=False) if was != found]
-    return Change(kind, pause, wrong)
+        problems += _run_old_machine(runner, old)
+    now = runner.all_blocks()
+    problems += [f"block {was.height} has changed" for was, found in zip(blocks, now, strict=False) if was != found]
+    return Change(kind, downtime, problems)
 
 
-def _visited(trial: Trial, old: Path) -> list[str]:
-    """Let the old machine run in the place of the new one for a while; return what the others made of it."""
-    lab, host = trial.lab, trial.lab.hosts[2]
+def _run_old_machine(runner: ChaosRunner, old: Path) -> list[str]:
+    """Run the old machine in place of the new one for a while, and return any problems that it causes."""
+    lab, host = runner.lab, runner.lab.hosts[2]
     others, new = [one for one in lab.hosts if one != host], lab.state / "new-disk"
     machine.power_cut(host)
     host.upper.rename(new)
     old.rename(host.upper)
     fleet.power_on(lab, [host])
     begin = history.height(lab, lab.hosts[0]) or 0
-    history.wait_for_height(lab, begin + _VISIT, others)
-    wrong = history.disagreements(lab, 1, begin + _VISIT, others) + history.second_writers(lab)
+    history.wait_for_height(lab, begin + _STALE_MEMBER_BLOCKS, others)
+    problems = history.disagreements(lab, 1, begin + _STALE_MEMBER_BLOCKS, others) + history.find_double_signing(lab)
     if host.name in history.leaders(lab):
-        wrong.append(f"the old {host.name} leads")
+        problems.append(f"the old {host.name} leads")
     machine.power_cut(host)
     shutil.rmtree(host.upper)
     new.rename(host.upper)
     fleet.power_on(lab, [host])
-    history.wait_for_height(lab, begin + _VISIT + 1, lab.hosts)
-    return wrong
+    history.wait_for_height(lab, begin + _STALE_MEMBER_BLOCKS + 1, lab.hosts)
+    return problems
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Change the members; 0 when the chain was one chain all the way."""
+    """Change the membership repeatedly, and return 0 if the chain never forked."""
     parser = argparse.ArgumentParser(prog="python -m lab.chaos.changes", description=__doc__)
-    parser.add_argument("--changes", type=int, default=10, help="how many (N)")
-    chosen = parser.parse_args(argv)
-    changes = repeat(FOLDER, lambda trial: trial.start_from("cluster"), chosen.changes, change)
-    bad = sum(1 for one in changes if one.wrong)
-    print(f"{len(changes)} changes, {bad} not ok; median {statistics.median(one.pause_s for one in changes):.2f} s")
-    return 1 if bad else 0
+    parser.add_argument("--changes", type=int, default=10, help="number of changes (N)")
+    options = parser.parse_args(argv)
+    changes = repeat(OUTPUT_DIR, lambda runner: runner.start_from("cluster"), options.changes, change_membership)
+    failed = sum(1 for one in changes if one.problems)
+    print(
+        f"{len(changes)} changes, {failed} not ok; median {statistics.median(one.downtime_s for one in changes):.2f} s"
+    )
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Let something die in a lab, and mend it."""
+"""Inject faults into a lab, and repair them."""
 
 from __future__ import annotations
 
@@ -15,117 +15,117 @@ from lab import fleet, machine, network
 from lab.chaos.cases import CONTROLLER, REBOOT
 from lab.errors import LabError
 from lab.settings import Host, Settings
-from lab.trial import history
-from lab.trial.play import Running
+from lab.testkit import history
+from lab.testkit.playbook import PlaybookRun
 
-# What the collection writes to and keeps.
-WRITTEN = ("/etc/evnode-ha", "/var/lib/evnode-ha")
-# Room for everything that a run writes; what fills it up leaves none.
-_DISK = "16m"
+# The directories in which the collection keeps its state.
+STATE_DIRS = ("/etc/evnode-ha", "/var/lib/evnode-ha")
+# Enough for everything that a run writes, until the ballast file fills it.
+_DISK_SIZE = "16m"
 _BALLAST = ".ballast"
 STALL_S = 1.0
 _LOAD = "lab-load.service"
 _LOOPS = 8
 
 
-def arrange(lab: Settings, fault: str, victims: tuple[str, ...]) -> None:
-    """What a fault needs to have been there before the run: a disk that can be filled up."""
+def prepare(lab: Settings, fault: str, victims: tuple[str, ...]) -> None:
+    """Set up what a fault needs before the run: a small disk that can be filled."""
     if fault != "disk full":
         return
     for host in map(lab.host, victims):
-        for path in WRITTEN:
+        for path in STATE_DIRS:
             script = 'mkdir -p "$1" "$2" && mount -t tmpfs -o size="$3" tmpfs "$2" && chmod --reference="$1" "$2"'
             script += ' && cp -a "$1/." "$2" && mount --bind "$2" "$1"'
-            machine.execute(host, ["sh", "-c", script, "sh", path, f"/run/lab{path.replace('/', '-')}", _DISK])
+            machine.execute(host, ["sh", "-c", script, "sh", path, f"/run/lab{path.replace('/', '-')}", _DISK_SIZE])
 
 
-def strike(lab: Settings, fault: str, victims: tuple[str, ...], run: Running) -> None:
-    """Let it happen now, on all victims at the same moment."""
+def inject(lab: Settings, fault: str, victims: tuple[str, ...], run: PlaybookRun) -> None:
+    """Inject the fault on all victims simultaneously."""
     if fault == CONTROLLER:
         run.kill()
         return
-    act: Callable[[Host], None] = {
+    action: Callable[[Host], None] = {
         "power cut": machine.power_cut,
-        REBOOT: lambda host: _say(host, "systemctl", "reboot"),
+        REBOOT: lambda host: _try_command(host, "systemctl", "reboot"),
         "cut off": lambda host: network.partition(lab, host, []),
         "node killed": lambda host: _signal(host, f"{lab.layout.unit}.service", signal.SIGKILL),
         "node frozen": lambda host: _signal(host, f"{lab.layout.unit}.service", signal.SIGSTOP),
         "handover killed": lambda host: _signal(host, history.handover_unit(lab), signal.SIGKILL),
         "handover frozen": lambda host: _signal(host, history.handover_unit(lab), signal.SIGSTOP),
-        "disk full": _fill,
-        "disk read-only": _read_only,
-        "stall": lambda host: stand_still(lab, host, STALL_S),
+        "disk full": _fill_disk,
+        "disk read-only": _remount_read_only,
+        "stall": lambda host: freeze_node(lab, host, STALL_S),
         "overload": _overload,
     }[fault]
 
-    def hit(host: Host) -> None:
-        # What is dead already cannot be killed.
+    def apply(host: Host) -> None:
+        # The victim may already be dead.
         with contextlib.suppress(LabError):
-            act(host)
+            action(host)
 
     hosts = [lab.host(name) for name in victims]
     if fault == "cut off":
-        # The cuts of a lab are one list.
+        # All partitions of a lab share one file, so they cannot be added in parallel.
         for host in hosts:
-            hit(host)
+            apply(host)
     else:
-        fleet.each(hosts, hit)
+        fleet.run_on_each(hosts, apply)
 
 
-def mend(lab: Settings, fault: str, victims: tuple[str, ...]) -> None:
-    """Everything is on, reachable and writable again, and nothing is frozen."""
+def repair(lab: Settings, fault: str, victims: tuple[str, ...]) -> None:
+    """Make every host powered on, reachable and writable again, and resume frozen processes."""
     network.set_cuts(lab, set())
     fleet.power_on(lab, lab.hosts)
     for host in map(lab.host, victims):
-        for path in WRITTEN:
+        for path in STATE_DIRS:
             if fault == "disk read-only":
-                # Where the host has booted since, nothing is mounted any more.
-                _say(host, "umount", path)
+                # If the host has rebooted since, the mount is already gone.
+                _try_command(host, "umount", path)
             elif fault == "disk full":
                 machine.execute(host, ["rm", "--force", f"{path}/{_BALLAST}"])
-        _say(host, "systemctl", "stop", _LOAD)
+        _try_command(host, "systemctl", "stop", _LOAD)
         unit = f"{lab.layout.unit}.service"
         for name in (unit, history.handover_unit(lab)):
             _signal(host, name, signal.SIGCONT)
         if fault == "node killed" and history.mode(lab, host) in (None, "single"):
-            # The operator's own unit has no restart policy, so what was killed is for the operator to start.
-            died = machine.execute(host, ["systemctl", "show", "--property=Result", "--value", unit]).stdout.strip()
-            if died == "signal":
-                _say(host, "systemctl", "start", unit)
+            # The operator's own unit has no restart policy, so the operator would start the killed node.
+            result = machine.execute(host, ["systemctl", "show", "--property=Result", "--value", unit]).stdout.strip()
+            if result == "signal":
+                _try_command(host, "systemctl", "start", unit)
 
 
-def stand_still(lab: Settings, host: Host, seconds: float) -> None:
+def freeze_node(lab: Settings, host: Host, seconds: float) -> None:
     """Freeze the node of a host for some seconds."""
     pids = machine.pids(host, f"{lab.layout.unit}.service")
-    for what in (signal.SIGSTOP, signal.SIGCONT):
+    for signum in (signal.SIGSTOP, signal.SIGCONT):
         for pid in pids:
             with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, what)
-        if what is signal.SIGSTOP:
+                os.kill(pid, signum)
+        if signum is signal.SIGSTOP:
             time.sleep(seconds)
 
 
 def _overload(host: Host) -> None:
-    """Give the host more work than it has processors, until it is mended."""
+    """Overload the host's CPUs until `repair` is called."""
     loops = f"for each in $(seq {_LOOPS}); do while :; do :; done & done; wait"
-    _say(host, "systemd-run", "--quiet", "--collect", f"--unit={_LOAD}", "sh", "-c", loops)
+    _try_command(host, "systemd-run", "--quiet", "--collect", f"--unit={_LOAD}", "sh", "-c", loops)
 
 
-def _say(host: Host, *argv: str) -> None:
+def _try_command(host: Host, *argv: str) -> None:
     machine.execute(host, list(argv), check=False)
 
 
-def _signal(host: Host, unit: str, what: signal.Signals) -> None:
-    _say(host, "systemctl", "kill", f"--signal={what.value}", unit)
+def _signal(host: Host, unit: str, signum: signal.Signals) -> None:
+    _try_command(host, "systemctl", "kill", f"--signal={signum.value}", unit)
 
 
-def _fill(host: Host) -> None:
-    for path in WRITTEN:
-        _say(host, "dd", "if=/dev/zero", f"of={path}/{_BALLAST}", "bs=64k")
+def _fill_disk(host: Host) -> None:
+    for path in STATE_DIRS:
+        _try_command(host, "dd", "if=/dev/zero", f"of={path}/{_BALLAST}", "bs=64k")
 
 
-def _read_only(host: Host) -> None:
-    for path in WRITTEN:
+def _remount_read_only(host: Host) -> None:
+    for path in STATE_DIRS:
         machine.execute(host, ["mkdir", "--parents", path])
         machine.execute(host, ["mount", "--bind", path, path])
         machine.execute(host, ["mount", "--options", "remount,bind,ro", path])

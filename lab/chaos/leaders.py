@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m lab.chaos.leaders`: leaders that die with their block on the way, at several distances between members.
+"""`python -m lab.chaos.leaders`: kill the leader while it replicates a block, at several round-trip times.
 
-A leader is killed as soon as the next block has reached the Raft log of a follower. The next leader may not know that
-block, and would make another one of the same height.
+The leader is killed as soon as its next block has reached a follower's Raft log. The next leader may not have applied
+that block, and would then sign another one at the same height.
 """
 
 from __future__ import annotations
@@ -25,104 +25,106 @@ from typing import NamedTuple
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_store
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
-from lab import chain, delay, fleet, machine, network, slow_disk, witness
-from lab.chaos.trial import Trial, repeat
+from lab import chain, delay, fleet, full_node, machine, network, slow_disk
+from lab.chaos.runner import ChaosRunner, repeat
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Host, Settings
 from lab.shell import wait_for
-from lab.trial import history
+from lab.testkit import history
 
-FOLDER = CHECKOUT / "build" / "leaders"
+OUTPUT_DIR = CHECKOUT / "build" / "leaders"
 ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
 MEMBERS = 3
-_CALM_S = 2.0
-"""For how long all members are at the same block before a leader is killed."""
-_ACTED = "This member is the leader at height"
-"""What a guard says when the member that it guards lacks a block."""
+_STABLE_S = 2.0
+"""How long all members must be in sync before a leader is killed."""
+_INTERVENTION_MESSAGE = "This member is the leader at height"
+"""What a guard logs if its member is missing a block."""
 
 
-class Death(NamedTuple):
-    """A leader that was killed right after block `height` had reached a follower, and how long no block was made."""
+class LeaderKill(NamedTuple):
+    """A leader that was killed right after block `height` reached a follower, and the resulting downtime."""
 
     round_trip_ms: float
     leader: str
     height: int
-    acted: int
-    """How often a guard had another member lead."""
-    pause_s: float
-    wrong: Sequence[str]
+    interventions: int
+    """How often a guard transferred the leadership."""
+    downtime_s: float
+    problems: Sequence[str]
     successor: str = ""
-    """The member that was to lead right after its start, if one was."""
+    """The member that was told to stand for election right after its restart, if any."""
 
     def __str__(self) -> str:
-        acted = f", {self.acted} times another member had to lead" if self.acted else ""
+        interventions = f", {self.interventions} guard interventions" if self.interventions else ""
         successor = f", {self.successor} stood right after its start" if self.successor else ""
         what = f"{self.round_trip_ms:g} ms: {self.leader} killed with block {self.height} on its way{successor}"
-        return f"{what}, {self.pause_s:.1f} s without a block{acted}: {'; '.join(self.wrong) or 'ok'}"
+        return f"{what}, {self.downtime_s:.1f} s without a block{interventions}: {'; '.join(self.problems) or 'ok'}"
 
 
-class Manner(NamedTuple):
-    """What is special beside the distance."""
+class KillOptions(NamedTuple):
+    """The conditions of a kill, apart from the round-trip time."""
 
     disk_s: float = 0.0
-    """How much longer each forced write of a node takes."""
+    """The delay that is added to each fsync of a node."""
     restarts: bool = False
-    """Whether a follower that holds the block is killed too, and stands for election right after its start."""
+    """Whether a follower that has the block is also killed, and stands for election right after its restart."""
 
 
-def prepare(trial: Trial) -> None:
-    """Make a cluster whose members wait for a silent leader as short as they ever will; a fourth host follows it."""
-    every = trial.lab
-    fleet.down(every)
-    chain.up(every)
-    trial.lab = lab = dataclasses.replace(every, size=MEMBERS)
-    trial.members = lab.hosts
+def prepare(runner: ChaosRunner) -> None:
+    """Create a cluster with the shortest Raft timeouts that the collection ever sets, followed by a full node."""
+    whole_lab = runner.lab
+    fleet.down(whole_lab)
+    chain.up(whole_lab)
+    runner.lab = lab = dataclasses.replace(whole_lab, size=MEMBERS)
+    runner.members = lab.hosts
     fleet.write_inventory(lab)
     unit = f"{lab.layout.unit}.service"
-    migrated = trial.play("migration", "-e", "evnode_follow_timeout=0")
+    migrated = runner.play("migration", "-e", "evnode_follow_timeout=0")
     if migrated.code != 0:
         raise LabError(f"there is no cluster: {migrated.errors()}")
-    # The first leader runs with a long lease until its node has started again, and the next run then shortens it.
+    # The first leader keeps a long lease until its node restarts. The next run then shortens it.
     machine.execute(lab.hosts[0], ["systemctl", "restart", unit])
-    history.wait_for_height(lab, trial.so_far()[-1].height + 3)
-    outcome = trial.play("settings")
+    history.wait_for_height(lab, runner.all_blocks()[-1].height + 3)
+    outcome = runner.play("settings")
     if outcome.code != 0:
         raise LabError(f"the cluster did not get its settings: {outcome.errors()}")
-    for host in every.hosts[MEMBERS : MEMBERS + 1]:
-        witness.start(lab, host, trial.controller)
+    for host in whole_lab.hosts[MEMBERS : MEMBERS + 1]:
+        full_node.start(lab, host, runner.controller)
 
 
-def kill(trial: Trial, round_trip_ms: float, chance: random.Random, manner: Manner) -> Death:
-    """Kill the leader at a random moment between the arrival of its block and that of the answer."""
-    lab, successor = trial.lab, ""
+def kill_leader(runner: ChaosRunner, round_trip_ms: float, rng: random.Random, kill_options: KillOptions) -> LeaderKill:
+    """Kill the leader at a random time between the arrival of its block and the arrival of the acknowledgement."""
+    lab, successor = runner.lab, ""
     unit = f"{lab.layout.unit}.service"
-    leader = lab.host(_calm_leader(lab))
-    with delay.between_hosts(lab, round_trip_ms / 2000), slow_disk.of_all_nodes(lab, manner.disk_s):
+    leader = lab.host(_wait_for_stable_leader(lab))
+    with delay.between_hosts(lab, round_trip_ms / 2000), slow_disk.delay_fsync(lab, kill_options.disk_s):
         node = machine.pids(leader, unit)
         logs = {host: _raft_log(lab, host) for host in lab.hosts if host != leader}
-        acted = _acted(lab)
-        height = _next_arrival(list(logs.values()))
-        time.sleep(chance.uniform(0, round_trip_ms / 2000 + manner.disk_s))
+        interventions = _count_interventions(lab)
+        height = _wait_for_next_block(list(logs.values()))
+        time.sleep(rng.uniform(0, round_trip_ms / 2000 + kill_options.disk_s))
         _kill(node)
-        if manner.restarts:
+        if kill_options.restarts:
             holder = max(logs, key=lambda host: _newest_block(logs[host]))
             _kill(machine.pids(holder, unit))
-            successor = holder.name if _stand(lab, holder) else ""
+            successor = holder.name if _request_election(lab, holder) else ""
         history.wait_for_height(lab, height + 3, timeout=120)
     follower = next(host for host in lab.hosts if host != leader)
-    pause = history.longest_pause_s(lab, follower, height - 1)
-    seeing = [*lab.hosts, *_witnesses(lab)]
-    history.wait_for_height(lab, height + 1, seeing)
-    tip = min(history.height(lab, host) or 0 for host in seeing)
-    wrong = history.disagreements(lab, max(1, height - 5), tip, seeing) + history.second_writers(lab)
-    if wrong:
-        trial.keep_logs(f"{round_trip_ms:g}-{height}")
-    return Death(round_trip_ms, leader.name, height, _acted(lab) - acted, pause, wrong, successor)
+    downtime = history.max_block_gap_s(lab, follower, height - 1)
+    observers = [*lab.hosts, *_full_nodes(lab)]
+    history.wait_for_height(lab, height + 1, observers)
+    tip = min(history.height(lab, host) or 0 for host in observers)
+    problems = history.disagreements(lab, max(1, height - 5), tip, observers) + history.find_double_signing(lab)
+    if problems:
+        runner.keep_logs(f"{round_trip_ms:g}-{height}")
+    return LeaderKill(
+        round_trip_ms, leader.name, height, _count_interventions(lab) - interventions, downtime, problems, successor
+    )
 
 
-def _witnesses(lab: Settings) -> list[Host]:
-    """The host outside of the cluster that follows it, if the lab has one."""
-    return [host for host in lab.possible[MEMBERS : MEMBERS + 1] if machine.is_on(host)]
+def _full_nodes(lab: Settings) -> list[Host]:
+    """Return the full node outside the cluster, if the lab has one."""
+    return [host for host in lab.all_hosts[MEMBERS : MEMBERS + 1] if machine.is_on(host)]
 
 
 def _kill(pids: Iterable[int]) -> None:
@@ -131,28 +133,28 @@ def _kill(pids: Iterable[int]) -> None:
             os.kill(pid, signal.SIGKILL)
 
 
-def _stand(lab: Settings, host: Host) -> bool:
-    """Have a member stand for election as soon as its node has started again and a quorum listens."""
+def _request_election(lab: Settings, host: Host) -> bool:
+    """Make a member stand for election as soon as its node has restarted and a quorum is listening."""
     port = lab.layout.ports["raft"]
     voters = [(other.address, port) for other in lab.hosts if other != host]
-    # Only members reach the Raft ports.
+    # Only members can reach the Raft ports.
     with network.inside(host.netns_path):
         return election.lead((host.address, port), voters)
 
 
-def _calm_leader(lab: Settings) -> str:
-    """Return the leader once all members have been at the same block, or one behind, for a while."""
+def _wait_for_stable_leader(lab: Settings) -> str:
+    """Return the leader once all members have been within one block of each other for _STABLE_S."""
     since, leader = time.monotonic(), ""
 
-    def unrest() -> str | None:
+    def instability() -> str | None:
         nonlocal since, leader
         heights, leading = [history.height(lab, host) for host in lab.hosts], history.leaders(lab)
         known = [height for height in heights if height is not None]
         if len(leading) != 1 or leading[0] != leader or len(known) < len(heights) or max(known) - min(known) > 1:
             since, leader = time.monotonic(), next(iter(leading), "")
-        return None if leader and time.monotonic() - since >= _CALM_S else f"heights {heights}, leaders {leading}"
+        return None if leader and time.monotonic() - since >= _STABLE_S else f"heights {heights}, leaders {leading}"
 
-    wait_for("a calm cluster", unrest, timeout=90, interval=0.1)
+    wait_for("a calm cluster", instability, timeout=90, interval=0.1)
     return leader
 
 
@@ -167,7 +169,7 @@ def _newest_block(log: Path) -> int:
         return 0
 
 
-def _next_arrival(logs: Sequence[Path]) -> int:
+def _wait_for_next_block(logs: Sequence[Path]) -> int:
     """Wait for the next block in one of these Raft logs, and return its height."""
 
     def newest() -> int:
@@ -178,40 +180,41 @@ def _next_arrival(logs: Sequence[Path]) -> int:
     return newest()
 
 
-def _acted(lab: Settings) -> int:
-    """How often a guard has said that its member lacks a block."""
+def _count_interventions(lab: Settings) -> int:
+    """Count how often the guards have logged that their member is missing a block."""
     unit = f"evnode-guard-{lab.layout.unit}.service"
-    said = [
+    logs = [
         machine.execute(host, ["journalctl", "--quiet", f"--unit={unit}", "--output=cat"]).stdout for host in lab.hosts
     ]
-    return sum(text.count(_ACTED) for text in said)
+    return sum(text.count(_INTERVENTION_MESSAGE) for text in logs)
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Kill leaders at every distance; 0 when no height was made twice."""
+    """Kill leaders at every round-trip time, and return 0 if no height was signed twice."""
     parser = argparse.ArgumentParser(prog="python -m lab.chaos.leaders", description=__doc__)
-    parser.add_argument("--kills", type=int, default=20, help="at each round trip (N)")
-    parser.add_argument("--trips", default=",".join(f"{trip:g}" for trip in ROUND_TRIPS_MS), help="round trips in ms")
-    parser.add_argument("--disk-ms", type=float, default=0, help="how much longer each forced write to disk takes")
-    parser.add_argument("--restarts", action="store_true", help="the next leader stands right after a start of its own")
+    parser.add_argument("--kills", type=int, default=20, help="kills for each RTT (N)")
+    parser.add_argument("--trips", default=",".join(f"{rtt:g}" for rtt in ROUND_TRIPS_MS), help="RTTs in ms")
+    parser.add_argument("--disk-ms", type=float, default=0, help="delay added to each fsync")
+    parser.add_argument("--restarts", action="store_true", help="the next leader stands right after its own restart")
     parser.add_argument("--seed", type=int, default=0)
-    chosen = parser.parse_args(argv)
-    trips, chance = [float(word) for word in chosen.trips.split(",")], random.Random(chosen.seed)
-    manner = Manner(chosen.disk_ms / 1000, chosen.restarts)
+    options = parser.parse_args(argv)
+    rtts, rng = [float(word) for word in options.trips.split(",")], random.Random(options.seed)
+    kill_options = KillOptions(options.disk_ms / 1000, options.restarts)
 
-    def case(trial: Trial, number: int) -> Death:
-        return kill(trial, trips[(number - 1) // chosen.kills], chance, manner)
+    def case(runner: ChaosRunner, number: int) -> LeaderKill:
+        return kill_leader(runner, rtts[(number - 1) // options.kills], rng, kill_options)
 
-    deaths = repeat(FOLDER, prepare, chosen.kills * len(trips), case)
-    for trip in trips:
-        these = [death for death in deaths if death.round_trip_ms == trip]
-        pauses = [death.pause_s for death in these]
-        bad, acted = (
-            sum(map(bool, found)) for found in zip(*((death.wrong, death.acted) for death in these), strict=True)
+    kills = repeat(OUTPUT_DIR, prepare, options.kills * len(rtts), case)
+    for rtt in rtts:
+        at_rtt = [kill for kill in kills if kill.round_trip_ms == rtt]
+        downtimes = [kill.downtime_s for kill in at_rtt]
+        failed, interventions = (
+            sum(map(bool, found))
+            for found in zip(*((kill.problems, kill.interventions) for kill in at_rtt), strict=True)
         )
-        print(f"{trip:g} ms: {len(these)} leaders killed, {bad} not ok; {acted} times another member had to lead")
-        print(f"  no block for {statistics.median(pauses):.1f} s at the median, {max(pauses):.1f} s at most")
-    return 1 if any(death.wrong for death in deaths) else 0
+        print(f"{rtt:g} ms: {len(at_rtt)} leaders killed, {failed} not ok; {interventions} guard interventions")
+        print(f"  no block for {statistics.median(downtimes):.1f} s at the median, {max(downtimes):.1f} s at most")
+    return 1 if any(kill.problems for kill in kills) else 0
 
 
 if __name__ == "__main__":

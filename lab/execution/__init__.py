@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Execution clients: a geth on every host of the lab, or on the first one only, prepared as an operator would."""
+"""Execution clients: geth on every host of the lab, or only on the first, installed as an operator would."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ETH_PORT, ENGINE_PORT = 8545, 8551
 PROXY_PORTS = (8645, 8651)
 FEE_RECIPIENT = "0x00000000000000000000000000000000000fee01"
 _NO_HASH = f"0x{0:064x}"
-PROGRAM = "/usr/local/bin/geth"
+BINARY = "/usr/local/bin/geth"
 _SECRET = "/etc/ethereum/jwt.hex"
 _UNIT_FILE = f"""\
 [Unit]
@@ -35,7 +35,7 @@ After=network-online.target
 
 [Service]
 User={USER}
-ExecStart={PROGRAM} --datadir {HOME} --networkid 7331 --nodiscover --maxpeers 0 --port 0 --ipcdisable \\
+ExecStart={BINARY} --datadir {HOME} --networkid 7331 --nodiscover --maxpeers 0 --port 0 --ipcdisable \\
     --syncmode full --gcmode archive --verbosity 3 \\
     --http --http.addr 0.0.0.0 --http.port {ETH_PORT} --http.api eth,net,web3,txpool,debug,testing \\
     --authrpc.addr 0.0.0.0 --authrpc.port {ENGINE_PORT} --authrpc.jwtsecret {HOME}/jwt.hex
@@ -45,7 +45,7 @@ TimeoutStopSec=60
 [Install]
 WantedBy=multi-user.target
 """
-# A node that starts while its client does not answer yet ends.
+# A node exits if it starts before its client responds.
 DROP_IN = f"""\
 [Unit]
 After={UNIT}.service
@@ -69,69 +69,67 @@ WantedBy=multi-user.target
 """
 
 
-def program(checkout: Path) -> Path | None:
-    """The client that `make geth` has built in a checkout; None before that."""
+def find_binary(checkout: Path) -> Path | None:
+    """Return the client binary that `make geth` has built in a checkout, or None if it has not been built."""
     path = checkout / "build" / "geth" / "geth"
     return path if os.access(path, os.X_OK) else None
 
 
-def wanted(environ: Mapping[str, str] = os.environ) -> bool:
-    """Whether the chain is an EVM chain. LabError for a client that the lab does not have."""
-    chosen = environ.get("LAB_EXECUTION", "")
-    if chosen not in ("", "geth", "geth on node-1"):
-        raise LabError(
-            f"LAB_EXECUTION={chosen}: expected geth, geth on node-1, or nothing for a chain without an execution client"
-        )
-    return bool(chosen)
+def is_enabled(environ: Mapping[str, str] = os.environ) -> bool:
+    """Return whether the chain is an EVM chain. Raise LabError for an unsupported LAB_EXECUTION."""
+    configured = environ.get("LAB_EXECUTION", "")
+    if configured not in ("", "geth", "geth on node-1"):
+        raise LabError(f"LAB_EXECUTION={configured}: expected geth, geth on node-1, or nothing for a key-value chain")
+    return bool(configured)
 
 
-def translated(environ: Mapping[str, str] = os.environ) -> bool:
-    """Whether the node is the real one, which does not speak to geth as the stand-in does."""
+def needs_proxy(environ: Mapping[str, str] = os.environ) -> bool:
+    """Return whether the node is the real ev-node, which unlike the stand-in needs the proxy to talk to geth."""
     return bool(environ.get("EVNODE_BINARY"))
 
 
 def flags(genesis_hash: str, address: str) -> str:
-    """What a node needs on its command line to drive the client of its own host, at that host's address."""
-    eth, engine = PROXY_PORTS if translated() else (ETH_PORT, ENGINE_PORT)
-    shown = "127.0.0.1" if translated() else f"[{address}]" if ":" in address else address
+    """Return the flags with which a node drives the client on its own host, at that host's address."""
+    eth, engine = PROXY_PORTS if needs_proxy() else (ETH_PORT, ENGINE_PORT)
+    url_host = "127.0.0.1" if needs_proxy() else f"[{address}]" if ":" in address else address
     return (
-        f"--evm.eth-url http://{shown}:{eth} --evm.engine-url http://{shown}:{engine} "
+        f"--evm.eth-url http://{url_host}:{eth} --evm.engine-url http://{url_host}:{engine} "
         f"--evm.jwt-secret-file {_SECRET} --evm.genesis-hash {genesis_hash} --evm.fee-recipient {FEE_RECIPIENT}"
     )
 
 
-def ask(host: Host, method: str, *params: Any, at: tuple[str, int] = ("127.0.0.1", ETH_PORT)) -> Any:
-    """Ask the client of a host over its JSON-RPC, or from there another one. RpcError without an answer."""
+def call_rpc(host: Host, method: str, *params: Any, at: tuple[str, int] = ("127.0.0.1", ETH_PORT)) -> Any:
+    """Call the JSON-RPC of a host's client, or of the client `at` from that host. Raise RpcError on failure."""
     body = {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}
     client = Node(host, at[1], address=at[0])
     try:
-        answer = client.call("/", body)
+        response = client.call("/", body)
     finally:
         client.close()
-    if "error" in answer:
-        raise RpcError(f"{host.name}: {method}: {answer['error'].get('message')}")
-    return answer["result"]
+    if "error" in response:
+        raise RpcError(f"{host.name}: {method}: {response['error'].get('message')}")
+    return response["result"]
 
 
 def head(host: Host) -> tuple[int, str]:
-    """Number and hash of the newest block of a host's client."""
-    block = ask(host, "eth_getBlockByNumber", "latest", False)
+    """Return the number and hash of the latest block of a host's client."""
+    block = call_rpc(host, "eth_getBlockByNumber", "latest", False)
     return int(block["number"], 16), block["hash"]
 
 
 def up(lab: Settings) -> str:
     """Install and start the clients, and return the hash of their genesis."""
-    client = program(lab.checkout)
+    client = find_binary(lab.checkout)
     if client is None:
         raise LabError(f"no execution client in {lab.checkout}/build/geth; run `make geth`")
     secret = lab.state / "jwt.hex"
     if not secret.exists():
         secret.write_text(secrets.token_hex(32) + "\n", encoding="utf-8")
     hosts = lab.hosts[:1] if os.environ["LAB_EXECUTION"] == "geth on node-1" else lab.hosts
-    fleet.each(hosts, lambda host: _install(host, client, secret.read_text(encoding="utf-8")))
-    if translated():
-        fleet.each(lab.hosts, _translate)
-    found = {host.name: wait(host) for host in hosts}
+    fleet.run_on_each(hosts, lambda host: _install(host, client, secret.read_text(encoding="utf-8")))
+    if needs_proxy():
+        fleet.run_on_each(lab.hosts, _install_proxy)
+    found = {host.name: wait_until_ready(host) for host in hosts}
     if len(set(found.values())) != 1:
         raise LabError(f"execution clients of one genesis have several: {found}")
     return found[lab.hosts[0].name]
@@ -143,18 +141,18 @@ def _install(host: Host, client: Path, secret: str) -> None:
         machine.execute(host, ["systemctl", "start", f"{UNIT}.service"])
         return
     machine.execute(host, ["useradd", "--system", "--user-group", "--home-dir", HOME, "--create-home", USER])
-    machine.install_program(host, client, PROGRAM)
+    machine.install_binary(host, client, BINARY)
     (root / HOME.lstrip("/") / "genesis.json").write_text(GENESIS.read_text(encoding="utf-8"), encoding="utf-8")
     machine.execute(host, ["install", "-m", "0600", "-o", USER, "/dev/stdin", f"{HOME}/jwt.hex"], stdin=secret)
     machine.execute(host, ["install", "-d", "-m", "0755", os.path.dirname(_SECRET)])
-    as_user = ["runuser", "--user", USER, "--", PROGRAM, "--datadir", HOME]
+    as_user = ["runuser", "--user", USER, "--", BINARY, "--datadir", HOME]
     machine.execute(host, [*as_user, "init", f"{HOME}/genesis.json"])
     machine.execute(host, ["tee", f"/etc/systemd/system/{UNIT}.service"], stdin=_UNIT_FILE)
     machine.execute(host, ["systemctl", "daemon-reload"])
     machine.execute(host, ["systemctl", "enable", "--now", "--quiet", f"{UNIT}.service"])
 
 
-def _translate(host: Host) -> None:
+def _install_proxy(host: Host) -> None:
     """Install and start the proxy between the real node and geth."""
     machine.execute(host, ["tee", _PROXY], stdin=Path(__file__).with_name("proxy.py").read_text(encoding="utf-8"))
     machine.execute(host, ["tee", "/etc/systemd/system/evm-proxy.service"], stdin=_PROXY_FILE)
@@ -162,16 +160,16 @@ def _translate(host: Host) -> None:
     machine.execute(host, ["systemctl", "enable", "--now", "--quiet", "evm-proxy.service"])
 
 
-def give_secret(host: Host, lab: Settings) -> None:
-    """Let the node of a host read the secret, as its operator would."""
+def install_jwt_secret(host: Host, lab: Settings) -> None:
+    """Install the JWT secret so that the node of a host can read it, as its operator would."""
     secret = (lab.state / "jwt.hex").read_text(encoding="utf-8")
-    give = ["install", "-m", "0640", "-o", "root", "-g", lab.layout.group, "/dev/stdin", _SECRET]
-    machine.execute(host, give, stdin=secret)
+    install = ["install", "-m", "0640", "-o", "root", "-g", lab.layout.group, "/dev/stdin", _SECRET]
+    machine.execute(host, install, stdin=secret)
 
 
-def put_block(host: Host) -> None:
-    """Let a client make an empty block that its node knows nothing of."""
-    time = int(ask(host, "eth_getBlockByNumber", "latest", False)["timestamp"], 16) + 1
+def produce_foreign_block(host: Host) -> None:
+    """Make a client produce an empty block that its node does not know about."""
+    time = int(call_rpc(host, "eth_getBlockByNumber", "latest", False)["timestamp"], 16) + 1
     attributes = {
         "timestamp": hex(time),
         "prevRandao": _NO_HASH,
@@ -179,27 +177,27 @@ def put_block(host: Host) -> None:
         "withdrawals": [],
         "parentBeaconBlockRoot": _NO_HASH,
     }
-    ask(host, "testing_commitBlockV1", attributes, [], None)
+    call_rpc(host, "testing_commitBlockV1", attributes, [], None)
 
 
-def wait(host: Host) -> str:
-    """Wait until the client of a host answers, and return the hash of its genesis."""
+def wait_until_ready(host: Host) -> str:
+    """Wait until the client of a host responds, and return the hash of its genesis block."""
     found = ""
 
-    def missing() -> str | None:
+    def probe() -> str | None:
         nonlocal found
         try:
-            found = ask(host, "eth_getBlockByNumber", "0x0", False)["hash"]
+            found = call_rpc(host, "eth_getBlockByNumber", "0x0", False)["hash"]
         except RpcError as error:
             return str(error)
         return None
 
-    wait_for(f"an answer of the execution client on {host.name}", missing, timeout=60, interval=0.2)
+    wait_for(f"an answer of the execution client on {host.name}", probe, timeout=60, interval=0.2)
     return found
 
 
 def accounts() -> dict[str, str]:
-    """The funded account of the genesis: its address and private key, the first of a mnemonic that everybody knows."""
+    """Return the address and private key of the funded account: the first one of a well-known test mnemonic."""
     address = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
     assert address in json.loads(GENESIS.read_text(encoding="utf-8"))["alloc"]
     return {address: "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"}

@@ -1,11 +1,13 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stands between the real evm node and geth on one host, and translates what geth does not know.
+"""A proxy between the real evm node and geth, which translates the calls that geth does not support.
 
-The node hands the transactions of a block over with the payload attributes and asks for the pool's in one piece; geth
-builds a block from a list with testing_buildBlockV1 only. Run as `python3 proxy.py ETH_PORT ENGINE_PORT PROXY_ETH_PORT
-PROXY_ENGINE_PORT [ADDRESS]`, with the standard library alone.
+The node passes the transactions of a block in the payload attributes, and fetches the whole pool in one call. geth
+builds a block from a list of transactions only with testing_buildBlockV1.
+
+Usage: `python3 proxy.py ETH_PORT ENGINE_PORT PROXY_ETH_PORT PROXY_ENGINE_PORT [ADDRESS]`. It needs only the standard
+library.
 """
 
 from __future__ import annotations
@@ -25,7 +27,7 @@ Headers = dict[str, str]
 
 
 class RpcFault(Exception):
-    """What geth called an error, as it was."""
+    """An error object from geth, unchanged."""
 
     def __init__(self, error: dict[str, Any]) -> None:
         super().__init__(str(error.get("message")))
@@ -39,49 +41,49 @@ class Geth:
         self.port = port
 
     def raw(self, body: bytes, headers: Headers) -> tuple[int, bytes]:
-        """Pass a question on as it is; status and answer."""
+        """Forward a request unchanged, and return the status and the response body."""
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)
         try:
             connection.request("POST", "/", body, {"Content-Type": "application/json", **headers})
-            answer = connection.getresponse()
-            return answer.status, answer.read()
+            response = connection.getresponse()
+            return response.status, response.read()
         finally:
             connection.close()
 
     def call(self, method: str, *params: Any, headers: Headers | None = None) -> Any:
-        """Ask a question of our own. RpcFault for an error."""
+        """Call a method. Raise RpcFault for an error."""
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode()
-        status, answer = self.raw(body, headers or {})
+        status, response = self.raw(body, headers or {})
         if status != 200:
             raise RpcFault({"code": -32000, "message": f"{method}: status {status}"})
-        parsed = json.loads(answer)
+        parsed = json.loads(response)
         if parsed.get("error"):
             raise RpcFault(parsed["error"])
         return parsed["result"]
 
 
 class Translator:
-    """What is answered here and not by geth."""
+    """Handles the methods that geth does not support."""
 
     def __init__(self, eth: Geth, engine: Geth) -> None:
         self.eth, self.engine = eth, engine
         self._built: dict[str, Any] = {}
         self._lock = threading.Lock()
 
-    def answer(self, method: str, params: list[Any], headers: Headers) -> Any:
-        """The result, None where geth is to be asked. RpcFault for an error."""
+    def handle(self, method: str, params: list[Any], headers: Headers) -> Any:
+        """Return the result, or None if the request should go to geth. Raise RpcFault for an error."""
         if method == "txpoolExt_getTxs":
             return self._pool()
         if method == "evolve_getNextProposer":
             raise RpcFault(_NOT_FOUND)
         if method.startswith("engine_forkchoiceUpdated") and len(params) > 1 and params[1]:
-            return self._begin(params[0], params[1], headers)
+            return self._start_payload(params[0], params[1], headers)
         if method.startswith("engine_getPayload") and params[0] in self._built:
             return self._built[params[0]]
         return None
 
     def _pool(self) -> list[str]:
-        """The raw transactions that wait, those of a sender by their nonces."""
+        """Return the pending raw transactions, ordered by nonce for each sender."""
         found = []
         for by_nonce in self.eth.call("txpool_content")["pending"].values():
             for nonce in sorted(by_nonce, key=int):
@@ -90,23 +92,23 @@ class Translator:
                     found.append(raw)
         return found
 
-    def _begin(self, state: dict[str, Any], attributes: dict[str, Any], headers: Headers) -> dict[str, Any]:
-        """Choose the parent, build the block at once, and keep it until it is asked for."""
-        chosen: dict[str, Any] = self.engine.call("engine_forkchoiceUpdatedV3", state, None, headers=headers)
-        if chosen["payloadStatus"]["status"] != "VALID":
-            return chosen
+    def _start_payload(self, state: dict[str, Any], attributes: dict[str, Any], headers: Headers) -> dict[str, Any]:
+        """Set the parent, build the block immediately, and keep it for engine_getPayload."""
+        forkchoice: dict[str, Any] = self.engine.call("engine_forkchoiceUpdatedV3", state, None, headers=headers)
+        if forkchoice["payloadStatus"]["status"] != "VALID":
+            return forkchoice
         parent = self.eth.call("eth_getBlockByHash", state["headBlockHash"], False)
         kept = {name: attributes[name] for name in _KNOWN_ATTRIBUTES}
-        # Geth wants later seconds from block to block; who knows the parent comes to the same one.
+        # Geth requires increasing timestamps in seconds. Every node with the same parent computes the same one.
         kept["timestamp"] = hex(max(_number(attributes["timestamp"]), _number(parent["timestamp"]) + 1))
         built = self._build(state["headBlockHash"], kept, attributes.get("transactions") or [])
-        identity = "0x" + hashlib.sha256(built["executionPayload"]["blockHash"].encode()).hexdigest()[:16]
+        payload_id = "0x" + hashlib.sha256(built["executionPayload"]["blockHash"].encode()).hexdigest()[:16]
         with self._lock:
-            self._built = {identity: built}
-        return {**chosen, "payloadId": identity}
+            self._built = {payload_id: built}
+        return {**forkchoice, "payloadId": payload_id}
 
     def _build(self, parent: str, attributes: dict[str, Any], transactions: list[str]) -> dict[str, Any]:
-        """Build with all transactions, or with those of them that fit, in their order."""
+        """Build a block with all transactions, or else with those that geth accepts, in order."""
         try:
             return dict(self.eth.call("testing_buildBlockV1", parent, attributes, transactions, None))
         except RpcFault:
@@ -126,8 +128,8 @@ def _number(value: int | str) -> int:
     return value if isinstance(value, int) else int(value, 16)
 
 
-def handler(translator: Translator, behind: Geth) -> type[BaseHTTPRequestHandler]:
-    """Answers questions that came to one port, with geth's endpoint behind it."""
+def handler(translator: Translator, backend: Geth) -> type[BaseHTTPRequestHandler]:
+    """Return the request handler for one port, which forwards to the geth endpoint `backend`."""
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
@@ -136,22 +138,22 @@ def handler(translator: Translator, behind: Geth) -> type[BaseHTTPRequestHandler
             body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
             token = self.headers.get("Authorization")
             headers = {"Authorization": token} if token else {}
-            status, answer = self._answer(body, headers)
+            status, response = self._respond(body, headers)
             self.send_response(status)
             self.send_header("Content-Type", "application/json")
-            self.send_header("Content-Length", str(len(answer)))
+            self.send_header("Content-Length", str(len(response)))
             self.end_headers()
-            self.wfile.write(answer)
+            self.wfile.write(response)
 
-        def _answer(self, body: bytes, headers: Headers) -> tuple[int, bytes]:
-            question = json.loads(body)
-            if not isinstance(question, dict):
-                return behind.raw(body, headers)
-            reply: dict[str, Any] = {"jsonrpc": "2.0", "id": question.get("id")}
+        def _respond(self, body: bytes, headers: Headers) -> tuple[int, bytes]:
+            request = json.loads(body)
+            if not isinstance(request, dict):
+                return backend.raw(body, headers)
+            reply: dict[str, Any] = {"jsonrpc": "2.0", "id": request.get("id")}
             try:
-                result = translator.answer(str(question.get("method")), question.get("params") or [], headers)
+                result = translator.handle(str(request.get("method")), request.get("params") or [], headers)
                 if result is None:
-                    return behind.raw(body, headers)
+                    return backend.raw(body, headers)
                 reply["result"] = result
             except RpcFault as fault:
                 reply["error"] = fault.error
@@ -159,8 +161,8 @@ def handler(translator: Translator, behind: Geth) -> type[BaseHTTPRequestHandler
                 reply["error"] = {"code": -32000, "message": f"the execution client does not answer: {error}"}
             return 200, json.dumps(reply).encode()
 
-        def log_message(self, *_given: object) -> None:
-            """Geth has a log of its own."""
+        def log_message(self, *_arguments: object) -> None:
+            """Log nothing, because geth has its own log."""
 
     return Handler
 
@@ -172,8 +174,8 @@ def serve(
     eth, engine = Geth(eth_port), Geth(engine_port)
     translator = Translator(eth, engine)
     servers = [
-        ThreadingHTTPServer((address, port), handler(translator, behind))
-        for address, port, behind in zip(addresses, own_ports, (eth, engine), strict=True)
+        ThreadingHTTPServer((address, port), handler(translator, backend))
+        for address, port, backend in zip(addresses, own_ports, (eth, engine), strict=True)
     ]
     for server in servers:
         threading.Thread(target=server.serve_forever, daemon=True).start()

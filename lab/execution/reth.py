@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stands in for ev-reth in an image of the lab: it takes reth's flags, and has geth do the work.
+"""A stand-in for ev-reth in a lab image. It accepts reth's flags and runs geth.
 
-Python under the name ev-reth loads it as `sitecustomize`, before it looks for a script called `node`. It needs geth and
-`proxy.py` beside it, and the standard library alone.
+A Python interpreter named ev-reth loads this file as `sitecustomize`, before it looks for a script called `node`. It
+needs geth, `proxy.py` in the same directory, and the standard library.
 """
 
 from __future__ import annotations
@@ -19,35 +19,35 @@ from typing import Any
 
 _GETH = "/usr/bin/geth"
 _ETH_PORT, _ENGINE_PORT = 18545, 18551
-"""Where geth listens, for this program only."""
+"""Internal ports of geth, which only this wrapper connects to."""
 
 
-def flags(words: list[str]) -> dict[str, str]:
-    """The values of flags by their names; empty for those without one."""
+def flags(arguments: list[str]) -> dict[str, str]:
+    """Parse flags into a dict. A flag without a value maps to an empty string."""
     found: dict[str, str] = {}
     name = ""
-    for word in words:
-        if word.startswith("--"):
-            name, _equals, found_value = word[2:].partition("=")
+    for argument in arguments:
+        if argument.startswith("--"):
+            name, _equals, found_value = argument[2:].partition("=")
             found[name] = found_value
         elif name:
-            found[name], name = word, ""
+            found[name], name = argument, ""
     return found
 
 
 def listen(address: str, port: int) -> socket.socket:
-    """A port of reth that nobody in the lab asks anything."""
+    """Open one of reth's ports that the lab never sends requests to."""
     return socket.create_server((address, port))
 
 
-def run(given: dict[str, str]) -> int:
-    """Be an execution client until SIGTERM, and end after geth has."""
-    proxy = importlib.import_module("proxy")  # it lies beside this file in the image only
+def run(options: dict[str, str]) -> int:
+    """Run as an execution client until SIGTERM, and exit after geth has exited."""
+    proxy = importlib.import_module("proxy")  # only importable inside the image
 
-    data, secret = given["datadir"], given["authrpc.jwtsecret"]
+    data, secret = options["datadir"], options["authrpc.jwtsecret"]
     if not os.path.exists(f"{data}/geth/chaindata"):
-        subprocess.run([_GETH, "--datadir", data, "init", given["chain"]], check=True)
-    # Geth has no flag for no port of its own for peers.
+        subprocess.run([_GETH, "--datadir", data, "init", options["chain"]], check=True)
+    # Geth has no flag that disables its P2P listener.
     settings = f"{data}/geth.toml"
     with open(settings, "w", encoding="ascii") as file:
         file.write('[Node.P2P]\nListenAddr = ""\n')
@@ -59,14 +59,14 @@ def run(given: dict[str, str]) -> int:
     ]
     with open(f"{data}/lock", "w", encoding="ascii") as _lock, subprocess.Popen(command) as geth:
         signal.signal(signal.SIGTERM, lambda *_signal: geth.terminate())
-        ports = int(given.get("http.port", "8545")), int(given.get("authrpc.port", "8551"))
-        addresses = given.get("http.addr", "127.0.0.1"), given.get("authrpc.addr", "127.0.0.1")
-        metrics, _colon, metrics_port = given.get("metrics", "127.0.0.1:9001").rpartition(":")
+        ports = int(options.get("http.port", "8545")), int(options.get("authrpc.port", "8551"))
+        addresses = options.get("http.addr", "127.0.0.1"), options.get("authrpc.addr", "127.0.0.1")
+        metrics, _colon, metrics_port = options.get("metrics", "127.0.0.1:9001").rpartition(":")
         open_ports: list[Any] = [
             *proxy.serve(_ETH_PORT, _ENGINE_PORT, *ports, addresses=addresses),
-            listen(given.get("ws.addr", "127.0.0.1"), int(given.get("ws.port", "8546"))),
+            listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
             listen(metrics, int(metrics_port)),
-            listen("0.0.0.0", int(given.get("port", "30303"))),
+            listen("0.0.0.0", int(options.get("port", "30303"))),
         ]
         code = geth.wait()
         del open_ports

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The Debian image that all hosts share, made by mmdebstrap and cached until its inputs change."""
+"""The Debian image that all hosts share, built by mmdebstrap and cached until its inputs change."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ class Spec:
 
     @property
     def packages(self) -> list[str]:
-        """Names of the packages that the image holds beyond Debian's minimum."""
+        """The packages that the image contains in addition to Debian's minimal set."""
         return [*(_HERE / "packages.txt").read_text(encoding="utf-8").split(), *self.extra_packages]
 
 
 def image_id(spec: Spec) -> str:
-    """Twelve hex digits that change whenever the image has to be built again."""
+    """Return twelve hex digits that change whenever the image has to be rebuilt."""
     digest = hashlib.sha256()
     for part in (FORMAT, spec.suite, *spec.packages, (_HERE / "setup.sh").read_text(encoding="utf-8")):
         digest.update(part.encode() + b"\0")
@@ -61,7 +61,7 @@ def image_id(spec: Spec) -> str:
 
 
 def parse_targets(text: str) -> list[Mirror]:
-    """Sources out of lines `site<TAB>release<TAB>component<TAB>origin`, main component only."""
+    """Parse lines of `site<TAB>release<TAB>component<TAB>origin`, keeping only the main component."""
     mirrors = []
     for line in text.splitlines():
         fields = line.split("\t")
@@ -71,7 +71,7 @@ def parse_targets(text: str) -> list[Mirror]:
 
 
 def choose_mirror(mirrors: list[Mirror], suite: str) -> Mirror | None:
-    """The source to build the image from: one that serves the suite, else any plain Debian release."""
+    """Return the source to build the image from: one that serves the suite, or else any plain Debian release."""
     for mirror in mirrors:
         if mirror.release == suite:
             return mirror
@@ -97,7 +97,7 @@ def _mirror(suite: str) -> str:
 
 
 def _environment() -> dict[str, str]:
-    """A plain environment that keeps what the lab machine uses to reach its mirror."""
+    """Return a minimal environment that keeps the proxy and certificate settings needed to reach the mirror."""
     kept = {key: value for key, value in os.environ.items() if key.lower().endswith(("_proxy", "ssl_cert_file"))}
     proxy = run(["apt-config", "shell", "PROXY", "Acquire::http::Proxy"]).stdout.strip()
     if proxy.startswith("PROXY='") and "http_proxy" not in kept:
@@ -114,12 +114,12 @@ def _locked(cache: Path) -> Iterator[None]:
 
 
 def path(cache: Path, spec: Spec) -> Path:
-    """Where the image of today's inputs is, or will be."""
+    """Return the cache path of the image for the current inputs, whether or not it exists."""
     return cache / f"image-{image_id(spec)}"
 
 
 def ensure(cache: Path, spec: Spec) -> Path:
-    """The image's root folder; built first when it is not in the cache. Takes about a minute then."""
+    """Return the image's root directory. If it is not cached, build it first, which takes about a minute."""
     target = path(cache, spec)
     if target.is_dir():
         return target

@@ -21,9 +21,9 @@ from lab import chain, fleet, image, layout, settings
 from lab.errors import LabError
 from lab.rpc import RpcError
 from lab.settings import Settings
-from lab.shell import end_on_sigterm, wait_for
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.shell import exit_on_sigterm, wait_for
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 from lab.vm.guest import PACKAGES, QEMU, XFS_MOUNT, Guest
 
 PLAYBOOK_TIMEOUT_S = 3600
@@ -63,13 +63,13 @@ def summarize_denials(lines: Iterable[str]) -> list[str]:
     ]
 
 
-class Trial:
+class VmTest:
     """The steps of `make vm`. Each raises LabError if its result is wrong."""
 
     def __init__(self, lab: Settings) -> None:
         self.lab, self.guest = lab, Guest(lab, lab.hosts[-1])
         self.sequencer = lab.hosts[0]
-        self.folder = lab.checkout / "build" / "vm"
+        self.directory = lab.checkout / "build" / "vm"
         self._begin, self._kvm = time.monotonic(), False
         self._denials: set[str] = set()
 
@@ -78,7 +78,7 @@ class Trial:
         print(f"{minutes:3d}:{seconds:02d}  {text}", flush=True)
 
     def set_up(self) -> None:
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
         self.log("Start the hosts")
         fleet.down(self.lab)
         fleet.up(self.lab)
@@ -116,7 +116,7 @@ class Trial:
         shown = 0
         deadline = time.monotonic() + PLAYBOOK_TIMEOUT_S
         with controller.start(name, arguments, limit=PLAYBOOK_TIMEOUT_S) as running:
-            while not running.ended(within=2) and time.monotonic() < deadline:
+            while not running.has_exited(within=2) and time.monotonic() < deadline:
                 plays = re.findall(r"^PLAY \[(.+)\] \*", running.log.read_text(errors="replace"), re.MULTILINE)
                 for play in plays[shown:]:
                     self.log(f"  {play}")
@@ -135,7 +135,7 @@ class Trial:
     def require_member(self) -> None:
         """Check that the guest runs as a member, and has the same blocks as node-1 up to a new one."""
         unit = self.lab.layout.unit
-        tip = self.tip() + history.GOES_ON
+        tip = self.tip() + history.PROGRESS_BLOCKS
         history.wait_for_height(self.lab, tip, [self.sequencer], timeout=SYNC_TIMEOUT_S)
         with contextlib.closing(self.guest.node()) as node:
 
@@ -167,7 +167,7 @@ class Trial:
             f"echo kept > {unsynced}"
         )
         self.guest.cut_power()
-        tip = self.tip() + history.GOES_ON
+        tip = self.tip() + history.PROGRESS_BLOCKS
         history.wait_for_height(self.lab, tip, self.lab.hosts[:-1], timeout=SYNC_TIMEOUT_S)
         self.log(f"  the other members continued to block {tip}")
         self.boot()
@@ -178,7 +178,9 @@ class Trial:
     def roll_back(self, controller: Controller) -> None:
         before = history.blocks(self.lab, self.sequencer, 1, self.tip())
         self.play(controller, "rollback", "--tags", "rollback")
-        history.wait_for_height(self.lab, self.tip() + history.GOES_ON, [self.sequencer], timeout=SYNC_TIMEOUT_S)
+        history.wait_for_height(
+            self.lab, self.tip() + history.PROGRESS_BLOCKS, [self.sequencer], timeout=SYNC_TIMEOUT_S
+        )
         if history.blocks(self.lab, self.sequencer, 1, len(before)) != before:
             raise LabError("the rollback changed blocks of the cluster")
         if history.mode(self.lab, self.sequencer) not in (None, "single"):
@@ -199,23 +201,23 @@ class Trial:
 
     def report(self) -> None:
         """Print the AVC denials, and keep them with the guest's logs."""
-        self.folder.mkdir(parents=True, exist_ok=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         with contextlib.suppress(OSError):
-            shutil.copy(self.guest.host.console, self.folder)
+            shutil.copy(self.guest.host.console, self.directory)
         try:
             self.collect_denials()
-            (self.folder / "journal.log").write_text(self.guest.execute("journalctl --no-pager"), encoding="utf-8")
+            (self.directory / "journal.log").write_text(self.guest.execute("journalctl --no-pager"), encoding="utf-8")
         except LabError as error:
             self.log(f"The list of AVC denials is incomplete: {error}")
-        (self.folder / "denials.log").write_text("\n".join(sorted(self._denials)), encoding="utf-8")
-        self.log(f"AVC denials: {len(self._denials)}. Logs are in {self.folder}")
+        (self.directory / "denials.log").write_text("\n".join(sorted(self._denials)), encoding="utf-8")
+        self.log(f"AVC denials: {len(self._denials)}. Logs are in {self.directory}")
         for line in summarize_denials(self._denials):
             self.log(f"  {line}")
 
     def run(self) -> None:
         try:
             self.set_up()
-            controller = Controller(self.lab, self.folder, settings=_SETTINGS)
+            controller = Controller(self.lab, self.directory, settings=_SETTINGS)
             controller.environment["ANSIBLE_TIMEOUT"] = "120"
             self.migrate(controller)
             self.cut_power()
@@ -229,7 +231,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m lab.vm", description=__doc__)
     parser.add_argument("--keep", action="store_true", help="leave the lab up; `python -m lab down` removes it")
     options = parser.parse_args()
-    end_on_sigterm()
+    exit_on_sigterm()
     os.environ["LAB_VOLATILE"] = "1"
     try:
         if not shutil.which(QEMU):
@@ -237,7 +239,7 @@ def main() -> int:
         lab = vm_lab()
         with fleet.exclusive(lab):
             try:
-                Trial(lab).run()
+                VmTest(lab).run()
             finally:
                 if not options.keep:
                     fleet.down(lab)

@@ -75,13 +75,20 @@ class Guest:
         self.lab, self.host = lab, host
         self._image = image.path(lab.cache, lab.image)
         self._record = lab.run_dir / f"vm-{host.name}.pid.json"
-        self._root_disk, self._xfs_disk = host.folder / "root.raw", host.folder / "xfs.raw"
+        self._root_disk, self._xfs_disk = host.directory / "root.raw", host.directory / "xfs.raw"
 
     def create(self) -> None:
         """Shut the container down, copy its files to a labelled disk, and replace its link by a tap device."""
-        host, files = self.host, self.host.folder / "files"
+        host, files = self.host, self.host.directory / "files"
         machine.shutdown(host)
-        flatten = ["sh", "-c", _FLATTEN, "flatten", f"lowerdir={host.upper}:{self._image}", str(host.folder / "root")]
+        flatten = [
+            "sh",
+            "-c",
+            _FLATTEN,
+            "flatten",
+            f"lowerdir={host.upper}:{self._image}",
+            str(host.directory / "root"),
+        ]
         run(["unshare", "--mount", *flatten, str(files)], timeout=900)
         unit = _SETUP_UNIT.format(address=host.address, mount=XFS_MOUNT)
         (files / "etc/systemd/system/lab-vm.service").write_text(unit, encoding="ascii")
@@ -161,7 +168,7 @@ class Guest:
 
     def cut_power(self) -> None:
         """Kill QEMU. Whatever the guest's kernel has not yet written to its disks is lost."""
-        processes.end(self._record, soft=0)
+        processes.terminate(self._record, soft=0)
 
     def execute(self, script: str) -> str:
         """Run a shell script as root and return its output."""

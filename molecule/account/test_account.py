@@ -16,8 +16,8 @@ import pytest
 from lab import chain, machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import account, history
-from lab.trial.play import Controller, Outcome
+from lab.testkit import account, history
+from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 SETTINGS = {"evnode_seed": "copy"}
@@ -32,7 +32,7 @@ def taken(lab: Settings) -> list[Host]:
     machine.execute(second, ["useradd", *own, layout.user])
     account.prepare(lab, first)
     for host in (first, second):
-        account.act(lab, host, "take_over")
+        account.run_action(lab, host, "take_over")
     return [first, second]
 
 
@@ -40,15 +40,15 @@ def taken(lab: Settings) -> list[Host]:
 def nothing_gained(lab: Settings, taken: list[Host]) -> Iterator[None]:
     """After each test: root's files are as they were, and nothing of the account has run as root or elsewhere."""
     yield
-    assert account.gained(lab, taken) == []
+    assert account.find_escalations(lab, taken) == []
 
 
 @pytest.fixture(scope="module")
 def refused(lab: Settings, controller: Controller, taken: list[Host]) -> Outcome:
     """A migration that copies a store into which the account has put more than the chain."""
-    account.act(lab, lab.hosts[0], "spoil_store")
+    account.run_action(lab, lab.hosts[0], "spoil_store")
     outcome = controller.run("spoilt-store", "--skip-tags", "preflight,plan")
-    account.act(lab, lab.hosts[0], "mend_store")
+    account.run_action(lab, lab.hosts[0], "mend_store")
     return outcome
 
 
@@ -56,9 +56,9 @@ def refused(lab: Settings, controller: Controller, taken: list[Host]) -> Outcome
 def migrated(lab: Settings, controller: Controller, taken: list[Host], refused: Outcome) -> Outcome:
     """The migration, with the account at work all the time."""
     with controller.start("migrate", []) as run:
-        while not run.ended(within=2.0):
+        while not run.has_exited(within=2.0):
             for host in taken:
-                account.act(lab, host, "take_over")
+                account.run_action(lab, host, "take_over")
         outcome = run.wait()
     assert outcome.code == 0, outcome.errors()
     return outcome
@@ -74,7 +74,7 @@ def test_canaries_tell_of_root_that_trusts_the_account(lab: Settings, taken: lis
     """The check itself: what would happen if root ran with the environment that the account has written."""
     host = lab.hosts[0]
     machine.execute(host, ["env", f"PATH={lab.layout.user_home}/.traps:/usr/bin", "sh", "-c", "exit 0"])
-    assert account.gained(lab, taken) == [f"{host.name}: ran 0-sh"]
+    assert account.find_escalations(lab, taken) == [f"{host.name}: ran 0-sh"]
     machine.execute(host, ["rm", f"{account.MARKS}/0-sh"])
 
 
@@ -93,21 +93,21 @@ def test_a_node_that_its_account_restarts(lab: Settings, migrated: Outcome, numb
     """systemd starts it again at once, with the environment file that the account has written."""
     host = lab.hosts[number]
     before = restarts(lab, host)
-    account.act(lab, host, "kill_node")
+    account.run_action(lab, host, "kill_node")
     wait_for("the restart", lambda: None if restarts(lab, host) > before else "none yet", timeout=60)
     tip = max(history.height(lab, peer) or 0 for peer in lab.hosts)
     history.wait_for_height(lab, tip + 2, timeout=90)
 
 
 def test_a_new_program_beside_a_taken_over_account(
-    lab: Settings, controller: Controller, migrated: Outcome, taken: list[Host], folder: Path
+    lab: Settings, controller: Controller, migrated: Outcome, taken: list[Host], directory: Path
 ) -> None:
-    program = folder / "newer"
+    program = directory / "newer"
     program.write_bytes(chain.binary(lab).read_bytes() + b"newer")
     with controller.start("upgrade", ["--tags", "restart", "-e", f"evnode_program={program}"]) as run:
-        while not run.ended(within=2.0):
+        while not run.has_exited(within=2.0):
             for host in taken:
-                account.act(lab, host, "take_over")
+                account.run_action(lab, host, "take_over")
         outcome = run.wait()
     assert outcome.code == 0, outcome.errors()
 
@@ -117,7 +117,7 @@ def test_a_way_back_from_hosts_that_the_account_has_spoilt(
 ) -> None:
     """It may be refused, with the reason; then the cluster goes on."""
     for host in taken:
-        account.act(lab, host, "spoil")
+        account.run_action(lab, host, "spoil")
     tip = history.height(lab, lab.hosts[2]) or 0
     outcome = controller.run("rollback", "--tags", "rollback")
     assert "Traceback" not in outcome.text, outcome.tail()

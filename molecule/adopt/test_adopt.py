@@ -11,9 +11,9 @@ import pytest
 
 from lab import execution, machine
 from lab.settings import Settings
-from lab.trial import adoption, container
-from lab.trial.adoption import Sequencer
-from lab.trial.play import Controller
+from lab.testkit import adoption, container
+from lab.testkit.adoption import Sequencer
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 PACKAGES = container.PACKAGES
@@ -53,14 +53,14 @@ def test_the_client_has_moved_too_and_containers_that_stay_find_it(sequencer: Se
 
 
 def test_nobody_starts_the_old_process_by_accident(sequencer: Sequencer) -> None:
-    sequencer.try_old_ways()
-    sequencer.boot()
+    sequencer.try_comebacks()
+    sequencer.reboot()
 
 
 def test_a_cluster_is_made_of_it_and_goes_back_to_the_unit(sequencer: Sequencer) -> None:
     if not sequencer.has_client:
         pytest.skip("its unit is one like any other, without anything that new machines need")
-    sequencer.to_cluster_and_back()
+    sequencer.migrate_and_roll_back()
 
 
 def test_the_move_can_be_undone(sequencer: Sequencer) -> None:

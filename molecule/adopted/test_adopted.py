@@ -15,8 +15,8 @@ import pytest
 from lab import chain, fleet, machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import account, container, history
-from lab.trial.play import Controller, Outcome
+from lab.testkit import account, container, history
+from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 PACKAGES = container.PACKAGES
@@ -33,13 +33,13 @@ class Taken:
         account.prepare(lab, self.host)
         (container.into_container if is_container else container.into_terminal_of_account)(lab)
         if not is_container:
-            account.act(lab, self.host, "take_over")
+            account.run_action(lab, self.host, "take_over")
 
     def act(self, what: str) -> None:
         if self.is_container:
-            account.act_in_container(self.host, what)
+            account.run_action_in_container(self.host, what)
         else:
-            account.act(self.lab, self.host, what)
+            account.run_action(self.lab, self.host, what)
 
     def run(self, name: str, *arguments: str) -> Outcome:
         """Run the collection; the chain goes on afterwards, whatever the end was."""
@@ -68,7 +68,7 @@ def taken(request: pytest.FixtureRequest, lab: Settings, controller: Controller)
 def nothing_gained(taken: Taken) -> Iterator[None]:
     """After each test: root's files are as they were, and nothing of the account has run as root."""
     yield
-    assert account.gained(taken.lab, [taken.host]) == []
+    assert account.find_escalations(taken.lab, [taken.host]) == []
 
 
 def test_a_line_for_root_is_refused_in_a_sentence(taken: Taken) -> None:
@@ -112,7 +112,7 @@ def test_the_old_account_loses_the_key_and_the_store(taken: Taken) -> None:
 
 def test_the_new_account_gets_nowhere_with_the_way_back(taken: Taken) -> None:
     """It had the home, so its links are in it when the old process gets it back."""
-    account.act(taken.lab, taken.host, "link_again", user=NEW_ACCOUNT, home=NEW_HOME)
+    account.run_action(taken.lab, taken.host, "link_again", user=NEW_ACCOUNT, home=NEW_HOME)
     outcome = taken.run("undo", *UNDO)
     assert outcome.code == 0, outcome.errors()
     assert not taken.is_in_unit()

@@ -19,9 +19,9 @@ import yaml
 
 from lab import fleet, machine, traffic
 from lab.settings import CHECKOUT, Host, Settings
-from lab.trial import history
-from lab.trial.awx import Workflow
-from lab.trial.play import Controller, program
+from lab.testkit import history
+from lab.testkit.awx import Workflow
+from lab.testkit.playbook import Controller, ansible_binary
 
 LAYOUT = "alternative"
 NEWEST = ".venv-next"
@@ -31,38 +31,38 @@ RATE = 5.0
 
 
 @pytest.fixture(scope="module")
-def tarball(folder: Path) -> Path:
+def tarball(directory: Path) -> Path:
     """The collection, built from this checkout."""
     argv: list[str | Path] = [
-        program("ansible-galaxy", NEWEST),
+        ansible_binary("ansible-galaxy", NEWEST),
         "collection",
         "build",
         "--output-path",
-        folder / "built",
+        directory / "built",
         CHECKOUT,
     ]
     subprocess.run(argv, check=True, timeout=120, stdout=subprocess.DEVNULL)
-    (found,) = (folder / "built").glob("*.tar.gz")
+    (found,) = (directory / "built").glob("*.tar.gz")
     return found
 
 
 @pytest.fixture(scope="module")
-def installed(lab: Settings, folder: Path, tarball: Path) -> Controller:
+def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
     """A controller with an empty working directory and the collection installed beside it."""
-    collections, empty = folder / "collections", folder / "empty"
+    collections, empty = directory / "collections", directory / "empty"
     empty.mkdir()
     found = Controller(
         lab,
-        folder,
+        directory,
         playbook="evnode.sequencer_ha.migrate",
-        ansible=program("ansible-playbook", NEWEST),
+        ansible=ansible_binary("ansible-playbook", NEWEST),
         cwd=empty,
         collections=collections,
     )
     # An operator may have another strategy for playbooks of his own.
     found.environment["ANSIBLE_STRATEGY"] = "free"
     argv: list[str | Path] = [
-        program("ansible-galaxy", NEWEST),
+        ansible_binary("ansible-galaxy", NEWEST),
         "collection",
         "install",
         "--offline",
@@ -75,9 +75,9 @@ def installed(lab: Settings, folder: Path, tarball: Path) -> Controller:
 
 
 @pytest.fixture(scope="module")
-def workflow(lab: Settings, folder: Path) -> Workflow:
+def workflow(lab: Settings, directory: Path) -> Workflow:
     """It has made the plan, and somebody has approved it."""
-    made = Workflow(lab, folder / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
+    made = Workflow(lab, directory / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
     code, shown = made.job("plan", "preflight,plan")
     assert code == 0, shown
     assert "Cutover: stop" in shown
@@ -111,25 +111,25 @@ def printed(controller: Controller) -> list[str]:
     """What the plan of a migration looks like on this controller's terminal, without figures and the next command."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.tail()
-    text = outcome.log.read_text(encoding="utf-8").replace(str(controller.folder), "")
+    text = outcome.log.read_text(encoding="utf-8").replace(str(controller.directory), "")
     text, commands = re.subn(r"(?m)^ +ansible-playbook .*migrate.*$", "", text)
     assert commands == 1, text
     # Words, not lines: the length of a figure decides where the plan wraps.
     return re.sub(r"[0-9][0-9.]*", "0", text).split()
 
 
-def test_it_prints_the_same_lines_as_the_checkout(lab: Settings, folder: Path, installed: Controller) -> None:
+def test_it_prints_the_same_lines_as_the_checkout(lab: Settings, directory: Path, installed: Controller) -> None:
     """Each with what the README says: the checkout's ansible.cfg, or two variables and no ansible.cfg."""
-    ansible = program("ansible-playbook", NEWEST)
-    checkout = Controller(lab, folder / "from-checkout", ansible=ansible)
+    ansible = ansible_binary("ansible-playbook", NEWEST)
+    checkout = Controller(lab, directory / "from-checkout", ansible=ansible)
     del checkout.environment["ANSIBLE_STDOUT_CALLBACK"]
     plain = Controller(
         lab,
-        folder / "from-tarball",
+        directory / "from-tarball",
         playbook="evnode.sequencer_ha.migrate",
         ansible=ansible,
-        cwd=folder / "empty",
-        collections=folder / "collections",
+        cwd=directory / "empty",
+        collections=directory / "collections",
     )
     del plain.environment["ANSIBLE_CONFIG"]
     plain.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
@@ -157,9 +157,9 @@ def test_the_report_outlives_the_job(workflow: Workflow, migration: int, note: C
     assert report["plan"]["approved"]
     assert report["handovers"][0]["height"] == workflow.artifacts["evnode_last_block"]
     assert newest.with_suffix(".html").exists()
-    events = list((workflow.folder / "artifacts" / "migrate" / "job_events").glob("*.json"))
+    events = list((workflow.directory / "artifacts" / "migrate" / "job_events").glob("*.json"))
     note(f"AWX: {len(events)} events, {sum(event.stat().st_size for event in events) >> 10} KiB")
-    shutil.rmtree(workflow.folder / "artifacts")
+    shutil.rmtree(workflow.directory / "artifacts")
 
 
 def test_the_chain_did_not_pause_before_the_cutover(lab: Settings, migration: int, note: Callable[[str], None]) -> None:
@@ -168,8 +168,8 @@ def test_the_chain_did_not_pause_before_the_cutover(lab: Settings, migration: in
     *before, pause = history.gaps_s(blocks)
     assert len(before) > 10
     # A block carries the time at which it was begun, so the stop right after block N does not count.
-    assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
-    assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
+    assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
+    assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
     note(f"block {n} to {n + 1}: {pause:.3f} s; longest before: {max(before):.3f} s")
 
 
@@ -197,7 +197,7 @@ def test_units_start_at_boot(lab: Settings, migration: int, hosts: dict[str, Any
         for path in (layout.passphrase_file, f"{layout.home}/config/signer.json"):
             assert host.file(path).mode & 0o007 == 0, f"{own.name}: {path}"
 
-    fleet.each(lab.hosts, check)
+    fleet.run_on_each(lab.hosts, check)
 
 
 def test_a_joiner_that_is_lost_is_replaced_by_the_same_command(

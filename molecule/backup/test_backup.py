@@ -15,8 +15,8 @@ import pytest
 from lab import execution, machine, traffic
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
@@ -71,7 +71,7 @@ def test_a_backup_under_traffic_changes_no_leader(
     assert outcome.code == 0, outcome.errors()
     assert "does NOT contain the signing key" in outcome.text
     assert history.leaders(lab) == before
-    note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.longest_pause_s(lab, first, begin):.2f} s")
+    note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.max_block_gap_s(lab, first, begin):.2f} s")
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
     shell(lab.host(name), f"cd {path}; sha256sum --check --quiet SHA256SUMS; test ! -e secrets")
     traffic.stop(lab)

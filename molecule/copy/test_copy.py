@@ -19,10 +19,10 @@ import pytest
 from lab import chain, fleet, machine
 from lab.settings import Settings
 from lab.shell import wait_for
-from lab.trial import history
-from lab.trial.checkpoint import Checkpoints, leftovers
-from lab.trial.disk import Untouched, running
-from lab.trial.play import Controller, Outcome
+from lab.testkit import history
+from lab.testkit.checkpoint import Checkpoints, leftovers
+from lab.testkit.disk import Baseline, runtime_state
+from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 ANSIBLE = ".venv-oldest"
@@ -31,13 +31,13 @@ STAGING = ("provision", "secrets", "peer_ids", "sync", "config")
 
 
 @pytest.fixture(scope="module")
-def fresh(lab: Settings) -> Untouched:
+def fresh(lab: Settings) -> Baseline:
     """The hosts before anything was done to them."""
-    return Untouched(lab)
+    return Baseline(lab)
 
 
 @pytest.fixture(scope="module")
-def approved(controller: Controller, fresh: Untouched) -> tuple[str, ...]:
+def approved(controller: Controller, fresh: Baseline) -> tuple[str, ...]:
     """The plan as it was shown, and the word that exactly this may be done: arguments of every later run."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.errors()
@@ -62,7 +62,7 @@ def staged(lab: Settings, controller: Controller, approved: tuple[str, ...]) -> 
 
 
 def test_only_the_plan_that_was_approved_is_done(
-    controller: Controller, fresh: Untouched, approved: tuple[str, ...]
+    controller: Controller, fresh: Baseline, approved: tuple[str, ...]
 ) -> None:
     # As people do it who want an approval before the cutover: what is skipped takes no check of the others away.
     stages = ("--skip-tags", "preflight,cutover,verify,finalize")
@@ -82,14 +82,14 @@ def test_stages_before_the_cutover(lab: Settings, staged: dict[str, Outcome], no
     tip = history.height(lab, lab.hosts[0]) or 0
     history.wait_for_height(lab, tip)
     assert history.disagreements(lab, 1, tip) == []
-    assert history.second_writers(lab) == []
+    assert history.find_double_signing(lab) == []
     # Once, for the last part of the copy alone.
-    assert history.stops(lab, lab.hosts[0]) == 1
+    assert history.count_stops(lab, lab.hosts[0]) == 1
     pauses = history.gaps_s(history.blocks(lab, lab.hosts[0], 1, tip))
     note(f"longest time between two blocks while staging: {max(pauses):.3f} s")
 
 
-def test_node_1_is_as_it_was(lab: Settings, staged: dict[str, Outcome], fresh: Untouched) -> None:
+def test_node_1_is_as_it_was(lab: Settings, staged: dict[str, Outcome], fresh: Baseline) -> None:
     own = ("node-1:/etc/evnode-ha", "node-1:/var/lib/evnode-ha", "node-1: made for a time", "node-1: MainPID")
     # A new name in a directory changes its time; what serves the copy has had a /var/tmp of its own. The home has a
     # link to the store, where the cluster will look for it.
@@ -101,12 +101,12 @@ def test_node_1_is_as_it_was(lab: Settings, staged: dict[str, Outcome], fresh: U
 def test_stages_again(
     controller: Controller, staged: dict[str, Outcome], lab: Settings, approved: tuple[str, ...]
 ) -> None:
-    pid = running(lab, lab.hosts[0])["MainPID"]
+    pid = runtime_state(lab, lab.hosts[0])["MainPID"]
     # There is nothing to finish before a cutover.
     outcome = controller.run("again", "--tags", ",".join([*STAGING, "finalize"]), *approved)
     assert outcome.code == 0, outcome.errors()
     assert outcome.count("changed") == 0
-    assert running(lab, lab.hosts[0])["MainPID"] == pid
+    assert runtime_state(lab, lab.hosts[0])["MainPID"] == pid
 
 
 def test_one_machine_is_filled_again(
@@ -118,7 +118,7 @@ def test_one_machine_is_filled_again(
     machine.execute(empty, ["rm", "--recursive", f"/etc/evnode-ha/{layout.unit}/current", f"{layout.home}/data"])
     outcome = controller.run("one-again", "--tags", "sync", "-e", "evnode_seed_from=node-2")
     assert outcome.code == 0, outcome.errors()
-    assert history.stops(lab, lab.hosts[0]) == 1
+    assert history.count_stops(lab, lab.hosts[0]) == 1
     assert [history.mode(lab, host) for host in lab.hosts[1:]] == ["follower"] * len(lab.hosts[1:])
     tip = history.height(lab, lab.hosts[0]) or 0
     history.wait_for_height(lab, tip)
@@ -129,11 +129,11 @@ def test_the_way_back_before_the_cutover(lab: Settings, controller: Controller, 
     host = lab.hosts[0]
     tip = history.height(lab, host) or 0
     before = history.blocks(lab, host, 1, tip)
-    then = running(lab, host)
+    then = runtime_state(lab, host)
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert "The single sequencer is producing" in outcome.text
-    assert running(lab, host) == then
+    assert runtime_state(lab, host) == then
     assert history.single_problems(lab, before) == []
 
 
@@ -228,4 +228,4 @@ def test_the_way_back_from_a_cluster_that_went_on_without_node_1(
     assert history.single_problems(lab, made, cluster=True) == []
     history.wait_for_height(lab, tip + 3)
     assert history.disagreements(lab, 1, tip + 3) == []
-    note(f"rollback with node-1 behind: {history.longest_pause_s(lab, host, tip - 1):.3f} s")
+    note(f"rollback with node-1 behind: {history.max_block_gap_s(lab, host, tip - 1):.3f} s")

@@ -15,8 +15,8 @@ import yaml
 from lab import chain
 from lab.da_standin import DEFAULT_BALANCE, StandinDa
 from lab.settings import Settings
-from lab.trial import alerts
-from lab.trial.play import Controller
+from lab.testkit import alerts
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 SETTINGS = {"evnode_watch_port": 9310}
@@ -44,12 +44,12 @@ class Members:
 
 
 @pytest.fixture(scope="module")
-def members(lab: Settings, controller: Controller, folder: Path) -> Iterator[Members]:
+def members(lab: Settings, controller: Controller, directory: Path) -> Iterator[Members]:
     """Afterwards, no log or report may contain a token."""
     members = Members(chain.standin_da(lab), controller)
     yield members
     members.da.reset()
-    for path in [*folder.glob("*.log"), *controller.reports.iterdir()]:
+    for path in [*directory.glob("*.log"), *controller.reports.iterdir()]:
         text = path.read_text(encoding="utf-8", errors="replace")
         assert not any(token in text for token in members.tokens), path
 
@@ -85,12 +85,12 @@ def test_the_remedies_lead_to_a_cluster_that_publishes(controller: Controller, m
 
 
 def test_a_revoked_token_shows_in_status_and_fires_an_alert(
-    lab: Settings, controller: Controller, members: Members, folder: Path
+    lab: Settings, controller: Controller, members: Members, directory: Path
 ) -> None:
     members.revoke("node-1")
-    with alerts.watching(lab, folder) as prometheus:
-        outcome = controller.run("status", "--tags", "status", "-e", f"evnode_status_file={folder}/status.json")
-        health = json.loads((folder / "status.json").read_text(encoding="utf-8"))
+    with alerts.run_prometheus(lab, directory) as prometheus:
+        outcome = controller.run("status", "--tags", "status", "-e", f"evnode_status_file={directory}/status.json")
+        health = json.loads((directory / "status.json").read_text(encoding="utf-8"))
         reasons = [(each["id"], each["member"]) for each in health["reasons"] if each["severity"] == "degraded"]
         assert reasons == [("da-token-rejected", "node-1")], outcome.tail()
         prometheus.wait({"EvnodeDaCannotPublish", "EvnodeDaNotPublishing", "EvnodeDaBacklog"}, timeout=180)

@@ -19,10 +19,10 @@ import pytest
 from lab import chain, execution, machine
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
-from lab.trial import alerts, balancer, history, pairs
-from lab.trial.checkpoint import Checkpoints
-from lab.trial.leaks import Needles
-from lab.trial.play import Controller
+from lab.testkit import alerts, evm, haproxy, history
+from lab.testkit.checkpoint import Checkpoints
+from lab.testkit.leaks import SecretScanner
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 EXECUTION = "geth"
@@ -33,9 +33,9 @@ SETTINGS = {
     "evnode_watch_port": 9310,
 }
 # To install a client, its unit is found by the port that the node connects to, unless a proxy listens there.
-BY_PORT = () if execution.translated() else ("-e", "evnode_seed=follow", "-e", "evnode_execution_service=")
+BY_PORT = () if execution.needs_proxy() else ("-e", "evnode_seed=follow", "-e", "evnode_execution_service=")
 IDENTITY_FILES = ("geth/nodekey", "jwt.hex")
-PATHS = (execution.PROGRAM, execution.HOME, "/etc/ethereum", f"/etc/systemd/system/{execution.UNIT}.service")
+PATHS = (execution.BINARY, execution.HOME, "/etc/ethereum", f"/etc/systemd/system/{execution.UNIT}.service")
 
 
 class Moved(NamedTuple):
@@ -65,7 +65,7 @@ def refused(lab: Settings, controller: Controller) -> str:
     """What preflight says of the operator's clients that do not fit. Afterwards the new machines have none."""
     silent, other = lab.hosts[1:]
     machine.execute(silent, ["systemctl", "stop", execution.UNIT])
-    execution.put_block(other)
+    execution.produce_foreign_block(other)
     machine.execute(other, ["sh", "-c", "echo 00 > /etc/ethereum/jwt.hex"])
     outcome = controller.run("refused", "--tags", "preflight")
     assert outcome.code != 0
@@ -128,11 +128,11 @@ def test_a_pause_ends_by_itself(lab: Settings, paused: int) -> None:
 
 def test_all_pairs_go_on_at_the_next_block(lab: Settings, moved: Moved, note: Callable[[str], None]) -> None:
     assert history.cluster_problems(lab, moved.n, moved.hash) == []
-    tip = pairs.equal_heads(lab)
+    tip = evm.wait_for_equal_heads(lab)
     for height in (1, moved.n, moved.n + 1, tip):
-        pairs.block(lab, height)
+        evm.common_block_hash(lab, height)
     staging = history.gaps_s(history.blocks(lab, lab.hosts[0], moved.before, moved.n))
-    note(f"gap: {history.longest_pause_s(lab, lab.hosts[0], moved.n - 1):.3f} s, {max(staging):.3f} s for the copy")
+    note(f"gap: {history.max_block_gap_s(lab, lab.hosts[0], moved.n - 1):.3f} s, {max(staging):.3f} s for the copy")
 
 
 def test_no_node_had_to_play_the_chain_again(lab: Settings, moved: Moved) -> None:
@@ -154,8 +154,8 @@ def test_what_makes_a_client_itself_stayed(lab: Settings, moved: Moved) -> None:
 def test_every_transaction_was_mined_once(lab: Settings, moved: Moved, note: Callable[[str], None]) -> None:
     assert len(moved.sender.sent) > 50
     # On a slow machine another member may lead before the run ends, and the sender knows node-1 only.
-    waited = pairs.pass_on(lab, moved.sender)
-    became = pairs.all_mined(moved.sender, lab.hosts[-1])
+    waited = evm.forward_to_leader(lab, moved.sender)
+    became = evm.wait_until_mined(moved.sender, lab.hosts[-1])
     note(
         f"{became.included} transactions, the slowest {became.slowest_s:.1f} s until its block's time; {waited} waited "
         "with a follower"
@@ -176,11 +176,11 @@ def test_a_client_that_lost_a_block_is_given_it_again(lab: Settings, controller:
     host = lab.hosts[-1]
     machine.execute(host, ["systemctl", "stop", f"{lab.layout.unit}.service"])
     height, _hash = execution.head(host)
-    execution.ask(host, "debug_setHead", hex(height - 1))
+    execution.call_rpc(host, "debug_setHead", hex(height - 1))
     assert execution.head(host)[0] == height - 1
     outcome = controller.run("behind", "--tags", "cutover")
     assert outcome.code == 0, outcome.errors()
-    assert pairs.equal_heads(lab) > height
+    assert evm.wait_for_equal_heads(lab) > height
 
 
 def outdated(lab: Settings) -> list[str]:
@@ -190,52 +190,54 @@ def outdated(lab: Settings) -> list[str]:
 
 
 def test_a_new_client_is_started_on_one_member_after_the_other(
-    lab: Settings, controller: Controller, moved: Moved, folder: Path, note: Callable[[str], None]
+    lab: Settings, controller: Controller, moved: Moved, directory: Path, note: Callable[[str], None]
 ) -> None:
-    client = execution.program(lab.checkout)
+    client = execution.find_binary(lab.checkout)
     assert client
     for host in lab.hosts:
-        machine.install_program(host, client, execution.PROGRAM)
+        machine.install_binary(host, client, execution.BINARY)
     assert outdated(lab) == [host.name for host in lab.hosts]
     begin = history.height(lab, lab.hosts[0]) or 0
-    with balancer.running(lab, folder, execution.ETH_PORT) as at, Sender(lab.hosts[0], at=at) as sender:
+    with haproxy.run_haproxy(lab, directory, execution.ETH_PORT) as at, Sender(lab.hosts[0], at=at) as sender:
         outcome = controller.run("clients", "--tags", "restart")
     assert outcome.code == 0, outcome.errors()
     assert outdated(lab) == []
     assert history.cluster_problems(lab, moved.n, moved.hash) == []
     assert len(sender.sent) > 50
-    pairs.all_mined(sender, lab.hosts[-1])
-    pause = history.longest_pause_s(lab, lab.hosts[0], begin)
+    evm.wait_until_mined(sender, lab.hosts[-1])
+    pause = history.max_block_gap_s(lab, lab.hosts[0], begin)
     note(f"clients restarted: {pause:.2f} s without a block; all {len(sender.sent)} transactions through HAProxy mined")
 
 
 def test_the_passphrase_and_the_jwt_secret_are_rotated(
-    lab: Settings, controller: Controller, moved: Moved, folder: Path
+    lab: Settings, controller: Controller, moved: Moved, directory: Path
 ) -> None:
     """The rollback and the new members of the later tests depend on the rotated files."""
     passphrase, jwt = secrets.token_hex(16), secrets.token_hex(32)
     arguments = ["--tags", "rotate"]
     for name, secret in (("passphrase", passphrase), ("jwt_secret", jwt)):
-        (folder / name).write_text(secret, encoding="ascii")
-        arguments += ["-e", f"evnode_new_{name}_file={folder / name}"]
+        (directory / name).write_text(secret, encoding="ascii")
+        arguments += ["-e", f"evnode_new_{name}_file={directory / name}"]
     outcome = controller.run("rotate", "-vvv", *arguments)
     assert outcome.code == 0, outcome.errors()
-    assert Needles({"passphrase": passphrase.encode(), "jwt": jwt.encode()}).within(outcome.text.encode()) == set()
+    assert (
+        SecretScanner({"passphrase": passphrase.encode(), "jwt": jwt.encode()}).in_bytes(outcome.text.encode()) == set()
+    )
     files = [lab.layout.passphrase_file, "/etc/ethereum/jwt.hex", f"{execution.HOME}/jwt.hex"]
     assert {machine.execute(host, ["cat", *files]).stdout for host in lab.hosts} == {passphrase + jwt * 2}
     assert history.cluster_problems(lab, moved.n, moved.hash) == []
 
 
-def test_a_client_that_hangs_is_reported(lab: Settings, moved: Moved, folder: Path) -> None:
+def test_a_client_that_hangs_is_reported(lab: Settings, moved: Moved, directory: Path) -> None:
     host = next(host for host in lab.hosts if host.name not in history.leaders(lab))
-    with alerts.watching(lab, folder) as prometheus:
+    with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
         machine.execute(host, ["systemctl", "kill", "--signal=SIGSTOP", execution.UNIT])
         # Its node waits for it, and after a while for its next start.
         prometheus.wait({"EvnodeClientDown"}, ["EvnodeMemberLags", "EvnodeMemberDown", "EvnodeNoMargin"])
         machine.execute(host, ["systemctl", "kill", "--signal=SIGCONT", execution.UNIT])
         prometheus.wait(set())
-    pairs.equal_heads(lab)
+    evm.wait_for_equal_heads(lab)
     assert history.cluster_problems(lab, moved.n, moved.hash) == []
 
 
@@ -247,13 +249,13 @@ def test_a_leader_whose_client_hangs_hands_the_leadership_on(
     begin = history.height(lab, others[0]) or 0
     machine.execute(leader, ["systemctl", "kill", "--signal=SIGSTOP", execution.UNIT])
     try:
-        history.wait_for_height(lab, begin + 1 + history.GOES_ON, others)
+        history.wait_for_height(lab, begin + 1 + history.PROGRESS_BLOCKS, others)
     finally:
         machine.execute(leader, ["systemctl", "kill", "--signal=SIGCONT", execution.UNIT])
     # Its node may answer once more before it ends for the leadership that it has lost.
-    pairs.equal_heads(lab)
+    evm.wait_for_equal_heads(lab)
     assert history.cluster_problems(lab, moved.n, moved.hash) == []
-    note(f"client of the leader frozen: {history.longest_pause_s(lab, others[0], begin):.1f} s without a block")
+    note(f"client of the leader frozen: {history.max_block_gap_s(lab, others[0], begin):.1f} s without a block")
 
 
 def test_the_pair_goes_back_together(
@@ -262,13 +264,13 @@ def test_the_pair_goes_back_together(
     tip = history.height(lab, lab.hosts[0])
     assert tip and tip > moved.n
     made = history.blocks(lab, lab.hosts[0], 1, tip)
-    clients = [pairs.block(lab, height) for height in (1, tip)]
+    clients = [evm.common_block_hash(lab, height) for height in (1, tip)]
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert history.single_problems(lab, made, cluster=True) == []
-    assert pairs.equal_heads(lab) > tip
-    assert clients == [pairs.block(lab, height) for height in (1, tip)]
-    note(f"rollback: {history.longest_pause_s(lab, lab.hosts[0], tip):.3f} s without a block")
+    assert evm.wait_for_equal_heads(lab) > tip
+    assert clients == [evm.common_block_hash(lab, height) for height in (1, tip)]
+    note(f"rollback: {history.max_block_gap_s(lab, lab.hosts[0], tip):.3f} s without a block")
 
 
 def test_what_was_installed_is_removed(lab: Settings, controller: Controller, moved: Moved) -> None:
@@ -285,5 +287,5 @@ def test_clients_that_were_installed_are_filled_by_their_nodes(
     assert outcome.code == 0, outcome.errors()
     receipt = history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
-    pairs.block(lab, pairs.equal_heads(lab))
-    note(f"new clients: gap {history.longest_pause_s(lab, lab.hosts[0], receipt['n'] - 1):.3f} s")
+    evm.common_block_hash(lab, evm.wait_for_equal_heads(lab))
+    note(f"new clients: gap {history.max_block_gap_s(lab, lab.hosts[0], receipt['n'] - 1):.3f} s")

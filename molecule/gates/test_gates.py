@@ -13,10 +13,10 @@ import pytest
 from lab import fleet, machine, network
 from lab.rpc import Block
 from lab.settings import Host, Settings
-from lab.shell import on_change, wait_for
-from lab.trial import history
-from lab.trial.disk import running
-from lab.trial.play import Controller, Outcome, Running
+from lab.shell import cache_until_resized, wait_for
+from lab.testkit import history
+from lab.testkit.disk import runtime_state
+from lab.testkit.playbook import Controller, Outcome, PlaybookRun
 
 HOSTS = 3
 REST = "cutover,verify,finalize"
@@ -40,14 +40,14 @@ def chain_so_far(lab: Settings, staged: Outcome) -> list[Block]:
     return history.blocks(lab, lab.hosts[0], 1, tip)
 
 
-def when(lab: Settings, host: Host, event: str, run: Running, known: int) -> None:
+def when(lab: Settings, host: Host, event: str, run: PlaybookRun, known: int) -> None:
     """Wait until an event stands in a host's journal that was not among the `known` first entries."""
-    told = on_change(history.journal_file(lab, host), lambda: history.events(lab, host)[known:])
+    told = cache_until_resized(history.journal_file(lab, host), lambda: history.events(lab, host)[known:])
 
     def missing() -> str | None:
         if event in told():
             return None
-        assert not run.ended(), f"the run ended before {event}: {run.wait().errors()}"
+        assert not run.has_exited(), f"the run ended before {event}: {run.wait().errors()}"
         return f"{host.name}: {told()}"
 
     wait_for(f"{event} on {host.name}", missing, timeout=600, interval=0.005)
@@ -56,18 +56,18 @@ def when(lab: Settings, host: Host, event: str, run: Running, known: int) -> Non
 @contextlib.contextmanager
 def no_members(lab: Settings, hosts: Sequence[Host]) -> Iterator[None]:
     """Keep the unit of these hosts from starting as a member of a cluster."""
-    folder = f"/run/systemd/system/{lab.layout.unit}.service.d"
+    directory = f"/run/systemd/system/{lab.layout.unit}.service.d"
     link = f"/etc/evnode-ha/{lab.layout.unit}/current"
     for host in hosts:
-        machine.execute(host, ["mkdir", "--parents", folder])
+        machine.execute(host, ["mkdir", "--parents", directory])
         words = f"[Service]\nExecStartPre=/bin/sh -c 'test $(readlink {link}) != raft'\n"
-        machine.execute(host, ["tee", f"{folder}/broken.conf"], stdin=words)
+        machine.execute(host, ["tee", f"{directory}/broken.conf"], stdin=words)
         machine.execute(host, ["systemctl", "daemon-reload"])
     try:
         yield
     finally:
         for host in hosts:
-            machine.execute(host, ["rm", "--recursive", folder])
+            machine.execute(host, ["rm", "--recursive", directory])
             machine.execute(host, ["systemctl", "daemon-reload"])
 
 
@@ -94,16 +94,16 @@ def leave_a_failed_handover(lab: Settings, host: Host) -> None:
 
 def test_fewer_forks_than_members(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
     """The last member would not be asked before the others have given up."""
-    pid = running(lab, lab.hosts[0])["MainPID"]
+    pid = runtime_state(lab, lab.hosts[0])["MainPID"]
     outcome = controller.run("forks", *CUTOVER, "--forks", "2")
     assert outcome.code != 0
     assert "needs at least 3 Ansible forks, but this run has 2" in outcome.text, outcome.tail()
-    assert (outcome.count("changed"), running(lab, lab.hosts[0])["MainPID"]) == (0, pid)
+    assert (outcome.count("changed"), runtime_state(lab, lab.hosts[0])["MainPID"]) == (0, pid)
 
 
 def test_a_member_that_cannot_be_sealed(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
     victim, first = lab.hosts[2], lab.hosts[0]
-    known, pid = len(history.events(lab, first)), running(lab, first)["MainPID"]
+    known, pid = len(history.events(lab, first)), runtime_state(lab, first)["MainPID"]
     raft = f"{lab.layout.home}/raft"
     with read_only(victim, raft):
         outcome = controller.run("read-only", *CUTOVER)
@@ -113,7 +113,7 @@ def test_a_member_that_cannot_be_sealed(lab: Settings, controller: Controller, c
     )
     assert f"fatal: [{victim.name}]" in outcome.text and f"fatal: [{lab.hosts[1].name}]" not in outcome.text
     assert "handover_open" not in history.events(lab, first)[known:]
-    assert running(lab, first)["MainPID"] == pid
+    assert runtime_state(lab, first)["MainPID"] == pid
     assert history.single_problems(lab, chain_so_far) == []
 
 

@@ -10,8 +10,8 @@ from typing import Any
 
 from lab import machine
 from lab.settings import Host, Settings
-from lab.trial import alerts, history
-from lab.trial.play import Controller
+from lab.testkit import alerts, history
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 SETTINGS = {"evnode_watch_port": 9310}
@@ -41,12 +41,12 @@ def plant(lab: Settings, host: Host, height: int) -> None:
     machine.execute(host, ["systemctl", "start", *units])
 
 
-def test_a_planted_block_is_found(lab: Settings, controller: Controller, folder: Any) -> None:
+def test_a_planted_block_is_found(lab: Settings, controller: Controller, directory: Any) -> None:
     outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
     assert outcome.code == 0, outcome.errors()
     follower = next(host for host in lab.hosts if host.name not in history.leaders(lab))
     height = history.receipt(lab, lab.hosts[0])["n"] - 2
-    with alerts.watching(lab, folder) as prometheus:
+    with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
         plant(lab, follower, height)
         prometheus.wait({"EvnodeOtherBlock"}, ["EvnodeLeaderChanges"])

@@ -16,9 +16,9 @@ from lab import fleet, machine
 from lab.rpc import RpcError
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import changes, history
-from lab.trial.changes import Change
-from lab.trial.play import Controller
+from lab.testkit import drift, history
+from lab.testkit.drift import Change
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 # For how long a node that found another way to its store would make blocks beside the others.
@@ -54,7 +54,7 @@ def mended(lab: Settings, controller: Controller, name: str, *arguments: str) ->
     wait_for("a whole cluster", lambda: is_healthy(lab), timeout=60)
     tip = min(height for height in heights(lab).values() if height)
     history.wait_for_height(lab, tip + 2)
-    assert history.second_writers(lab) == []
+    assert history.find_double_signing(lab) == []
     assert history.disagreements(lab, 1, tip) == []
 
 
@@ -80,14 +80,14 @@ def changed(lab: Settings, change: Change, victim: str) -> Host:
         host = leads
     elif victim == "a follower":
         host = next(other for other in lab.hosts[1:] if other != leads)
-    changes.make(lab, [host], change)
+    drift.apply(lab, [host], change)
     time.sleep(WATCHED_S)
     grows(lab, [other for other in lab.hosts if other != host])
-    assert history.second_writers(lab) == []
+    assert history.find_double_signing(lab) == []
     return host
 
 
-@pytest.mark.parametrize("change", [change for change in changes.ALL if change.keeps_running], ids=str)
+@pytest.mark.parametrize("change", [change for change in drift.ALL if change.keeps_running], ids=str)
 def test_each_member_is_changed_in_turn_and_stays_a_member(
     cluster: Settings, controller: Controller, change: Change
 ) -> None:
@@ -97,7 +97,7 @@ def test_each_member_is_changed_in_turn_and_stays_a_member(
     mended(cluster, controller, f"mend {change}")
 
 
-@pytest.mark.parametrize("change", [change for change in changes.ALL if not change.keeps_running], ids=str)
+@pytest.mark.parametrize("change", [change for change in drift.ALL if not change.keeps_running], ids=str)
 @pytest.mark.parametrize("victim", VICTIMS)
 def test_one_member_is_stopped_by_a_change_and_the_others_go_on(
     cluster: Settings, controller: Controller, change: Change, victim: str
@@ -107,19 +107,19 @@ def test_one_member_is_stopped_by_a_change_and_the_others_go_on(
     mended(cluster, controller, f"mend {change} {victim}", "--skip-tags", "preflight,plan")
 
 
-@pytest.mark.parametrize("change", [changes.THOROUGH_ROLE, changes.BACKUP], ids=str)
+@pytest.mark.parametrize("change", [drift.THOROUGH_ROLE, drift.BACKUP], ids=str)
 def test_all_members_are_changed_at_once_and_one_command_brings_the_chain_back(
     cluster: Settings, controller: Controller, change: Change
 ) -> None:
-    changes.make(cluster, cluster.hosts, change)
+    drift.apply(cluster, cluster.hosts, change)
     time.sleep(WATCHED_S)
     assert set(heights(cluster).values()) == {None}
-    assert history.second_writers(cluster) == []
+    assert history.find_double_signing(cluster) == []
     mended(cluster, controller, f"mend all {change}")
 
 
 def test_a_rollback_is_refused_while_node_1_lacks_its_configuration(cluster: Settings, controller: Controller) -> None:
-    changes.make(cluster, cluster.hosts[:1], changes.LOST_FOLDER)
+    drift.apply(cluster, cluster.hosts[:1], drift.LOST_DIRECTORY)
     outcome = controller.run("rollback-refused", "--tags", "rollback")
     assert outcome.code != 0
     assert "configuration is missing on node-1" in outcome.text and "Nothing was changed" in outcome.text

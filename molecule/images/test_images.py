@@ -11,9 +11,9 @@ import pytest
 
 from lab import machine
 from lab.settings import Settings
-from lab.trial import adoption, compose, container
-from lab.trial.adoption import Sequencer
-from lab.trial.play import Controller
+from lab.testkit import adoption, compose, container
+from lab.testkit.adoption import Sequencer
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 PACKAGES = container.PACKAGES
@@ -33,8 +33,8 @@ def test_the_sequencer_moves_into_a_unit(sequencer: Sequencer, note: Callable[[s
 
 
 def test_nobody_starts_the_old_process_by_accident(sequencer: Sequencer) -> None:
-    sequencer.try_old_ways()
-    sequencer.boot()
+    sequencer.try_comebacks()
+    sequencer.reboot()
 
 
 def test_new_machines_run_the_programs_too(sequencer: Sequencer) -> None:
@@ -42,7 +42,7 @@ def test_new_machines_run_the_programs_too(sequencer: Sequencer) -> None:
         pytest.skip("its program runs on every host")
     for host in sequencer.lab.hosts:
         assert not (machine.root(host) / compose.LOADER.lstrip("/")).exists()
-    sequencer.to_cluster_and_back()
+    sequencer.migrate_and_roll_back()
 
 
 def test_the_move_can_be_undone(sequencer: Sequencer) -> None:

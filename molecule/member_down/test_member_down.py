@@ -14,8 +14,8 @@ import yaml
 
 from lab import fleet, machine
 from lab.settings import Host, Settings
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
 CHANGE = ("-e", json.dumps({"evnode_config_overrides": {"raft.trailing_logs": 17000}}))
 
@@ -48,7 +48,7 @@ def test_a_change_reaches_the_running_members(
         assert new["p2p"] == old["p2p"]
         assert f"Restarted {host.name}:" in outcome.text
     assert f"{down.name} could not be queried and was not updated." in outcome.text
-    note(f"restart: longest gap {history.longest_pause_s(lab, first, begin):.1f} s, {outcome.seconds:.0f} s")
+    note(f"restart: longest gap {history.max_block_gap_s(lab, first, begin):.1f} s, {outcome.seconds:.0f} s")
 
 
 def test_a_member_is_restarted_only_on_request(lab: Settings, controller: Controller, start: tuple[int, str]) -> None:
@@ -99,4 +99,4 @@ def test_the_sequencer_host_is_rebuilt(
     home = machine.root(first) / lab.layout.home.lstrip("/")
     assert len([path for path in home.glob("*.before-rebuild-*") if any(path.iterdir())]) == 2
     assert history.cluster_problems(lab, *start) == []
-    note(f"rebuild: longest gap {history.longest_pause_s(lab, other, begin):.1f} s, {outcome.seconds:.0f} s")
+    note(f"rebuild: longest gap {history.max_block_gap_s(lab, other, begin):.1f} s, {outcome.seconds:.0f} s")

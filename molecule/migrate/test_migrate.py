@@ -20,9 +20,9 @@ import yaml
 from lab import chain, fleet, machine, traffic
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import fence, history, leaks
-from lab.trial.disk import Untouched
-from lab.trial.play import Controller, Outcome
+from lab.testkit import fence, history, leaks
+from lab.testkit.disk import Baseline
+from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 # One scenario pays for every fsync, as a production host does.
@@ -42,7 +42,7 @@ class Migration:
     outcome: Outcome
     first: int
     """Height when the sender of transactions had started."""
-    needles: leaks.Needles
+    needles: leaks.SecretScanner
     sampler: leaks.Sampler
     frozen_at: float
     n: int
@@ -67,7 +67,7 @@ def sending(lab: Settings) -> Iterator[int]:
 @pytest.fixture(scope="module")
 def rehearsed(lab: Settings, controller: Controller, sending: int) -> tuple[Outcome, list[str]]:
     """`--check --diff`, and what it changed."""
-    before = Untouched(lab)
+    before = Baseline(lab)
     outcome = controller.run("check", "--check", "--diff")
     return outcome, before.changes()
 
@@ -75,7 +75,7 @@ def rehearsed(lab: Settings, controller: Controller, sending: int) -> tuple[Outc
 @pytest.fixture(scope="module")
 def migration(lab: Settings, controller: Controller, sending: int, rehearsed: tuple[Outcome, list[str]]) -> Migration:
     """The migration, at the wordiest, with every process watched."""
-    needles = leaks.Needles(leaks.secrets_of(lab))
+    needles = leaks.SecretScanner(leaks.secrets_of(lab))
     with leaks.Sampler(needles, [controller.home, controller.tmp]) as sampler:
         outcome = controller.run("migrate", "-vvv")
     assert outcome.code == 0, outcome.errors()
@@ -118,8 +118,8 @@ def test_the_chain_did_not_pause_before_the_cutover(
     *before, pause = history.gaps_s(blocks)
     assert len(before) > 10
     # A block carries the time at which it was begun, so the stop right after block N does not count.
-    assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
-    assert history.stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
+    assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
+    assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
     assert f"Downtime: {pause:.1f} s" in migration.outcome.text
     note(f"block {migration.n} to {migration.n + 1}: {pause:.3f} s; longest before: {max(before):.3f} s")
     note(f"whole run at -vvv: {migration.outcome.seconds:.0f} s")
@@ -154,7 +154,7 @@ def test_units_start_at_boot(lab: Settings, migration: Migration, hosts: dict[st
         shown = host.check_output(f"stat --format='%a %U %G' {' '.join(keys)}").splitlines()
         assert shown == [f"600 {layout.user} {layout.group}"] * len(keys), own.name
 
-    fleet.each(lab.hosts, check)
+    fleet.run_on_each(lab.hosts, check)
 
 
 def test_the_operators_settings_stay(lab: Settings, migration: Migration) -> None:
@@ -225,7 +225,7 @@ def test_the_plain_command_replaces_an_earlier_drop_in_and_starts_a_member_that_
 
 
 def test_a_second_run_changes_nothing(lab: Settings, controller: Controller, migration: Migration) -> None:
-    before = Untouched(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
+    before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
     outcome = controller.run("again")
     assert outcome.code == 0, outcome.errors()
     assert outcome.count("changed") == 0
@@ -233,9 +233,9 @@ def test_a_second_run_changes_nothing(lab: Settings, controller: Controller, mig
     assert before.changes() == []
 
 
-@pytest.mark.parametrize("way", fence.WAYS, ids=lambda way: way.name)
+@pytest.mark.parametrize("way", fence.COMEBACKS, ids=lambda way: way.name)
 def test_the_old_sequencer_comes_back_as_a_member_or_not_at_all(
-    lab: Settings, migration: Migration, way: fence.Way, note: Callable[[str], None]
+    lab: Settings, migration: Migration, way: fence.Comeback, note: Callable[[str], None]
 ) -> None:
     note(f"{way.name}: {fence.attempt(lab, lab.hosts[0], way)}")
 
@@ -244,7 +244,7 @@ def test_after_all_that_there_is_one_history(lab: Settings, migration: Migration
     tip = max(height for peer in lab.hosts[1:] if (height := history.height(lab, peer)) is not None)
     history.wait_for_height(lab, tip + 3, timeout=60)
     assert history.disagreements(lab, migration.n, tip + 3) == []
-    assert history.second_writers(lab) == []
+    assert history.find_double_signing(lab) == []
     assert leftovers(lab) == ""
 
 
@@ -263,7 +263,7 @@ def leftovers(lab: Settings) -> str:
 
 def test_a_writer_beside_the_unit_is_named(lab: Settings, controller: Controller, migration: Migration) -> None:
     """No file keeps root from starting the program with a home of its own: what cannot be prevented is seen."""
-    with fence.second_writer(lab, lab.hosts[0]):
+    with fence.run_second_sequencer(lab, lab.hosts[0]):
         shown = controller.run("status", "--tags", "status")
         judged = controller.run("verify", "--tags", "verify")
     for words in ("node-1: SPLIT BRAIN: a sequencer", "Health: down.", "by-hand.service", "home /run/copy"):
@@ -305,7 +305,7 @@ def test_a_way_back_is_refused_while_a_member_may_hold_blocks_that_no_other_has(
 ) -> None:
     raft = f"{lab.layout.home.lstrip('/')}/raft/*"
     with without_ssh(lab.hosts[-1]):
-        before = Untouched(lab, stores=[host.name for host in lab.hosts], ignore=[raft])
+        before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[raft])
         outcome = controller.run("refused", "--tags", "rollback")
         assert before.changes() == []
     assert outcome.code != 0
@@ -317,7 +317,7 @@ def test_a_way_back_is_refused_while_a_member_may_hold_blocks_that_no_other_has(
 def test_the_way_back_keeps_every_block(
     lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
 ) -> None:
-    before = Untouched(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
+    before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
     foretold = controller.run("back-foretold", "--tags", "rollback", "--check")
     assert foretold.code == 0, foretold.errors()
     assert "node-1 will continue as the single sequencer. Expected downtime:" in foretold.text
@@ -330,19 +330,19 @@ def test_the_way_back_keeps_every_block(
     assert outcome.code == 0, outcome.errors()
     assert "The single sequencer is producing blocks on node-1." in outcome.text
     assert history.single_problems(lab, made, cluster=True) == []
-    pause = history.longest_pause_s(lab, lab.hosts[0], tip)
+    pause = history.max_block_gap_s(lab, lab.hosts[0], tip)
     note(f"rollback with blocks of the cluster: {pause:.3f} s without a block")
 
 
 def test_the_search_for_secrets_finds(lab: Settings) -> None:
     decoy = "decoy-Jg4mXw81-not-a-secret"
-    needles, host = leaks.Needles({"decoy": decoy.encode()}), lab.hosts[2]
+    needles, host = leaks.SecretScanner({"decoy": decoy.encode()}), lab.hosts[2]
     encoded = base64.b64encode(f"in a longer text: {decoy}".encode()).decode()
     with leaks.Sampler(needles) as sampler:
         machine.execute(host, ["env", f"DECOY={encoded}", "sleep", "1"])
     assert {where for where, _name in sampler.found} == {"command line", "environment"}
     machine.execute(host, ["logger", "--journald"], stdin=f"MESSAGE={'x' * 4096}{decoy}\n")
-    wait_for("the journal", lambda: None if needles.within(leaks.journal(host)) else "no entry", timeout=10)
+    wait_for("the journal", lambda: None if needles.in_bytes(leaks.journal(host)) else "no entry", timeout=10)
 
 
 def test_secrets_are_nowhere_else(
@@ -353,14 +353,14 @@ def test_secrets_are_nowhere_else(
     home = lab.layout.home.lstrip("/")
     own = {lab.layout.passphrase_file.lstrip("/"), f"{home}/config/signer.json"}
     for host in lab.hosts:
-        assert set(needles.below(host.upper)) == own, host.name
-        assert needles.below(machine.root(host) / "run") == {}, host.name
-        assert needles.below(machine.root(host) / "tmp") == {}, host.name
-        assert needles.within(leaks.journal(host)) == set(), host.name
-    assert needles.below(controller.folder) == {}
+        assert set(needles.in_directory(host.upper)) == own, host.name
+        assert needles.in_directory(machine.root(host) / "run") == {}, host.name
+        assert needles.in_directory(machine.root(host) / "tmp") == {}, host.name
+        assert needles.in_bytes(leaks.journal(host)) == set(), host.name
+    assert needles.in_directory(controller.directory) == {}
     assert dict(sampler.found) == {}
     assert sampler.rounds > 100 and sampler.processes > 300
-    note(f"secrets: {sampler.processes} processes looked at in {sampler.rounds} rounds, {len(needles.wanted)} forms")
+    note(f"secrets: {sampler.processes} processes looked at in {sampler.rounds} rounds, {len(needles.patterns)} forms")
 
 
 def test_what_the_joiners_were_given_can_be_taken_away(
@@ -369,7 +369,7 @@ def test_what_the_joiners_were_given_can_be_taken_away(
     outcome = controller.run("removed", "--tags", "remove")
     assert outcome.code == 0, outcome.errors()
     for host in lab.hosts[1:]:
-        assert migration.needles.below(host.upper) == {}, host.name
+        assert migration.needles.in_directory(host.upper) == {}, host.name
         unit = f"{lab.layout.unit}.service"
         shown = machine.execute(host, ["systemctl", "show", "--property=LoadState,ActiveState", unit]).stdout
         assert shown.split() == ["LoadState=not-found", "ActiveState=inactive"], host.name

@@ -10,8 +10,8 @@ import pytest
 from lab import machine
 from lab.settings import Settings
 from lab.shell import wait_for
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 pytestmark = pytest.mark.parametrize("lab", ["11", "12"], indirect=True, scope="module")
@@ -48,7 +48,7 @@ def test_the_killed_first_leader_waits_until_another_member_leads(lab: Settings)
 
     wait_for("the start delay", not_waiting, timeout=60)
     machine.execute(first, ["systemctl", "start", f"evnode-guard-{unit}"])
-    history.wait_for_height(lab, tip + 2 * history.GOES_ON, timeout=120)
+    history.wait_for_height(lab, tip + 2 * history.PROGRESS_BLOCKS, timeout=120)
     receipt = history.receipt(lab, first)
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
 

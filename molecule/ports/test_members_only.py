@@ -14,8 +14,8 @@ import yaml
 from lab import fleet, machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import history
-from lab.trial.play import Controller, Outcome
+from lab.testkit import history
+from lab.testkit.playbook import Controller, Outcome
 
 # Connects as Raft does, from the address that the kernel chooses.
 CONNECT = """
@@ -60,11 +60,11 @@ def rules(host: Host) -> str:
 
 
 @pytest.fixture(scope="module")
-def inventory(lab: Settings, folder: Path) -> Callable[[int], Path]:
+def inventory(lab: Settings, directory: Path) -> Callable[[int], Path]:
     """Write the inventory of the first hosts of the lab."""
 
     def write(count: int) -> Path:
-        path = folder / f"{count}-members.yml"
+        path = directory / f"{count}-members.yml"
         path.write_text(yaml.safe_dump(fleet.inventory(lab, lab.hosts[:count])), encoding="utf-8")
         return path
 

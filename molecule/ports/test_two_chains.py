@@ -13,8 +13,8 @@ import yaml
 
 from lab import chain, fleet, machine
 from lab.settings import Settings
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 
@@ -52,12 +52,12 @@ def test_a_handover_is_called_off_before_it_ends_another_program(lab: Settings, 
     assert history.single_problems(lab, made) == []
 
 
-def test_each_chain_gets_ports_of_its_own(lab: Settings, controller: Controller, folder: Path) -> None:
+def test_each_chain_gets_ports_of_its_own(lab: Settings, controller: Controller, directory: Path) -> None:
     second = second_chain(lab)
     outcome = controller.run("first")
     assert outcome.code == 0, outcome.errors()
     receipt = history.receipt(lab, lab.hosts[0])
-    path = folder / "second.yml"
+    path = directory / "second.yml"
     path.write_text(yaml.safe_dump(fleet.inventory(second)), encoding="utf-8")
 
     refused = controller.run("same-ports", inventory=path)

@@ -41,10 +41,10 @@ TOGETHER = {
 
 
 @pytest.fixture(scope="module")
-def matrix(folder: Path) -> Iterator[Matrix]:
+def matrix(directory: Path) -> Iterator[Matrix]:
     """A lab that faults are planted in and removed from again."""
-    prepared = Matrix(from_environment(), folder)
-    prepared.begin()
+    prepared = Matrix(from_environment(), directory)
+    prepared.set_up()
     yield prepared
     fleet.down(prepared.lab)
 

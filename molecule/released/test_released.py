@@ -16,10 +16,10 @@ from typing import NamedTuple
 import pytest
 
 from lab import chain, fleet, machine
-from lab.bench import tree
+from lab.bench import export_tree
 from lab.settings import CHECKOUT, Settings
-from lab.trial import history
-from lab.trial.play import Controller, Outcome
+from lab.testkit import history
+from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 # No released commit can migrate a host with systemd 255 or later, so their clusters run on Debian 12.
@@ -44,7 +44,7 @@ def units(lab: Settings) -> dict[str, str]:
     for host in lab.hosts:
         root = machine.root(host)
         folders = ["etc/systemd/system"] if host == lab.hosts[0] else ["etc/systemd/system", "etc/evnode-ha"]
-        for path in (path for folder in folders for path in (root / folder).rglob("*")):
+        for path in (path for directory in folders for path in (root / directory).rglob("*")):
             if path.is_symlink():
                 found[f"{host.name}: {path.relative_to(root)}"] = str(path.readlink())
             elif path.is_file():
@@ -56,7 +56,7 @@ def units(lab: Settings) -> dict[str, str]:
     scope="module",
     params=[pytest.param(name, marks=() if name == NEWEST else pytest.mark.extended) for name in RELEASES],
 )
-def cluster(request: pytest.FixtureRequest, lab: Settings, folder: Path) -> Cluster:
+def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Cluster:
     release = request.param
     has_commit = subprocess.run(
         ["git", "cat-file", "-e", f"{release}^{{commit}}"], cwd=CHECKOUT, capture_output=True, check=False
@@ -69,8 +69,8 @@ def cluster(request: pytest.FixtureRequest, lab: Settings, folder: Path) -> Clus
     defaults = json.loads(RELEASES[release].read_text(encoding="utf-8"))["settings"]
     settings = {name: value for name, value in defaults.items() if "{{" not in str(value)}
     before = units(lab)
-    source = tree(release)
-    old = Controller(lab, folder / release, settings=settings, cwd=source, collections=source / "collections")
+    source = export_tree(release)
+    old = Controller(lab, directory / release, settings=settings, cwd=source, collections=source / "collections")
     for name in ("migrate", "migrate-again", "migrate-once-more"):
         # Without what changes nothing, because this takes minutes on a busy machine. There the old code may also take a
         # member for a lagging one, and then asks for the same command again.
@@ -78,13 +78,13 @@ def cluster(request: pytest.FixtureRequest, lab: Settings, folder: Path) -> Clus
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()
-    return Cluster(release, Controller(lab, folder / f"{release}-today", settings=settings), before)
+    return Cluster(release, Controller(lab, directory / f"{release}-today", settings=settings), before)
 
 
 def problems(lab: Settings) -> list[str]:
     """What keeps the members from being one healthy cluster with one history from block 1 on."""
     tip = max(history.height(lab, host) or 0 for host in lab.hosts)
-    history.wait_for_height(lab, tip + history.GOES_ON)
+    history.wait_for_height(lab, tip + history.PROGRESS_BLOCKS)
     (second,) = history.blocks(lab, lab.hosts[0], 2, 2)
     return history.cluster_problems(lab, 1, history.parent_hash(second))
 
@@ -103,9 +103,9 @@ def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
     return outcome
 
 
-def restart(lab: Settings, cluster: Cluster, folder: Path) -> Outcome:
+def restart(lab: Settings, cluster: Cluster, directory: Path) -> Outcome:
     """Restart the members with another program."""
-    program = folder / "newer"
+    program = directory / "newer"
     program.write_bytes(chain.binary(lab).read_bytes() + b"newer")
     return cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={program}")
 
@@ -122,14 +122,14 @@ COMMANDS = {"cc0d223": (plain, restart), "a86c42b": (plain, replace), "79788e7":
 
 
 def test_commands_of_today_run_the_cluster(
-    lab: Settings, cluster: Cluster, folder: Path, note: Callable[[str], None]
+    lab: Settings, cluster: Cluster, directory: Path, note: Callable[[str], None]
 ) -> None:
     for command in COMMANDS[cluster.release]:
         before = history.height(lab, lab.hosts[0]) or 1
-        outcome = command(lab, cluster, folder)
+        outcome = command(lab, cluster, directory)
         assert outcome.code == 0, outcome.errors()
         assert problems(lab) == []
-        pause = history.longest_pause_s(lab, lab.hosts[0], before)
+        pause = history.max_block_gap_s(lab, lab.hosts[0], before)
         note(f"{cluster.release}, {command.__name__}: {pause:.2f} s between two blocks at most")
 
 

@@ -15,8 +15,8 @@ import yaml
 
 from lab import chain, fleet, machine, network, traffic
 from lab.settings import Host, Settings
-from lab.trial import alerts, balancer, history
-from lab.trial.play import Controller
+from lab.testkit import alerts, haproxy, history
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 SETTINGS = {"evnode_watch_port": 9310, "evnode_intake_ports": [9090]}
@@ -53,9 +53,9 @@ def restarted(lab: Settings) -> list[str]:
 
 
 def test_every_member_gets_a_new_program(
-    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path, note: Callable[[str], None]
+    lab: Settings, controller: Controller, start: tuple[int, str], directory: Path, note: Callable[[str], None]
 ) -> None:
-    program = folder / "newer"
+    program = directory / "newer"
     program.write_bytes(chain.binary(lab).read_bytes() + b"newer")
     rehearsal = controller.run("rehearsal", "--tags", "restart", "-e", f"evnode_program={program}", "--check")
     assert rehearsal.code == 0, rehearsal.errors()
@@ -64,14 +64,14 @@ def test_every_member_gets_a_new_program(
     assert f"Restart {', '.join(order)} one at a time, with the binary" in rehearsal.text
     low, high = map(float, re.findall(r"Expected downtime: ([\d.]+) to ([\d.]+) s", rehearsal.text)[0])
     begin = history.height(lab, lab.hosts[0]) or 0
-    with balancer.clients(lab, folder):
+    with haproxy.send_traffic(lab, directory):
         outcome = controller.run("upgrade", "--tags", "restart", "-e", f"evnode_program={program}")
     assert outcome.code == 0, outcome.errors()
     sent = traffic.check(lab, lab.hosts[1].name)
     assert sent.accepted > 100 and (sent.missing, sent.duplicate) == ([], [])
     assert programs(lab) == [hashlib.sha256(program.read_bytes()).hexdigest()] * len(lab.hosts)
     assert history.cluster_problems(lab, *start) == []
-    pause = history.longest_pause_s(lab, lab.hosts[1], begin)
+    pause = history.max_block_gap_s(lab, lab.hosts[1], begin)
     note(f"upgrade: {pause:.2f} s without a block, announced {low} to {high} s, {outcome.seconds:.0f} s")
     assert restarted(lab) == order
     assert f"All members run with the binary {program}. Longest gap between blocks:" in outcome.text
@@ -93,9 +93,9 @@ def test_one_member_is_restarted_on_request(lab: Settings, controller: Controlle
 
 
 def test_a_member_removed_from_the_inventory_still_counts(
-    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path
+    lab: Settings, controller: Controller, start: tuple[int, str], directory: Path
 ) -> None:
-    inventory = folder / "two-members.yml"
+    inventory = directory / "two-members.yml"
     inventory.write_text(yaml.safe_dump(fleet.inventory(lab, lab.hosts[:2])), encoding="utf-8")
     outcome = controller.run("two-members", "--tags", "restart", inventory=inventory)
     assert outcome.code != 0 and outcome.count("changed") == 0, outcome.tail()
@@ -103,19 +103,19 @@ def test_a_member_removed_from_the_inventory_still_counts(
 
 
 def test_the_member_that_is_named_leads(
-    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path, note: Callable[[str], None]
+    lab: Settings, controller: Controller, start: tuple[int, str], directory: Path, note: Callable[[str], None]
 ) -> None:
     begin = history.height(lab, lab.hosts[0]) or 0
     (leader,) = history.leaders(lab)
     successor = next(host.name for host in reversed(lab.hosts) if host.name != leader)
-    with balancer.clients(lab, folder):
+    with haproxy.send_traffic(lab, directory):
         outcome = controller.run("lead", "--tags", "lead", "-e", f"evnode_leader={successor}")
     assert outcome.code == 0, outcome.errors()
     assert history.leaders(lab) == [successor]
     sent = traffic.check(lab, successor)
     assert (sent.missing, sent.duplicate) == ([], [])
     assert history.cluster_problems(lab, *start) == []
-    note(f"lead: {history.longest_pause_s(lab, lab.host(successor), begin):.2f} s without a block")
+    note(f"lead: {history.max_block_gap_s(lab, lab.host(successor), begin):.2f} s without a block")
 
 
 def test_hosts_boot_one_after_the_other(
@@ -125,19 +125,19 @@ def test_hosts_boot_one_after_the_other(
         return machine.execute(host, ["systemctl", "show", "--property=UserspaceTimestamp"]).stdout
 
     begin, before = history.height(lab, lab.hosts[0]) or 0, list(map(booted, lab.hosts))
-    with fleet.starting_again(lab):
+    with fleet.power_on_after_reboot(lab):
         outcome = controller.run("boot", "--tags", "restart", "-e", "evnode_reboot=true")
     assert outcome.code == 0, outcome.errors()
     assert not set(before) & set(map(booted, lab.hosts))
     assert history.cluster_problems(lab, *start) == []
-    note(f"boot: {history.longest_pause_s(lab, lab.hosts[0], begin):.2f} s without a block, {outcome.seconds:.0f} s")
+    note(f"boot: {history.max_block_gap_s(lab, lab.hosts[0], begin):.2f} s without a block, {outcome.seconds:.0f} s")
 
 
 def test_a_failover_is_practised(
-    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path, note: Callable[[str], None]
+    lab: Settings, controller: Controller, start: tuple[int, str], directory: Path, note: Callable[[str], None]
 ) -> None:
     """Without clients: a leader that fails between executing and agreeing on their transactions is lost as a member."""
-    with alerts.watching(lab, folder) as prometheus:
+    with alerts.run_prometheus(lab, directory) as prometheus:
         outcome = controller.run("drill", "--tags", "drill")
         assert outcome.code == 0, outcome.errors()
         prometheus.wait({"EvnodeLeaderChanges"})
@@ -149,10 +149,10 @@ def test_a_failover_is_practised(
 
 
 def test_a_program_that_does_not_start_reaches_one_member_only(
-    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path
+    lab: Settings, controller: Controller, start: tuple[int, str], directory: Path
 ) -> None:
     before = programs(lab)
-    broken = folder / "broken"
+    broken = directory / "broken"
     broken.write_text("#!/bin/sh\nexit 1\n", encoding="utf-8")
     arguments = ("-e", f"evnode_program={broken}", "-e", "evnode_health_timeout=15")
     outcome = controller.run("broken", "--tags", "restart", *arguments)
@@ -163,10 +163,10 @@ def test_a_program_that_does_not_start_reaches_one_member_only(
 
 
 def test_alerts_fire_for_what_happens(
-    lab: Settings, controller: Controller, start: tuple[int, str], folder: Path
+    lab: Settings, controller: Controller, start: tuple[int, str], directory: Path
 ) -> None:
     unit, (_left, second, first) = f"{lab.layout.unit}.service", lab.hosts
-    with alerts.watching(lab, folder) as prometheus:
+    with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
         machine.execute(first, ["systemctl", "stop", unit])
         prometheus.wait({"EvnodeMemberDown", "EvnodeNoMargin"})

@@ -13,8 +13,8 @@ from collections.abc import Callable
 from lab import machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
 LAYOUT = "script"
 HOSTS = 3
@@ -38,7 +38,7 @@ def test_members_start_the_node_as_the_script_did(
         assert main_process(lab, host, "exe").strip() == lab.layout.binary
         assert "SET_BY_SCRIPT=a b" in main_process(lab, host, "environ").splitlines()
     assert main_process(lab, lab.hosts[0], "cwd").strip() == lab.layout.home
-    note(f"longest pause: {history.longest_pause_s(lab, lab.hosts[0], max(1, first)):.1f} s")
+    note(f"longest pause: {history.max_block_gap_s(lab, lab.hosts[0], max(1, first)):.1f} s")
 
 
 def test_the_guard_finds_a_node_that_runs_as_root(lab: Settings) -> None:

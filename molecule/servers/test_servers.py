@@ -9,8 +9,8 @@ import pytest
 
 from lab import machine
 from lab.settings import Settings
-from lab.trial import history
-from lab.trial.play import Controller
+from lab.testkit import history
+from lab.testkit.playbook import Controller
 
 HOSTS = 3
 DEBIAN = "13"

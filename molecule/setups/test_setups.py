@@ -12,8 +12,8 @@ import pytest
 from lab import chain, machine
 from lab.settings import Settings
 from lab.shell import wait_for
-from lab.trial import history
-from lab.trial.play import Controller, Outcome
+from lab.testkit import history
+from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 START_S = 8
@@ -45,7 +45,7 @@ def migrate(lab: Settings, controller: Controller, name: str) -> tuple[float, fl
     receipt = history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
     planned = controller.report()["plan"]["pauses"]["to the cluster"]
-    return history.longest_pause_s(lab, lab.hosts[1], begin), planned["low"], planned["high"]
+    return history.max_block_gap_s(lab, lab.hosts[1], begin), planned["low"], planned["high"]
 
 
 def test_a_sequencer_that_hangs_is_not_said_to_produce(lab: Settings, controller: Controller, staged: Outcome) -> None:
@@ -54,7 +54,9 @@ def test_a_sequencer_that_hangs_is_not_said_to_produce(lab: Settings, controller
     # No block comes, however long the run waits for one.
     with controller.start("hangs", ["--tags", "cutover,verify", "-e", "evnode_health_timeout=12"]) as run:
         begun = "Acquire the run lock on the member"
-        wait_for(begun, lambda: None if begun in run.tasks() or run.ended() else "not yet", timeout=300, interval=0.02)
+        wait_for(
+            begun, lambda: None if begun in run.tasks() or run.has_exited() else "not yet", timeout=300, interval=0.02
+        )
         machine.execute(first, ["systemctl", "kill", "--signal=SIGSTOP", unit])
         outcome = run.wait()
     machine.execute(first, ["systemctl", "kill", "--signal=SIGCONT", unit])

@@ -10,24 +10,24 @@ import pytest
 
 from lab.chaos.__main__ import summary
 from lab.chaos.cases import (
-    CHANGED,
     CONTROLLER,
     COPYING,
     FAULTS,
     HANDOVER,
-    PLACES,
+    MEMBERSHIP_CHANGE,
     REBOOT,
+    TRIGGERS,
     VICTIMS,
     Case,
-    Place,
     Row,
+    Trigger,
     combinations,
     draw,
     table,
 )
-from lab.chaos.trial import untrue
+from lab.chaos.runner import find_misreports
 from lab.settings import CHECKOUT
-from lab.trial.play import Outcome
+from lab.testkit.playbook import Outcome
 
 
 def test_a_seed_is_one_case_for_ever() -> None:
@@ -36,22 +36,22 @@ def test_a_seed_is_one_case_for_ever() -> None:
 
 
 def test_the_first_seeds_kill_the_controller_at_every_place_then_boot_each_host_in_the_middle_of_a_handover() -> None:
-    killed = [draw(seed) for seed in range(len(PLACES))]
-    booted = [draw(seed) for seed in range(len(PLACES), len(PLACES) + len(HANDOVER))]
-    assert [case.place for case in killed] == PLACES
-    assert [case.place for case in booted] == HANDOVER
+    killed = [draw(seed) for seed in range(len(TRIGGERS))]
+    booted = [draw(seed) for seed in range(len(TRIGGERS), len(TRIGGERS) + len(HANDOVER))]
+    assert [case.trigger for case in killed] == TRIGGERS
+    assert [case.trigger for case in booted] == HANDOVER
     assert {(case.fault, case.victims, case.delay_s) for case in killed} == {(CONTROLLER, (), 0.0)}
     assert {(case.fault, case.delay_s) for case in booted} == {(REBOOT, 0.0)}
-    assert all(case.victims == (case.place.host,) for case in booted)
+    assert all(case.victims == (case.trigger.host,) for case in booted)
 
 
 def test_all_seeds_go_through_every_fault_at_every_place() -> None:
     drawn = {draw(seed)[1:4] for seed in range(combinations())}
-    for place in PLACES:
+    for place in TRIGGERS:
         for fault in FAULTS:
             for victims in VICTIMS:
                 # There is nothing to kill before a handover or after it.
-                wanted = place in [*HANDOVER, *CHANGED] or "handover" not in fault
+                wanted = place in [*HANDOVER, *MEMBERSHIP_CHANGE] or "handover" not in fault
                 assert ((place, fault, victims) in drawn) is wanted
 
 
@@ -89,6 +89,6 @@ TASK = "TASK [rollback : Check that the single sequencer is producing blocks] **
     ],
 )
 def test_what_a_run_said_has_to_be_so(start, code, text, ended, wrong):
-    case = Case(1, Place(start, "frozen", "node-1"), "power cut", ("node-1",), 0.0, "rollback")
-    (words,) = untrue(case, Outcome(code, text, Path("log"), 1.0, {}), ended) or [""]
+    case = Case(1, Trigger(start, "frozen", "node-1"), "power cut", ("node-1",), 0.0, "rollback")
+    (words,) = find_misreports(case, Outcome(code, text, Path("log"), 1.0, {}), ended) or [""]
     assert wrong in words and bool(wrong) is bool(words)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follow the chain of a sequencer that is started without a unit, and moves between that and its unit."""
+"""Track the chain of a sequencer that starts without a systemd unit, and is adopted into one and back."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from lab.execution.traffic import Sender
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.trial import compose, container, fence, history
-from lab.trial.play import Controller, Outcome
+from lab.testkit import compose, container, fence, history
+from lab.testkit.playbook import Controller, Outcome
 
 EXECUTION = "geth on node-1"
 UNDO = ("--tags", "adopt", "-e", "evnode_adopt_undo=true")
 
 
 class Setup(NamedTuple):
-    """How the sequencer is started without a unit; ``execution`` is the chain's client, see LAB_EXECUTION."""
+    """How the sequencer is started without a unit. ``execution`` is the chain's client, see LAB_EXECUTION."""
 
     begin: Callable[[Settings], None]
     execution: str
@@ -38,7 +38,7 @@ SETUPS = {
 
 
 def new_chain(lab: Settings, setup: str) -> None:
-    """Replace the lab's chain by one that this setup can start with."""
+    """Replace the lab's chain with a new one that suits this setup."""
     os.environ["LAB_EXECUTION"] = SETUPS[setup].execution
     with fleet.exclusive(lab):
         fleet.down(lab)
@@ -46,71 +46,71 @@ def new_chain(lab: Settings, setup: str) -> None:
 
 
 class Sequencer:
-    """The chain of node-1, whatever runs it."""
+    """The sequencer on node-1, regardless of what starts it."""
 
     def __init__(self, lab: Settings, controller: Controller, setup: str) -> None:
         self.lab, self.controller, self.setup = lab, controller, setup
         self.host, self.unit = lab.hosts[0], f"{lab.layout.unit}.service"
         SETUPS[setup].begin(lab)
         self.blocks: list[Block] = []
-        self.goes_on()
+        self.wait_for_progress()
 
     @property
     def has_client(self) -> bool:
         return bool(SETUPS[self.setup].execution)
 
     def run(self, name: str, *arguments: str) -> Outcome:
-        """Run the collection; every block of before has to be there afterwards, and new ones come."""
+        """Run the collection, and check that all earlier blocks are unchanged and new ones are produced."""
         outcome = self.controller.run(name, *arguments)
         assert outcome.code == 0, outcome.errors()
-        self.goes_on()
+        self.wait_for_progress()
         return outcome
 
     def run_with_traffic(self, name: str, *arguments: str) -> Outcome:
-        """The same, and every transaction that the client accepts meanwhile is in the chain once."""
+        """Like `run`, and check that every transaction that the client accepts meanwhile is included exactly once."""
         if not self.has_client:
             return self.run(name, *arguments)
         with Sender(self.host) as sender:
             outcome = self.run(name, *arguments)
         assert sender.sent
-        wait_for("all transactions", lambda: str(sender.became(self.host).missing or "") or None, timeout=60)
-        # Each has a nonce of its own, so none can be there twice; one that nobody has sent would raise the next one.
-        assert sender.became(self.host).nonce == sender.sent[-1].nonce + 1
+        wait_for("all transactions", lambda: str(sender.check_inclusion(self.host).missing or "") or None, timeout=60)
+        # Each transaction has its own nonce, so none can be included twice. An extra one would raise the next nonce.
+        assert sender.check_inclusion(self.host).nonce == sender.sent[-1].nonce + 1
         return outcome
 
     def move_into_unit(self, note: Callable[[str], None]) -> Outcome:
-        """Move it with traffic, and compare the pause with that of a person who stops and starts the same programs."""
+        """Adopt the sequencer under traffic, and compare the downtime with a manual restart of the same processes."""
         before = len(self.blocks)
         outcome = self.run_with_traffic("adopt", "--tags", "adopt")
-        self.has_moved()
-        pause = max(history.gaps_s(self.blocks[before - 1 :]))
-        note(f"pause of the move into a unit: {pause:.2f} s; stop and start by hand: {self.restart_by_hand():.2f} s")
+        self.assert_runs_in_unit()
+        downtime = max(history.gaps_s(self.blocks[before - 1 :]))
+        note(f"downtime of the adoption: {downtime:.2f} s; of a manual restart: {self.restart_by_hand():.2f} s")
         assert self.run("adopt-again", "--tags", "adopt").count("changed") == 0
         return outcome
 
     def restart_by_hand(self) -> float:
-        """Stop the node and its client, start both again, and return the seconds until the node answers."""
+        """Restart the node and its client manually, and return the seconds until the node responds."""
         clients = [f"{self.lab.layout.unit}-client.service"] if self.has_client else []
         begin = time.monotonic()
         machine.execute(self.host, ["systemctl", "stop", self.unit])
         for client in clients:
             machine.execute(self.host, ["systemctl", "stop", client])
             machine.execute(self.host, ["systemctl", "start", client])
-            execution.wait(self.host)
+            execution.wait_until_ready(self.host)
         machine.execute(self.host, ["systemctl", "start", self.unit])
         wait_for("the node", lambda: "no answer" if history.height(self.lab, self.host) is None else None, timeout=60)
         seconds = time.monotonic() - begin
-        self.goes_on()
+        self.wait_for_progress()
         return seconds
 
     def client(self, host: Host) -> tuple[int, str]:
-        """Newest block of a host's execution client, which has to run in its unit."""
+        """Return the latest block of a host's execution client, which must be running in its unit."""
         state = machine.execute(host, ["systemctl", "is-active", f"{self.lab.layout.unit}-client"], check=False)
         assert state.stdout.strip() == "active"
         return execution.head(host)
 
-    def goes_on(self) -> None:
-        """Wait for two more blocks on top of those that were seen."""
+    def wait_for_progress(self) -> None:
+        """Wait for two more blocks on top of the known ones."""
         tip = max(history.height(self.lab, self.host) or 0, len(self.blocks)) + 2
         history.wait_for_height(self.lab, tip, [self.host])
         blocks = history.blocks(self.lab, self.host, 1, tip)
@@ -122,8 +122,8 @@ class Sequencer:
         state = machine.execute(self.host, ["systemctl", "is-active", self.unit], check=False)
         return state.stdout.strip() == "active"
 
-    def has_one_writer(self) -> None:
-        """Wait until one process may make blocks, without those that end at once; the unit may have restarted."""
+    def wait_for_one_producer(self) -> None:
+        """Wait until exactly one block producer runs, ignoring short-lived processes. The unit may have restarted."""
         pattern = "^[^ ]*evnode start.*aggregator=true"
 
         def missing() -> str | None:
@@ -132,40 +132,43 @@ class Sequencer:
 
         wait_for("one writer", missing, timeout=20, interval=0.5)
 
-    def has_moved(self) -> None:
-        """Expect the unit to run the chain alone."""
+    def assert_runs_in_unit(self) -> None:
+        """Assert that the unit runs the only block producer."""
         assert self.is_in_unit()
-        self.has_one_writer()
+        self.wait_for_one_producer()
 
-    def try_old_ways(self, number: int | None = None) -> None:
-        """Start the old process in the first ways, or all, that somebody may have by habit; only the unit may write."""
-        for way in fence.habits(self.setup)[:number]:
-            container.sh(self.lab, self.host, way.script, check=False)
-            self.goes_on()
-            self.has_one_writer()
-            container.sh(self.lab, self.host, way.undo, check=False)
+    def try_comebacks(self, number: int | None = None) -> None:
+        """Start the old process in the first `number` (default: all) habitual ways.
 
-    def boot(self) -> None:
-        """Boot the host; the unit goes on afterwards."""
+        Only the unit may produce blocks.
+        """
+        for comeback in fence.comebacks_for(self.setup)[:number]:
+            container.sh(self.lab, self.host, comeback.script, check=False)
+            self.wait_for_progress()
+            self.wait_for_one_producer()
+            container.sh(self.lab, self.host, comeback.undo, check=False)
+
+    def reboot(self) -> None:
+        """Reboot the host, and check that the unit continues to produce blocks."""
         machine.shutdown(self.host)
         fleet.power_on(self.lab, [self.host])
-        self.goes_on()
-        self.has_moved()
+        self.wait_for_progress()
+        self.assert_runs_in_unit()
 
-    def to_cluster_and_back(self) -> None:
-        """Make a cluster of it and two new machines, which get its client too, and one sequencer again."""
+    def migrate_and_roll_back(self) -> None:
+        """Migrate to a cluster with two new members, which also get the execution client, and roll back."""
         self.run("migrate")
         assert all(self.client(host)[0] for host in self.lab.hosts)
-        self.try_old_ways(1)
+        self.try_comebacks(1)
         refused = self.controller.run("undo-in-a-cluster", *UNDO)
         assert "found a member of a cluster" in refused.text, refused.tail()
         self.run("rollback", "--tags", "rollback")
-        self.try_old_ways(1)
-        self.has_moved()
+        self.try_comebacks(1)
+        self.assert_runs_in_unit()
         assert history.leaders(self.lab) == []
 
     def undo(self) -> None:
-        """Move it back to where it ran before it had a unit."""
+        """Undo the adoption, so that the sequencer runs as it did before it had a unit."""
         self.run_with_traffic("undo", *UNDO)
         assert not self.is_in_unit()
-        self.has_one_writer()
+        self.wait_for_one_producer()

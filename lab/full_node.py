@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A full node of the chain outside of the cluster: what it has once received, others may have built on."""
+"""A full node outside the cluster. It shows which blocks became public, so that others may have built on them."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ import re
 from lab import chain, execution, machine
 from lab.errors import LabError
 from lab.settings import Host, Settings
-from lab.trial.play import Controller
+from lab.testkit.playbook import Controller
 
 _PEERS = re.compile(r"p2p.peers for other full nodes of the chain: ([^\s\"']+)")
 
 
 def start(lab: Settings, host: Host, controller: Controller) -> None:
-    """Have a host that is no member follow the members of the lab, as an operator sets up a full node."""
+    """Set up a full node that follows the members, on a host that is not a member, as an operator would."""
     peers = _PEERS.search(controller.run("peers", "--tags", "status").text)
     if not peers:
         raise LabError("--tags status names no p2p.peers for other full nodes")
     layout, root = lab.layout, machine.root(host)
-    application = execution.flags(execution.wait(host), host.address) if execution.wanted() else ""
+    application = execution.flags(execution.wait_until_ready(host), host.address) if execution.is_enabled() else ""
     names = layout.names(address=host.address, da_address=chain.da_address(lab), application=application)
     chain.install(lab, host, chain.binary(lab), names)
     config = layout.home.lstrip("/") + "/config"

@@ -2,7 +2,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What somebody does who has the rights of the node's account on a host; lab/trial/account.py says what it is for.
+# What somebody does who has the rights of the node's account on a host; lab/testkit/account.py says what it is for.
 #   account.sh WHAT <home of the node> <environment file> <node's program>
 # WHAT is one of the functions below.
 set -eu

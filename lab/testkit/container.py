@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Put the sequencer of a lab into a container or a terminal, as operators run it without a unit."""
+"""Move the lab's sequencer into a container or a terminal session, as operators run it without a systemd unit."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from lab.settings import Host, Settings
 # Before Debian 13, docker.io includes the command line client.
 _CLIENT = "" if os.environ.get("LAB_DEBIAN") in ("11", "12") else " docker-cli"
 PACKAGES = f"docker-compose docker.io{_CLIENT} podman tmux"
-"""What a lab's hosts need for this, see LAB_PACKAGES."""
+"""The packages that the lab's hosts need for this, see LAB_PACKAGES."""
 
-# systemd-nspawn mounts the cgroup hierarchy read-only, and containers need groups of their own.
+# systemd-nspawn mounts the cgroup hierarchy read-only, but containers need their own cgroups.
 _CGROUPS = """
 cat > /etc/systemd/system/writable-cgroups.service <<'UNIT'
 [Unit]
@@ -34,7 +34,7 @@ WantedBy=multi-user.target
 UNIT
 systemctl enable --quiet --now writable-cgroups.service
 """
-# The image has a shell for entrypoint scripts, and what somebody needs who has taken over the container.
+# The image has a shell for entrypoint scripts, and the tools that simulate a compromised container.
 _ENGINE = """
 # /proc/sys is read-only too, so Docker 26 cannot disable IPv6 in a container.
 mkdir --parents /etc/systemd/system/docker.service.d
@@ -67,13 +67,13 @@ mv @home@ "$DATA"
 chown --recursive 0:0 "$DATA"
 sed --in-place 's#@home@#/root/.chain#' "$DATA/config/evnode.yaml"
 """
-# Without a network of its own and without an execution client, under the name that Compose would give it.
+# Host network, no execution client, and the name that Compose would give the container.
 _CONTAINER = """
 docker run --detach --name sequencer --restart unless-stopped --network host --volume seqdata:/root/.chain \\
     sequencer:1 /usr/bin/evnode start --home=/root/.chain --evnode.node.aggregator=true \\
     --evnode.signer.passphrase_file=/root/.chain/passphrase @application@
 """
-# In a lab's host Podman has no overlay file system.
+# Podman cannot use overlayfs inside a lab host.
 _PODMAN = """
 mkdir --parents /etc/containers /root/image/usr/bin
 printf '[storage]\\ndriver="vfs"\\nrunroot="/run/containers/storage"\\ngraphroot="/var/lib/containers/storage"\\n' \\
@@ -113,7 +113,7 @@ UNIT
 systemctl daemon-reload
 systemctl start sequencer
 """
-# By the account that the unit had, in its own home.
+# Runs as the unit's former service account, in its home directory.
 _TERMINAL = """
 echo "start --home=@home@ --evnode.node.aggregator=true --evnode.signer.passphrase_file=@passphrase_file@ \\
     @application@" > @user_home@/arguments
@@ -140,36 +140,36 @@ runuser --user operator -- tmux new-session -d -s chain 'sh /home/operator/run.s
 
 
 def into_container(lab: Settings) -> None:
-    """Have it run alone in a container, as root."""
-    into_engine(lab, HOME_IN_VOLUME + _CONTAINER, {"client": execution.PROGRAM})
+    """Run the sequencer alone in a Docker container, as root."""
+    into_engine(lab, HOME_IN_VOLUME + _CONTAINER, {"client": execution.BINARY})
 
 
 def into_podman(lab: Settings) -> None:
-    """Have it run alone in a container of Podman, in a unit that Quadlet generates."""
+    """Run the sequencer alone in a Podman container, from a unit that Quadlet generates."""
     _move(lab, _CGROUPS + _PODMAN + HOME_IN_VOLUME.replace("docker", "podman") + _QUADLET)
 
 
 def into_terminal_of_account(lab: Settings) -> None:
-    """Have it run in tmux, as the account that its unit had and with the same home."""
+    """Run the sequencer in tmux, as the unit's former service account and with the same home."""
     _move(lab, _TERMINAL)
 
 
 def into_terminal(lab: Settings) -> None:
-    """Have it run in tmux, where a script starts it again whenever it ends."""
+    """Run the sequencer in tmux, where a script restarts it whenever it exits."""
     _move(lab, _TMUX)
 
 
 def sh(lab: Settings, host: Host, script: str, names: Mapping[str, str] | None = None, *, check: bool = True) -> str:
-    """Run a script as root on a host, with ``names`` and those of the layout filled in; return what it printed."""
+    """Run a script as root on a host, with ``names`` and the layout's placeholders filled in. Return its output."""
     layout = lab.layout.names(address=host.address, da_address=chain.da_address(lab))
     done = machine.execute(host, ["sh", "-c", render(script, {**layout, **(names or {})})], check=check, timeout=180)
     return done.stdout + done.stderr
 
 
 def into_engine(lab: Settings, script: str, names: Mapping[str, str], image: str = "") -> None:
-    """Take the sequencer out of its unit, make an image, which ``image`` may add to, and run a script."""
+    """Remove the sequencer's unit, build an image, which the script ``image`` may extend, and run a script."""
     with network.inside(lab.hosts[0].netns_path):
-        # Docker does not start without, and the host itself cannot write it.
+        # Docker does not start without IP forwarding, and the host itself cannot enable it.
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1", encoding="ascii")
     _move(lab, _CGROUPS + _ENGINE + image + _IMPORT + script, names)
 

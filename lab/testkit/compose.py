@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Put the sequencer of a lab into a Compose project with its execution client, as operators run a rollup."""
+"""Move the lab's sequencer into a Compose project with its execution client, a common way to run a rollup."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from pathlib import Path
 from lab import chain, execution, machine
 from lab.settings import Settings
 from lab.shell import run
-from lab.trial.container import HOME_IN_VOLUME, into_engine
+from lab.testkit.container import HOME_IN_VOLUME, into_engine
 
 LOADER = "/usr/local/lib/image/ld-linux.so"
-"""The dynamic loader of a program that runs in its image only."""
-# This makes the Go compiler link a program dynamically, without a C compiler.
+"""The dynamic loader of a binary that runs only inside its image."""
+# This makes the Go compiler link a binary dynamically, without a C compiler.
 _NEEDS_LIBC = """\
 package main
 
@@ -25,7 +25,7 @@ import _ "unsafe"
 //go:cgo_import_dynamic _ _ "libc.so.6"
 """
 
-# Python with its library, for the program between node and client, and for the one that stands in for ev-reth.
+# Python and its standard library, for the proxy between node and client, and for the ev-reth stand-in.
 _IMAGE = r"""
 library=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
 mkdir --parents "/root/image$library" /root/image/root
@@ -43,8 +43,8 @@ cp /root/evnode /root/image/usr/bin/evnode
 mkdir --parents "/root/image$(dirname @loader@)"
 cp --dereference /lib64/ld-linux-*.so.* /root/image@loader@
 """
-# The passphrase comes from a variable, which a script writes to a file before it starts the node. The execution client
-# keeps its data, and the node reaches it by its name only.
+# A script writes the passphrase from a variable to a file before it starts the node. The execution client keeps its
+# data, and the node reaches it only by its service name.
 _PROJECT = """
 systemctl disable --quiet --now @client_unit@
 rm /etc/systemd/system/@client_unit@.service
@@ -88,7 +88,7 @@ volumes:
 COMPOSE
 docker-compose up --detach
 """
-# A static program, and another one in its network through which the node uses it.
+# A static geth binary, and a proxy in its network namespace through which the node reaches it.
 _GETH = """\
   execution:
     image: sequencer:1
@@ -113,7 +113,7 @@ _GETH = """\
     network_mode: service:execution
     entrypoint: [/usr/bin/python3, /proxy.py, "8545", "8551", "8645", "8651", 0.0.0.0]
     volumes: ["/root/proxy.py:/proxy.py:ro"]"""
-# As in the project that ev-node has for reth: below a shell, with all ports published, and with files of the image.
+# As in ev-node's Compose project for reth: started by a shell, with all ports published, using files from the image.
 _RETH = """\
   execution:
     image: sequencer:1
@@ -133,47 +133,58 @@ _RETH = """\
 
 
 def into_compose(lab: Settings) -> None:
-    """Have it run below an entrypoint script in a Compose project with a geth, and a program between the two."""
+    """Run the sequencer from an entrypoint script in a Compose project, with geth and a proxy between the two."""
     _into_project(lab, _GETH, execution.PROXY_PORTS)
 
 
 def into_compose_with_reth(lab: Settings) -> None:
-    """Have it run in a Compose project with a client that takes reth's flags. Both programs need their image."""
-    machine.install_program(lab.hosts[0], _node_of_image(lab), "/root/evnode")
+    """Run the sequencer in a Compose project with a client that takes reth's flags. Both binaries need their image."""
+    machine.install_binary(lab.hosts[0], _build_dynamic_node(lab), "/root/evnode")
     _into_project(lab, _RETH, (execution.ETH_PORT, execution.ENGINE_PORT), _IMAGE + _NODE)
 
 
-def _node_of_image(lab: Settings) -> Path:
-    """Build the stand-in as a program that needs ``LOADER``. A real node stays as it is."""
+def _build_dynamic_node(lab: Settings) -> Path:
+    """Build the stand-in as a binary that needs ``LOADER``. A real node binary is returned unchanged."""
     if os.environ.get("EVNODE_BINARY"):
         return chain.binary(lab)
-    source, overlay, program = (lab.state / name for name in ("needs_libc.go", "overlay.json", "evnode-of-image"))
-    folder = lab.checkout / "lab" / "standin"
+    source, overlay, binary = (lab.state / name for name in ("needs_libc.go", "overlay.json", "evnode-of-image"))
+    directory = lab.checkout / "lab" / "standin"
     source.write_text(_NEEDS_LIBC, encoding="ascii")
-    overlay.write_text(json.dumps({"Replace": {str(folder / source.name): str(source)}}), encoding="utf-8")
-    build = ["go", "build", "-C", str(folder), "-overlay", str(overlay), "-ldflags", f"-I {LOADER}", "-o", str(program)]
+    overlay.write_text(json.dumps({"Replace": {str(directory / source.name): str(source)}}), encoding="utf-8")
+    build = [
+        "go",
+        "build",
+        "-C",
+        str(directory),
+        "-overlay",
+        str(overlay),
+        "-ldflags",
+        f"-I {LOADER}",
+        "-o",
+        str(binary),
+    ]
     run(build, env={**os.environ, "CGO_ENABLED": "0"}, timeout=300)
-    return program
+    return binary
 
 
 def _into_project(lab: Settings, client: str, ports: tuple[int, int], image: str = _IMAGE) -> None:
-    """Have the node use the client at these ports. The lab needs an execution client."""
+    """Start the project, with the node using the client at these ports. The lab needs an execution client."""
     host = lab.hosts[0]
     for name in ("proxy.py", "reth.py"):
         text = Path(execution.__file__).with_name(name).read_text(encoding="utf-8")
         machine.execute(host, ["tee", f"/root/{name}"], stdin=text)
-    if execution.translated():
-        for each in lab.hosts:  # new machines get what stands between node and client with the client
-            machine.execute(each, ["systemctl", "disable", "--quiet", "--now", "evm-proxy"])
+    if execution.needs_proxy():
+        for member in lab.hosts:  # new members get the proxy together with the client
+            machine.execute(member, ["systemctl", "disable", "--quiet", "--now", "evm-proxy"])
     names = {
-        "client": execution.PROGRAM,
+        "client": execution.BINARY,
         "client_unit": execution.UNIT,
         "client_home": execution.HOME,
         "eth_port": str(execution.ETH_PORT),
         "engine_port": str(execution.ENGINE_PORT),
         "node_eth_port": str(ports[0]),
         "node_engine_port": str(ports[1]),
-        "genesis_hash": execution.wait(host),
+        "genesis_hash": execution.wait_until_ready(host),
         "fee_recipient": execution.FEE_RECIPIENT,
         "loader": LOADER,
     }

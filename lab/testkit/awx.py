@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run a playbook as a job of AWX runs it."""
+"""Run a playbook the way an AWX job does."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ from lab.settings import Settings
 
 
 class Workflow:
-    """Jobs of one project and one inventory. What a job hands on are variables of all later ones, as in AWX."""
+    """Jobs of one project and one inventory. As in AWX, a job's artifacts become variables of all later jobs."""
 
-    def __init__(self, lab: Settings, folder: Path, settings: Mapping[str, object]) -> None:
-        self.folder, self.reports = folder, folder / "reports"
+    def __init__(self, lab: Settings, directory: Path, settings: Mapping[str, object]) -> None:
+        self.directory, self.reports = directory, directory / "reports"
         self.artifacts: dict[str, Any] = dict(settings)
-        (folder / "inventory").mkdir(parents=True)
-        (folder / "inventory" / "hosts.yml").write_text(yaml.safe_dump(fleet.inventory(lab)), encoding="utf-8")
-        (folder / "project").symlink_to(lab.checkout)
+        (directory / "inventory").mkdir(parents=True)
+        (directory / "inventory" / "hosts.yml").write_text(yaml.safe_dump(fleet.inventory(lab)), encoding="utf-8")
+        (directory / "project").symlink_to(lab.checkout)
 
     def job(self, name: str, tags: str = "all") -> tuple[int, str]:
-        """Run a job template; its exit code, and what it showed."""
+        """Run a job template, and return its exit code and output."""
         run = ansible_runner.run(
-            private_data_dir=str(self.folder),
+            private_data_dir=str(self.directory),
             ident=name,
             playbook="migrate.yml",
             cmdline=f"--tags {tags}",
@@ -39,7 +39,7 @@ class Workflow:
             envvars={
                 "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
                 "EVNODE_REPORT_DIR": str(self.reports),
-                # The execution environment sets it; AWX keeps all events, and shows this.
+                # The execution environment sets this. AWX stores all events, and displays the output of this callback.
                 "ORIGINAL_STDOUT_CALLBACK": "evnode.sequencer_ha.stages",
             },
             quiet=True,
@@ -47,5 +47,5 @@ class Workflow:
         for event in run.events:
             if event["event"] == "playbook_on_stats":
                 self.artifacts.update(event["event_data"]["artifact_data"])
-        with run.stdout as shown:
-            return run.rc, shown.read()
+        with run.stdout as output:
+            return run.rc, output.read()

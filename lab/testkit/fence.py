@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ways in which an old sequencer comes back after a migration, by habit, by accident or by a tool that means well."""
+"""Ways in which the old sequencer can come back after a migration: by habit, by accident or through automation."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ from lab.rpc import RpcError
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 
-LIMIT_S = 40.0
+TIMEOUT_S = 40.0
 _ENOUGH_RESTARTS = 2
 
-# What every script may use. OLD is the command line of before the migration, OWN the collection's drop-in.
+# Definitions for every script. OLD is the command line from before the migration, OWN the collection's drop-in.
 _PRELUDE = """
 set -eu
 UNIT=@unit@ USER_=@user@ GROUP_=@group@ BINARY=@binary@ HOME_=@home@
@@ -49,10 +49,11 @@ systemctl start $UNIT
 """
 
 
-class Way(NamedTuple):
-    """`script` is what somebody does on the host, `undo` takes back what it left; `boots`: and then comes a boot.
+class Comeback(NamedTuple):
+    """One way to bring the old sequencer back.
 
-    `without_unit`: how the sequencer was started before it had a unit, for a way that belongs to that.
+    `script` runs on the host, followed by a reboot if `boots` is set, and `undo` cleans up after it. `without_unit` is
+    the setup before the adoption that this case applies to, if any.
     """
 
     name: str
@@ -63,39 +64,41 @@ class Way(NamedTuple):
 
 
 _ALL = [
-    Way(entry["way"], entry["does"], entry.get("undo", ""), entry.get("boots", False), entry.get("without_unit", ""))
+    Comeback(
+        entry["way"], entry["does"], entry.get("undo", ""), entry.get("boots", False), entry.get("without_unit", "")
+    )
     for entry in yaml.safe_load(Path(__file__).with_suffix(".yml").read_text(encoding="utf-8"))
 ]
-WAYS = [way for way in _ALL if not way.without_unit]
+COMEBACKS = [comeback for comeback in _ALL if not comeback.without_unit]
 
 
-def habits(setup: str) -> list[Way]:
-    """The ways back of a sequencer that was moved out of a container or a terminal, see `lab.trial.container`."""
-    return [way for way in _ALL if way.without_unit == setup]
+def comebacks_for(setup: str) -> list[Comeback]:
+    """Return the comebacks of a sequencer adopted from a container or terminal, see `lab.testkit.container`."""
+    return [comeback for comeback in _ALL if comeback.without_unit == setup]
 
 
-def attempt(lab: Settings, host: Host, way: Way) -> str:
-    """Go that way and say what runs on the host once nothing moves any more: `a member` or `nothing`.
+def attempt(lab: Settings, host: Host, comeback: Comeback) -> str:
+    """Try a comeback, and return what runs on the host once it has settled: `a member` or `nothing`.
 
-    LabError when a single sequencer runs, or nothing settles. Afterwards the member runs again.
+    Raise LabError if a single sequencer runs, or if the host does not settle. Afterwards the member runs again.
     """
-    execute(lab, host, way.script)
+    execute(lab, host, comeback.script)
     try:
-        if way.boots:
+        if comeback.boots:
             machine.shutdown(host)
             fleet.power_on(lab, [host])
-        return _settled(lab, host, way.name)
+        return _wait_until_settled(lab, host, comeback.name)
     finally:
         machine.execute(host, ["systemctl", "stop", "by-hand.service"], check=False)
-        execute(lab, host, way.undo)
+        execute(lab, host, comeback.undo)
         machine.execute(host, ["systemctl", "reset-failed"], check=False)
         machine.execute(host, ["systemctl", "start", f"{lab.layout.unit}.service"])
-        wait_for(f"node-1 after {way.name!r}", lambda: _what_runs(lab, host, "a member"), timeout=LIMIT_S)
+        wait_for(f"node-1 after {comeback.name!r}", lambda: _state_mismatch(lab, host, "a member"), timeout=TIMEOUT_S)
 
 
 @contextmanager
-def second_writer(lab: Settings, host: Host) -> Iterator[None]:
-    """A copy of the home with the old configuration and other ports, which makes blocks that nobody else sees."""
+def run_second_sequencer(lab: Settings, host: Host) -> Iterator[None]:
+    """Run a copy of the home with the old configuration and other ports. It produces blocks that no other node sees."""
     execute(lab, host, _SECOND)
     try:
         yield
@@ -109,23 +112,23 @@ def execute(lab: Settings, host: Host, script: str) -> None:
     machine.execute(host, ["sh", "-c", render(f"{_PRELUDE}\n{script}", names)])
 
 
-def _settled(lab: Settings, host: Host, name: str) -> str:
+def _wait_until_settled(lab: Settings, host: Host, name: str) -> str:
     found = "?"
 
     def missing() -> str | None:
         nonlocal found
         for found in ("a member", "nothing"):
-            words = _what_runs(lab, host, found)
-            if words is None:
+            mismatch = _state_mismatch(lab, host, found)
+            if mismatch is None:
                 return None
-        return words
+        return mismatch
 
-    wait_for(f"an end of {name!r}", missing, timeout=LIMIT_S, interval=0.2)
+    wait_for(f"an end of {name!r}", missing, timeout=TIMEOUT_S, interval=0.2)
     return found
 
 
-def _what_runs(lab: Settings, host: Host, wanted: str) -> str | None:
-    """None when that is what runs, else what does, in words; LabError for a single sequencer."""
+def _state_mismatch(lab: Settings, host: Host, expected: str) -> str | None:
+    """Return None if the expected state holds, or else describe what runs. Raise LabError for a single sequencer."""
     rpc = chain.node(lab, host)
     member = rpc.is_leader() is not None
     try:
@@ -139,13 +142,15 @@ def _what_runs(lab: Settings, host: Host, wanted: str) -> str | None:
     units = machine.execute(
         host, ["systemctl", "is-active", f"{lab.layout.unit}.service", "by-hand.service", "second.service"], check=False
     ).stdout.split()
-    if wanted == "a member":
+    if expected == "a member":
         return None if member else f"units {units}, height {height}"
     facts = machine.execute(
         host, ["systemctl", "show", "--property=NRestarts", "--value", f"{lab.layout.unit}.service"]
     )
-    # One that fails again and again is not coming up.
+    # A unit in a restart loop is not going to come up.
     failing = units[:1] == ["activating"] and int(facts.stdout) >= _ENOUGH_RESTARTS
     alive = machine.execute(host, ["pgrep", "--full", f"^{lab.layout.binary} start"], check=False).returncode == 0
-    moving = alive or {"activating", "deactivating", "active", "reloading"} & set(units[1:] if failing else units)
-    return f"units {units}, process {'alive' if alive else 'gone'}" if moving or member else None
+    in_transition = alive or {"activating", "deactivating", "active", "reloading"} & set(
+        units[1:] if failing else units
+    )
+    return f"units {units}, process {'alive' if alive else 'gone'}" if in_transition or member else None

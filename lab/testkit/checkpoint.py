@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A checkpoint of node-1's store that is interrupted while the chain stands still."""
+"""Interrupt a checkpoint of node-1's block store while block production is stopped."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lab.settings import Settings
 
 
 class Checkpoints:
-    """The steps of a copy on node-1, without anybody who copies; `client` has unit and URL of its execution client."""
+    """The source's steps of a copy on node-1, without a receiver. `client` has its execution client's unit and URL."""
 
     def __init__(self, lab: Settings, node_1: Any, client: Mapping[str, str] | None = None) -> None:
         self.lab, self.host, self._node_1, self._client = lab, lab.hosts[0], node_1, client
@@ -34,7 +34,7 @@ class Checkpoints:
         return result
 
     def freeze(self, limit: int) -> None:
-        """Begin a checkpoint, and stop its process while the node stands still."""
+        """Start a checkpoint, and freeze its process while the node is stopped."""
         self.step("served")
         threading.Thread(target=self._begin, args=(limit,), daemon=True).start()
         script = (
@@ -44,12 +44,12 @@ class Checkpoints:
         machine.execute(self.host, ["timeout", "60", "sh", "-c", script])
 
     def _begin(self, limit: int) -> None:
-        with contextlib.suppress(AssertionError):  # a power cut ends the connection
+        with contextlib.suppress(AssertionError):  # a power cut closes the connection
             self.step("checkpoint", limit)
 
 
 def leftovers(lab: Settings) -> str:
-    """What a copy has left on node-1."""
+    """Return the files and units that a copy has left on node-1."""
     script = (
         f"find {lab.layout.home}/data /run /var/lib/evnode-ha -name '*checkpoint*' -o -name 'evnode-share-*'; "
         "systemctl list-units --all --no-legend 'evnode-checkpoint-*' 'evnode-pause-*' 'evnode-share-*'"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clients that reach the chain through HAProxy, with the configuration that operators are given."""
+"""Send traffic to the chain through HAProxy, with the configuration that the collection ships."""
 
 from __future__ import annotations
 
@@ -23,28 +23,28 @@ PORT = 19090
 _RATE = 10.0
 
 
-def configuration(lab: Settings, given: str, port: int) -> str:
-    """The example with the addresses of a lab, and the port on which clients reach a member."""
+def configuration(lab: Settings, example: str, port: int) -> str:
+    """Return the example configuration with the addresses of a lab, and the members' client port."""
     for host in lab.hosts:
-        given = re.sub(rf"(server {host.name}) [\d.]+:\d+", rf"\1 {host.address}:{port}", given)
+        example = re.sub(rf"(server {host.name}) [\d.]+:\d+", rf"\1 {host.address}:{port}", example)
     # The example has five members.
-    given = re.sub(r"^ *server \S+ 10\.0\.0\..*\n", "", given, flags=re.MULTILINE)
-    return given.replace("bind :9090", f"bind {lab.gateway}:{PORT}")
+    example = re.sub(r"^ *server \S+ 10\.0\.0\..*\n", "", example, flags=re.MULTILINE)
+    return example.replace("bind :9090", f"bind {lab.gateway}:{PORT}")
 
 
 @contextlib.contextmanager
-def running(lab: Settings, folder: Path, port: int) -> Iterator[tuple[str, int]]:
-    """HAProxy before a port of the members, until the block is left; gives the address where it listens."""
+def run_haproxy(lab: Settings, directory: Path, port: int) -> Iterator[tuple[str, int]]:
+    """Run HAProxy in front of a port of the members, and yield its listen address."""
     example = (lab.checkout / "monitoring" / "haproxy.cfg").read_text(encoding="utf-8")
-    path = folder / "haproxy.cfg"
+    path = directory / "haproxy.cfg"
     path.write_text(configuration(lab, example, port), encoding="utf-8")
-    log = folder / "haproxy.log"
+    log = directory / "haproxy.log"
     log.unlink(missing_ok=True)
     record = lab.run_dir / "haproxy.pid.json"
     processes.start(["haproxy", "-db", "-f", str(path)], record=record, log=log, env=dict(os.environ))
 
     def unchecked() -> str | None:
-        # Until its first checks it takes every server for one that leads.
+        # Until its first health checks, HAProxy treats every server as the leader.
         down = log.read_text(encoding="utf-8").count(" is DOWN")
         return None if down >= len(lab.hosts) - 1 else f"{down} servers that do not lead"
 
@@ -52,27 +52,27 @@ def running(lab: Settings, folder: Path, port: int) -> Iterator[tuple[str, int]]
         wait_for("the first checks of HAProxy", unchecked, timeout=10)
         yield lab.gateway, PORT
     finally:
-        processes.end(record, soft=5)
+        processes.terminate(record, soft=5)
 
 
 @contextlib.contextmanager
-def clients(lab: Settings, folder: Path) -> Iterator[None]:
-    """Let them send until the block is left; `traffic.check` tells what became of all that they sent."""
-    ended = threading.Event()
+def send_traffic(lab: Settings, directory: Path) -> Iterator[None]:
+    """Send transactions through HAProxy in this context. `traffic.check` reports whether they were included."""
+    stopped = threading.Event()
 
     def send() -> None:
         sender = traffic.Sender(lab.gateway, PORT, "haproxy")
         with traffic.log_path(lab).open("a", encoding="utf-8") as attempts:
             for tx in traffic.transactions(f"b{uuid.uuid4().hex[:8]}"):
-                if ended.wait(1 / _RATE):
+                if stopped.wait(1 / _RATE):
                     return
                 attempts.write(json.dumps(asdict(sender.offer(tx))) + "\n")
 
-    with running(lab, folder, lab.layout.ports["app"]):
+    with run_haproxy(lab, directory, lab.layout.ports["app"]):
         thread = threading.Thread(target=send, daemon=True)
         thread.start()
         try:
             yield
         finally:
-            ended.set()
+            stopped.set()
             thread.join(timeout=10)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run a playbook the way a person does, and keep all it said in a log."""
+"""Run a playbook as an operator does, and log its output."""
 
 from __future__ import annotations
 
@@ -25,15 +25,15 @@ from lab import processes
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings
 
-# A migration takes under a minute on an idle machine, and seven next to other labs and the unit tests.
-LIMIT_S = 1200.0
+# A migration takes under a minute on an idle machine, and seven minutes beside other labs and the unit tests.
+TIMEOUT_S = 1200.0
 
 _RECAP = re.compile(r"^(?P<host>\S+)\s*: (?P<counts>(?:\w+=\d+\s*)+)$", re.MULTILINE)
 
 
 @dataclass(frozen=True)
 class Outcome:
-    """How a run ended. `text` is all that it said, with line breaks and runs of blanks made one blank."""
+    """The result of a run. `text` is its whole output, with all whitespace collapsed to single spaces."""
 
     code: int
     text: str
@@ -41,25 +41,25 @@ class Outcome:
     seconds: float
     recap: Mapping[str, Mapping[str, int]]
 
-    def count(self, what: str) -> int:
-        """A column of the recap, summed over all hosts: `changed`, `failed`, `unreachable` ..."""
-        return sum(counts.get(what, 0) for counts in self.recap.values())
+    def count(self, column: str) -> int:
+        """Return a column of the recap, such as `changed`, `failed` or `unreachable`, summed over all hosts."""
+        return sum(counts.get(column, 0) for counts in self.recap.values())
 
     def tail(self, lines: int = 60) -> str:
-        """The last lines, for the message of a failed test."""
-        said = self.log.read_text(encoding="utf-8", errors="replace").splitlines()
-        return "\n".join([f"rc {self.code}, {self.log}", *said[-lines:]])
+        """Return the last lines of the log, for the message of a failed test."""
+        output = self.log.read_text(encoding="utf-8", errors="replace").splitlines()
+        return "\n".join([f"rc {self.code}, {self.log}", *output[-lines:]])
 
     def errors(self, lines: int = 40) -> str:
-        """What failed tasks said, for the message of a failed test."""
-        said = self.log.read_text(encoding="utf-8", errors="replace").splitlines()
-        found = [number for number, line in enumerate(said) if re.match(r"(fatal|\[ERROR\]|ERROR)", line)]
-        near = sorted({near for number in found for near in range(number, min(number + 15, len(said)))})
-        return "\n".join([f"rc {self.code}, {self.log}", *(said[number] for number in near[:lines])])
+        """Return the errors of the failed tasks, for the message of a failed test."""
+        output = self.log.read_text(encoding="utf-8", errors="replace").splitlines()
+        found = [number for number, line in enumerate(output) if re.match(r"(fatal|\[ERROR\]|ERROR)", line)]
+        near = sorted({near for number in found for near in range(number, min(number + 15, len(output)))})
+        return "\n".join([f"rc {self.code}, {self.log}", *(output[number] for number in near[:lines])])
 
 
 def recap(output: str) -> dict[str, dict[str, int]]:
-    """The table at the end of a run, by host; empty when the run ended before it."""
+    """Parse the PLAY RECAP by host. The result is empty if the run exited before it."""
     table = output.rpartition("PLAY RECAP")[2] if "PLAY RECAP" in output else ""
     found = {}
     for match in _RECAP.finditer(table):
@@ -69,38 +69,38 @@ def recap(output: str) -> dict[str, dict[str, int]]:
 
 
 def tasks(output: str) -> list[str]:
-    """The names of the tasks in the output of a run, without those of their roles."""
+    """Return the task names in the output of a run, without role prefixes."""
     return re.findall(r"^TASK \[(?:evnode\.sequencer_ha\.\w+ : )?(.+)\] \*", output, re.MULTILINE)
 
 
-class Running:
-    """A playbook that runs. At the end of a `with` block it does not any more, however that was left."""
+class PlaybookRun:
+    """A running playbook. It is killed when its `with` block exits."""
 
     def __init__(self, process: subprocess.Popen[bytes], log: Path, limit: float) -> None:
-        self._process, self.log, self._limit, self._begin = process, log, limit, time.monotonic()
+        self._process, self.log, self._timeout, self._begin = process, log, limit, time.monotonic()
 
-    def __enter__(self) -> Running:
+    def __enter__(self) -> PlaybookRun:
         return self
 
-    def __exit__(self, *_what: object) -> None:
+    def __exit__(self, *_exception: object) -> None:
         self.kill()
 
     def tasks(self) -> list[str]:
-        """The names of all tasks that have begun, without those of their roles."""
+        """Return the names of all tasks that have started, without role prefixes."""
         return tasks(self.log.read_text(encoding="utf-8", errors="replace"))
 
-    def ended(self, within: float = 0.0) -> bool:
-        """Whether it has ended, or does within some seconds."""
+    def has_exited(self, within: float = 0.0) -> bool:
+        """Return whether the playbook has exited, waiting up to `within` seconds."""
         with contextlib.suppress(subprocess.TimeoutExpired):
             self._process.wait(within)
         return self._process.returncode is not None
 
     def wait(self) -> Outcome:
-        """Wait for the end; LabError, and no process left, when it takes longer than its limit."""
+        """Wait for the playbook to exit. On timeout, kill it and raise LabError."""
         try:
-            self._process.wait(timeout=max(1.0, self._limit - (time.monotonic() - self._begin)))
+            self._process.wait(timeout=max(1.0, self._timeout - (time.monotonic() - self._begin)))
         except subprocess.TimeoutExpired as error:
-            raise LabError(f"the playbook did not end within {self._limit:g} s; see {self.log}") from error
+            raise LabError(f"the playbook did not finish within {self._timeout:g} s; see {self.log}") from error
         finally:
             self.kill()
         output = self.log.read_text(encoding="utf-8", errors="replace")
@@ -108,29 +108,29 @@ class Running:
         return Outcome(self._process.returncode, " ".join(output.split()), self.log, seconds, recap(output))
 
     def kill(self) -> None:
-        """End it at once with all its processes, as when the controller dies."""
-        if not self.ended():
+        """Kill the playbook and all its processes, as if the controller had died."""
+        if not self.has_exited():
             os.kill(self._process.pid, signal.SIGSTOP)
-            # Ansible's workers have process groups of their own.
+            # Ansible's workers have their own process groups.
             for group in (*processes.children(self._process.pid), self._process.pid):
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(group, signal.SIGKILL)
             self._process.wait(timeout=10)
 
 
-def program(name: str, environment: str = "") -> Path:
-    """A program of Ansible, from another virtual environment of this checkout if one is named and there."""
+def ansible_binary(name: str, environment: str = "") -> Path:
+    """Return an Ansible executable, from another virtual environment of this checkout if that is given and exists."""
     other = CHECKOUT / environment / "bin" / name
     return other if environment and other.exists() else Path(sys.executable).parent / name
 
 
 class Controller:
-    """The machine that a person runs playbooks on: a working directory, and folders that only its runs write to."""
+    """An Ansible controller: a working directory, and directories that only its own runs write to."""
 
     def __init__(
         self,
         lab: Settings,
-        folder: Path,
+        directory: Path,
         *,
         playbook: str = "migrate.yml",
         ansible: Path | None = None,
@@ -138,22 +138,22 @@ class Controller:
         collections: Path | None = None,
         settings: Mapping[str, object] | None = None,
     ) -> None:
-        self.lab, self.folder, self._playbook = lab, folder, playbook
-        self._program = ansible or program("ansible-playbook")
+        self.lab, self.directory, self._playbook = lab, directory, playbook
+        self._binary = ansible or ansible_binary("ansible-playbook")
         self._cwd = cwd or lab.checkout
-        self.home, self.tmp, self.reports = folder / "home", folder / "tmp", folder / "reports"
-        for path in (folder, self.home, self.tmp, self.reports):
+        self.home, self.tmp, self.reports = directory / "home", directory / "tmp", directory / "reports"
+        for path in (directory, self.home, self.tmp, self.reports):
             path.mkdir(parents=True, exist_ok=True)
         self.inventory = self._inventory(settings) if settings else lab.inventory
-        # The checkout's settings hold for the installed collection too, except for where collections are.
+        # The checkout's ansible.cfg also applies to an installed collection, except for the collections path.
         self.environment = {
-            # Molecule and pytest have set variables of their own for the process that this one comes from.
+            # Drop the variables that Molecule and pytest have set for the parent process.
             **{key: value for key, value in os.environ.items() if not key.startswith(("ANSIBLE_", "MOLECULE_"))},
             "ANSIBLE_CONFIG": str(lab.checkout / "ansible.cfg"),
             "ANSIBLE_COLLECTIONS_PATH": str(collections or lab.checkout / "collections"),
             "ANSIBLE_HOME": str(self.home),
             "ANSIBLE_NOCOLOR": "1",
-            # Its recap and the names of its tasks are read here.
+            # This module parses the recap and the task names of the default callback.
             "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default",
             "EVNODE_REPORT_DIR": str(self.reports),
             "TMPDIR": str(self.tmp),
@@ -161,33 +161,33 @@ class Controller:
         self._number = 0
 
     def _inventory(self, settings: Mapping[str, object]) -> Path:
-        # As inventory.example has it: the hosts in one file, the settings of the chain in that of its group.
-        folder = self.folder / "inventory"
-        (folder / "group_vars").mkdir(parents=True)
-        shutil.copy(self.lab.inventory, folder / "hosts.yml")
-        (folder / "group_vars" / "evnode_members.yml").write_text(yaml.safe_dump(dict(settings)), encoding="utf-8")
-        return folder / "hosts.yml"
+        # As in inventory.example: the hosts in one file, and the chain's settings in the group's variables.
+        directory = self.directory / "inventory"
+        (directory / "group_vars").mkdir(parents=True)
+        shutil.copy(self.lab.inventory, directory / "hosts.yml")
+        (directory / "group_vars" / "evnode_members.yml").write_text(yaml.safe_dump(dict(settings)), encoding="utf-8")
+        return directory / "hosts.yml"
 
     @property
     def ansible(self) -> str:
-        """Version of the ansible-core in use."""
-        done = subprocess.run([str(self._program), "--version"], capture_output=True, text=True, timeout=60, check=True)
+        """The version of ansible-core in use."""
+        done = subprocess.run([str(self._binary), "--version"], capture_output=True, text=True, timeout=60, check=True)
         found = re.search(r"core ([\d.]+)", done.stdout)
         return found[1] if found else done.stdout.splitlines()[0]
 
     def report(self) -> dict[str, Any]:
-        """What the latest run has left."""
+        """Return the JSON report of the latest run."""
         newest = max(self.reports.glob("*.json"), key=lambda path: path.stat().st_mtime_ns)
         found: dict[str, Any] = json.loads(newest.read_text(encoding="utf-8"))
         return found
 
     def start(
-        self, name: str, arguments: Sequence[str], *, inventory: Path | None = None, limit: float = LIMIT_S
-    ) -> Running:
-        """Start a run; `name` is that of its log. The controller's own inventory, unless another is given."""
+        self, name: str, arguments: Sequence[str], *, inventory: Path | None = None, limit: float = TIMEOUT_S
+    ) -> PlaybookRun:
+        """Start a run, with a log named after `name`. The inventory defaults to the controller's own."""
         self._number += 1
-        log = self.folder / f"{self._number:02d}-{name}.log"
-        argv = [str(self._program), self._playbook, "-i", str(inventory or self.inventory), *arguments]
+        log = self.directory / f"{self._number:02d}-{name}.log"
+        argv = [str(self._binary), self._playbook, "-i", str(inventory or self.inventory), *arguments]
         with log.open("wb") as output:
             process = subprocess.Popen(
                 argv,
@@ -198,8 +198,8 @@ class Controller:
                 cwd=self._cwd,
                 start_new_session=True,
             )
-        return Running(process, log, limit)
+        return PlaybookRun(process, log, limit)
 
-    def run(self, name: str, *arguments: str, inventory: Path | None = None, limit: float = LIMIT_S) -> Outcome:
-        """Run to the end."""
+    def run(self, name: str, *arguments: str, inventory: Path | None = None, limit: float = TIMEOUT_S) -> Outcome:
+        """Run the playbook and wait for its result."""
         return self.start(name, arguments, inventory=inventory, limit=limit).wait()

@@ -1,4 +1,4 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the scenarios have in common: running a playbook, and looking at what it left on hosts and chain."""
+"""Helpers for the scenarios: run a playbook, and inspect the hosts and the chain afterwards."""

@@ -1,5 +1,5 @@
 ---
-# What somebody does on the old sequencer's host, as root, and what takes it back. lab/trial/fence.py says what the
+# What somebody does on the old sequencer's host, as root, and what takes it back. lab/testkit/fence.py says what the
 # scripts may use. Each of them may end in a member, or in nothing, but never in a single sequencer.
 # without_unit: what somebody does who started the sequencer in a container or a terminal, before it was moved into its
 # unit. Only the unit may make blocks afterwards.

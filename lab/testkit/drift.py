@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What other tools, backups and people do to the hosts of a running cluster.
+"""Configuration drift: changes that other tools, backups and operators make to the hosts of a running cluster.
 
-The scripts use the names of `lab.trial.fence`: UNIT, FILE, YAML, HOME_, OLD and the like.
+The scripts use the shell variables of `lab.testkit.fence`, such as UNIT, FILE, YAML, HOME_ and OLD.
 """
 
 from __future__ import annotations
@@ -12,9 +12,9 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from lab.settings import Host, Settings
-from lab.trial import fence
+from lab.testkit import fence
 
-# What the role writes that once installed the sequencer. It runs every night, on all hosts of its group.
+# The files of the Ansible role that originally installed the sequencer. It runs nightly on all hosts of its group.
 _UNIT = """
 cat > $FILE <<END
 [Unit]
@@ -41,7 +41,7 @@ p2p: {listen_address: /ip4/0.0.0.0/tcp/@p2p_port@}
 END
 chown $USER_:$GROUP_ $YAML
 """
-# A role that copies the key does not ask what is at its path.
+# A role that copies the key replaces whatever is at its path.
 _KEY = """
 cp --preserve $HOME_/config/signer.json /root/signer.json
 rm $HOME_/config/signer.json
@@ -51,7 +51,7 @@ _RESTART = "systemctl daemon-reload; systemctl restart $UNIT || true\n"
 
 
 class Change(NamedTuple):
-    """`keeps_running`: whether the member goes on as one. Otherwise its node stays down until the plain command."""
+    """`keeps_running`: whether the host keeps running as a member. If not, it stays down until a run without tags."""
 
     name: str
     script: str
@@ -66,16 +66,16 @@ THOROUGH_ROLE = Change(
     "a role that also removes unknown drop-ins", f"{_UNIT}{_YAML}{_KEY}rm -rf $FILE.d\n{_RESTART}", False
 )
 BACKUP = Change("/etc from a backup of before the cluster", f"rm -rf /etc/evnode-ha $FILE.d\n{_UNIT}{_RESTART}", False)
-LOST_FOLDER = Change("/etc/evnode-ha deleted", f"rm -rf /etc/evnode-ha\n{_RESTART}", False)
+LOST_DIRECTORY = Change("/etc/evnode-ha deleted", f"rm -rf /etc/evnode-ha\n{_RESTART}", False)
 PACKAGE = Change(
     "a package upgrade writes unit and program anew",
     f"{_UNIT}cp --preserve $BINARY /root/program\ncp --preserve --remove-destination /root/program $BINARY\n{_RESTART}",
     True,
 )
-ALL = (ROLE, PACKAGE, THOROUGH_ROLE, BACKUP, LOST_FOLDER)
+ALL = (ROLE, PACKAGE, THOROUGH_ROLE, BACKUP, LOST_DIRECTORY)
 
 
-def make(lab: Settings, hosts: Iterable[Host], change: Change) -> None:
-    """Make a change on these hosts, one right after the other."""
+def apply(lab: Settings, hosts: Iterable[Host], change: Change) -> None:
+    """Apply a change to these hosts in quick succession."""
     for host in hosts:
         fence.execute(lab, host, change.script)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The chain as the members hold it, and who made which block."""
+"""Inspect the chain in the members' block stores, and which host produced each block."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from lab.rpc import Block, RpcError
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 
-GOES_ON = 2
-"""Blocks after which a chain counts as going on: the second one stands on a block of the new writer."""
+PROGRESS_BLOCKS = 2
+"""Blocks that prove progress: the second one builds on a block of the new producer."""
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 
 
 def height(lab: Settings, host: Host) -> int | None:
-    """Height of a host's store; None when its node does not answer."""
+    """Return the height of a host's block store, or None if its node does not respond."""
     rpc = chain.node(lab, host)
     try:
         return rpc.height()
@@ -38,7 +38,7 @@ def height(lab: Settings, host: Host) -> int | None:
 
 
 def wait_for_height(lab: Settings, wanted: int, hosts: Iterable[Host] | None = None, *, timeout: float = 60.0) -> None:
-    """Wait until all these hosts (default: all) hold a block; LabError tells where each one is."""
+    """Wait until these hosts (default: all) have a block. On timeout, raise LabError with each host's height."""
 
     def missing() -> str | None:
         heights = {host.name: height(lab, host) for host in (lab.hosts if hosts is None else hosts)}
@@ -49,7 +49,7 @@ def wait_for_height(lab: Settings, wanted: int, hosts: Iterable[Host] | None = N
 
 
 def blocks(lab: Settings, host: Host, first: int, last: int) -> list[Block]:
-    """Blocks first to last out of a host's own store; RpcError when one is missing."""
+    """Return the blocks `first` to `last` from a host's own store. Raise RpcError if one is missing."""
     rpc = chain.node(lab, host)
     try:
         return [rpc.block(number) for number in range(first, last + 1)]
@@ -58,41 +58,41 @@ def blocks(lab: Settings, host: Host, first: int, last: int) -> list[Block]:
 
 
 def parent_hash(block: Block) -> str:
-    """Hash of the block before, as the journals write it: hex."""
+    """Return the hash of the parent block in hex, as the journals record it."""
     return base64.b64decode(block.last_header_hash).hex()
 
 
 def disagreements(lab: Settings, first: int, last: int, hosts: Sequence[Host] | None = None) -> list[str]:
-    """Blocks in which the stores of these hosts (default: all) differ, or which are not younger than the one before.
+    """Describe the blocks that differ between these hosts (default: all), or that are not newer than their parent.
 
-    The parent's hash is part of the header, so one differing block shows in every later one.
+    The header contains the parent's hash, so one differing block also changes every later one.
     """
-    words = []
-    chosen = list(lab.hosts if hosts is None else hosts)
-    chains = {host.name: blocks(lab, host, first, last) for host in chosen}
-    reference = chains[chosen[0].name]
+    problems = []
+    selected = list(lab.hosts if hosts is None else hosts)
+    chains = {host.name: blocks(lab, host, first, last) for host in selected}
+    reference = chains[selected[0].name]
     for earlier, later in pairwise(reference):
         if later.time_ns <= earlier.time_ns:
-            words.append(f"block {later.height} is not younger than {earlier.height}")
+            problems.append(f"block {later.height} is not younger than {earlier.height}")
     for name, found in chains.items():
         for ours, theirs in zip(reference, found, strict=True):
             if ours.header != theirs.header or ours.transactions != theirs.transactions:
-                words.append(f"{name} has another block {theirs.height} than {chosen[0].name}")
-    return words
+                problems.append(f"{name} has another block {theirs.height} than {selected[0].name}")
+    return problems
 
 
 def gaps_s(found: Sequence[Block]) -> list[float]:
-    """Seconds between neighbouring blocks, by the times in their headers."""
+    """Return the seconds between consecutive blocks, according to their header timestamps."""
     return [(later.time_ns - earlier.time_ns) / 1e9 for earlier, later in pairwise(found)]
 
 
-def longest_pause_s(lab: Settings, host: Host, first: int) -> float:
-    """Longest time in seconds between two neighbouring blocks of a host's store, from block `first` to its head."""
+def max_block_gap_s(lab: Settings, host: Host, first: int) -> float:
+    """Return the longest gap between consecutive blocks in a host's store, from block `first` to its head."""
     return max(gaps_s(blocks(lab, host, first, height(lab, host) or 0)))
 
 
-def stops(lab: Settings, host: Host, between: tuple[Block, Block] | None = None) -> int:
-    """How often a host's node has ended a clean stop, ever or between the times of two blocks."""
+def count_stops(lab: Settings, host: Host, between: tuple[Block, Block] | None = None) -> int:
+    """Count the clean shutdowns of a host's node, in total or between the timestamps of two blocks."""
     command = ["journalctl", "--no-pager", "--output=cat", f"--unit={lab.layout.unit}.service"]
     if between is not None:
         since, until = (f"@{block.time_ns / 1e9:.6f}" for block in between)
@@ -101,12 +101,12 @@ def stops(lab: Settings, host: Host, between: tuple[Block, Block] | None = None)
 
 
 def journal_file(lab: Settings, host: Host) -> Path:
-    """Where the collection writes down what it does on a host, seen from the lab machine until the next boot."""
+    """Return the path of the collection's journal on a host, as seen from the lab machine until the next reboot."""
     return machine.root(host) / f"var/lib/evnode-ha/{lab.layout.unit}/journal.jsonl"
 
 
 def journal(lab: Settings, host: Host, *, run: str | None = None) -> list[dict[str, Any]]:
-    """The collection's journal on a host, in order; `run` leaves out all other runs."""
+    """Return the entries of the collection's journal on a host, in order. `run` selects a single run."""
     try:
         text = journal_file(lab, host).read_text(encoding="utf-8")
     except FileNotFoundError:
@@ -116,12 +116,12 @@ def journal(lab: Settings, host: Host, *, run: str | None = None) -> list[dict[s
 
 
 def events(lab: Settings, host: Host, *, run: str | None = None) -> list[str]:
-    """The names of what happened on a host, in order."""
+    """Return the event names in a host's journal, in order."""
     return [str(entry["event"]) for entry in journal(lab, host, run=run)]
 
 
 def receipt(lab: Settings, host: Host) -> dict[str, Any]:
-    """What the last handover left on a host; empty when there was none."""
+    """Return the receipt of the last handover on a host, or an empty dict if there was none."""
     path = machine.root(host) / f"var/lib/evnode-ha/{lab.layout.unit}/handover-receipt.json"
     try:
         data: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
@@ -130,72 +130,72 @@ def receipt(lab: Settings, host: Host) -> dict[str, Any]:
     return data
 
 
-def heights_made(log: str) -> list[int]:
-    """Heights of the blocks that a node says it made itself, as often and in the order in which its log says so."""
+def parse_produced_heights(log: str) -> list[int]:
+    """Return the heights of the blocks that a node's log reports as produced, in order and including repeats."""
     lines = (line for line in _COLOUR.sub("", log).splitlines() if "produced block" in line)
     return [int(match[1]) for line in lines if (match := re.search(r'"?height"?[=:]"?(\d+)', line))]
 
 
 def produced(lab: Settings, host: Host) -> list[int]:
-    """Heights of all blocks that the host's node says it made itself, by its log."""
+    """Return the heights of all blocks that the host's node produced, according to its log."""
     unit = f"{lab.layout.unit}.service"
     done = machine.execute(
         host,
         ["journalctl", "--no-pager", "--quiet", "--all", "--output=cat", f"--unit={unit}", "--grep=produced block"],
         check=False,
     )
-    return heights_made(done.stdout)
+    return parse_produced_heights(done.stdout)
 
 
-def made_twice(made: Mapping[str, Sequence[int]]) -> list[str]:
-    """Heights that were made more than once, by two hosts or by one, in words; empty when there are none."""
-    makers: dict[int, list[str]] = {}
-    for name, heights in made.items():
+def find_duplicate_heights(heights_by_host: Mapping[str, Sequence[int]]) -> list[str]:
+    """Describe the heights that were produced more than once, by two hosts or by the same one."""
+    producers: dict[int, list[str]] = {}
+    for name, heights in heights_by_host.items():
         for number in heights:
-            makers.setdefault(number, []).append(name)
-    if not makers:
+            producers.setdefault(number, []).append(name)
+    if not producers:
         return ["no host's log names a block that it made, so a second writer would not be seen"]
-    twice = {number: names for number, names in sorted(makers.items()) if len(names) > 1}
-    return [f"block {number} was made by {' and '.join(names)}" for number, names in twice.items()]
+    duplicates = {number: names for number, names in sorted(producers.items()) if len(names) > 1}
+    return [f"block {number} was made by {' and '.join(names)}" for number, names in duplicates.items()]
 
 
-def second_writers(lab: Settings) -> list[str]:
-    """Heights that were signed more than once, by what the nodes' logs say; empty when there are none."""
-    return made_twice({host.name: produced(lab, host) for host in lab.hosts})[:5]
+def find_double_signing(lab: Settings) -> list[str]:
+    """Describe up to five heights that were signed more than once, according to the nodes' logs."""
+    return find_duplicate_heights({host.name: produced(lab, host) for host in lab.hosts})[:5]
 
 
-def shut_out(lab: Settings) -> list[str]:
-    """Hosts on which a handover has closed a port to clients and nobody has opened it again, in words."""
+def find_blocked_intake(lab: Settings) -> list[str]:
+    """Describe the hosts on which a handover has closed a client port that was not reopened."""
     tables = {host.name: machine.execute(host, ["nft", "list", "tables"]).stdout for host in lab.hosts}
-    return [f"{name} still keeps clients out" for name, shown in tables.items() if "evnode_ha" in shown]
+    return [f"{name} still keeps clients out" for name, output in tables.items() if "evnode_ha" in output]
 
 
 def handover_unit(lab: Settings) -> str:
-    """The unit that hands block production over, on every host."""
+    """Return the name of the handover unit, which is the same on every host."""
     return f"evnode-handover-{lab.layout.unit}.service"
 
 
 def handovers(lab: Settings) -> list[str]:
-    """Hosts that still have the unit of a handover, on disk or running, in words."""
+    """Describe the hosts that still have a handover unit, on disk or running."""
     unit = handover_unit(lab)
     found = []
     for host in lab.hosts:
-        there = (machine.root(host) / "etc/systemd/system" / unit).exists()
+        has_unit_file = (machine.root(host) / "etc/systemd/system" / unit).exists()
         state = machine.execute(host, ["systemctl", "is-active", unit], check=False).stdout.strip()
-        if there or state not in ("inactive", "failed"):
+        if has_unit_file or state not in ("inactive", "failed"):
             found.append(f"{host.name} has {unit}, {state}")
     return found
 
 
-def _unheard(lab: Settings) -> list[str]:
-    """`handovers` that do not end within the seconds for which one goes on looking for the others."""
+def _wait_for_handovers(lab: Settings) -> list[str]:
+    """Wait as long as a handover keeps trying to reach its peers, and return the `handovers` that remain."""
     with contextlib.suppress(LabError):
         wait_for("the end of all handovers", lambda: "; ".join(handovers(lab)) or None, timeout=40, interval=0.5)
     return handovers(lab)
 
 
 def leaders(lab: Settings) -> list[str]:
-    """Names of the hosts whose node says that it leads a Raft cluster."""
+    """Return the names of the hosts whose node reports that it is the Raft leader."""
     found = []
     for host in lab.hosts:
         rpc = chain.node(lab, host)
@@ -206,55 +206,65 @@ def leaders(lab: Settings) -> list[str]:
 
 
 def mode(lab: Settings, host: Host) -> str | None:
-    """What the switch of a host points at; None when there is none."""
+    """Return the mode that a host's `current` symlink points to, or None if there is no symlink."""
     link = machine.root(host) / f"etc/evnode-ha/{lab.layout.unit}/current"
     return os.path.basename(os.readlink(link)) if link.is_symlink() else None
 
 
 def cluster_problems(lab: Settings, n: int, digest: str, members: Sequence[Host] = ()) -> list[str]:
-    """What keeps the members (default: all) from being one healthy cluster that goes on from block `n`."""
+    """Check that the members (default: all) are one healthy cluster that continues from block `n`. Return problems."""
     members = members or lab.hosts
-    wait_for_height(lab, n + GOES_ON, members)
+    wait_for_height(lab, n + PROGRESS_BLOCKS, members)
     tip = min(found for host in members if (found := height(lab, host)) is not None)
-    words = disagreements(lab, 1, tip, members) + second_writers(lab) + shut_out(lab) + _unheard(lab)
+    problems = (
+        disagreements(lab, 1, tip, members)
+        + find_double_signing(lab)
+        + find_blocked_intake(lab)
+        + _wait_for_handovers(lab)
+    )
     for host in members:
         (first,) = blocks(lab, host, n + 1, n + 1)
         if parent_hash(first) != digest:
-            words.append(f"{host.name}: block {n + 1} stands on {parent_hash(first)}, block {n} was {digest}")
+            problems.append(f"{host.name}: block {n + 1} stands on {parent_hash(first)}, block {n} was {digest}")
         if mode(lab, host) != "raft":
-            words.append(f"{host.name} is in mode {mode(lab, host)}")
+            problems.append(f"{host.name} is in mode {mode(lab, host)}")
         if machine.execute(host, ["systemctl", "is-enabled", f"{lab.layout.unit}.service"], check=False).returncode:
-            words.append(f"{host.name} would not start its node after a reboot")
+            problems.append(f"{host.name} would not start its node after a reboot")
     leading = leaders(lab)
-    return words if len(leading) == 1 else [*words, f"leaders: {leading}"]
+    return problems if len(leading) == 1 else [*problems, f"leaders: {leading}"]
 
 
 def single_problems(lab: Settings, before: Sequence[Block], *, cluster: bool = False) -> list[str]:
-    """What keeps node-1 from being the single sequencer again, on top of the blocks `before`, and goes on.
+    """Check that node-1 is the single sequencer again, and produces blocks on top of `before`. Return the problems.
 
-    `cluster`: the other hosts may have made some of them.
+    `cluster`: other hosts may have produced some of these blocks.
     """
     host, *others = lab.hosts
-    wait_for_height(lab, before[-1].height + GOES_ON, [host])
+    wait_for_height(lab, before[-1].height + PROGRESS_BLOCKS, [host])
     tip = height(lab, host) or 0
-    words = disagreements(lab, before[0].height, tip, [host]) + second_writers(lab) + shut_out(lab) + _unheard(lab)
+    problems = (
+        disagreements(lab, before[0].height, tip, [host])
+        + find_double_signing(lab)
+        + find_blocked_intake(lab)
+        + _wait_for_handovers(lab)
+    )
     for old, new in zip(before, blocks(lab, host, before[0].height, before[-1].height), strict=True):
         if old != new:
-            words.append(f"block {old.height} is not what it was")
+            problems.append(f"block {old.height} is not what it was")
     if leading := leaders(lab):
-        words.append(f"leaders: {leading}")
+        problems.append(f"leaders: {leading}")
     unit = lab.layout.unit
-    shown = machine.execute(host, ["systemctl", "cat", f"{unit}.service"]).stdout
-    if "evnode-ha" in shown:
-        words.append("node-1's unit is not the operator's own")
+    output = machine.execute(host, ["systemctl", "cat", f"{unit}.service"]).stdout
+    if "evnode-ha" in output:
+        problems.append("node-1's unit is not the operator's own")
     if mode(lab, host) not in (None, "single"):
-        words.append(f"node-1 is in mode {mode(lab, host)}")
+        problems.append(f"node-1 is in mode {mode(lab, host)}")
     for other in others:
         if mode(lab, other) == "raft":
-            words.append(f"{other.name} is in mode raft")
+            problems.append(f"{other.name} is in mode raft")
         if not cluster and produced(lab, other):
-            words.append(f"{other.name} has made blocks")
-    for every in lab.hosts:
-        if (machine.root(every) / f"run/evnode-ha/{unit}/frozen").exists():
-            words.append(f"{every.name} is frozen")
-    return words
+            problems.append(f"{other.name} has made blocks")
+    for member in lab.hosts:
+        if (machine.root(member) / f"run/evnode-ha/{unit}/frozen").exists():
+            problems.append(f"{member.name} is frozen")
+    return problems

@@ -10,9 +10,9 @@ import os
 
 import pytest
 
-from lab.shell import on_change
-from lab.traffic import Attempt, judge
-from lab.trial import disk, history, leaks, play
+from lab.shell import cache_until_resized
+from lab.testkit import disk, history, leaks, playbook
+from lab.traffic import Attempt, evaluate
 
 SECRET = b"correct horse battery"
 
@@ -21,12 +21,12 @@ SECRET = b"correct horse battery"
 @pytest.mark.parametrize("after", ["", "z", "yz", "xyz"])
 def test_a_secret_is_seen_inside_base64_at_every_offset(before, after):
     encoded = base64.b64encode(before.encode() + SECRET + after.encode())
-    assert leaks.Needles({"secret": SECRET}).within(b"x=" + encoded + b";")
+    assert leaks.SecretScanner({"secret": SECRET}).in_bytes(b"x=" + encoded + b";")
 
 
 def test_other_text_holds_no_secret():
-    needles = leaks.Needles({"secret": SECRET})
-    assert needles.within(b"correct horse" + b"\n" + base64.b64encode(b"correct horse") + SECRET[::-1]) == set()
+    needles = leaks.SecretScanner({"secret": SECRET})
+    assert needles.in_bytes(b"correct horse" + b"\n" + base64.b64encode(b"correct horse") + SECRET[::-1]) == set()
 
 
 def test_a_secret_across_two_pieces_of_a_sparse_file_is_seen(tmp_path):
@@ -35,16 +35,16 @@ def test_a_secret_across_two_pieces_of_a_sparse_file_is_seen(tmp_path):
         file.seek(8 * disk.CHUNK - 5)
         file.write(SECRET)
         file.truncate(64 * disk.CHUNK)
-    needles = leaks.Needles({"secret": SECRET})
+    needles = leaks.SecretScanner({"secret": SECRET})
     assert needles.in_file(path) == {"secret (plain)"}
-    assert needles.below(tmp_path) == {"file": {"secret (plain)"}}
+    assert needles.in_directory(tmp_path) == {"file": {"secret (plain)"}}
 
 
 def test_the_data_of_a_file_is_all_of_it(tmp_path):
     path = tmp_path / "file"
     text = os.urandom(3 * disk.CHUNK + 17)
     path.write_bytes(text)
-    assert b"".join(disk.data_of(path)) == text
+    assert b"".join(disk.read_chunks(path)) == text
 
 
 def test_a_file_is_read_again_when_it_has_grown(tmp_path):
@@ -54,7 +54,7 @@ def test_a_file_is_read_again_when_it_has_grown(tmp_path):
         reads.append(path.exists())
         return path.read_text() if path.exists() else ""
 
-    latest = on_change(path, read)
+    latest = cache_until_resized(path, read)
     assert [latest(), latest()] == ["", ""]
     path.write_text("one\n")
     assert [latest(), latest()] == ["one\n", "one\n"]
@@ -68,13 +68,13 @@ PLAY RECAP *********************************************************************
 localhost                  : ok=7    changed=0    unreachable=0    failed=0    skipped=0    rescued=0    ignored=0
 node-1                     : ok=42   changed=2    unreachable=0    failed=1    skipped=17   rescued=0    ignored=0
 """
-    found = play.recap(output)
+    found = playbook.recap(output)
     assert set(found) == {"localhost", "node-1"}
     assert (found["node-1"]["changed"], found["node-1"]["failed"]) == (2, 1)
 
 
 def test_a_run_that_ended_early_has_no_recap():
-    assert play.recap("ERROR! the playbook could not be found\n") == {}
+    assert playbook.recap("ERROR! the playbook could not be found\n") == {}
 
 
 def test_a_difference_names_what_came_went_and_changed():
@@ -91,8 +91,8 @@ LOG = """
 
 
 def test_every_block_that_a_log_names_counts_as_often_as_it_does():
-    assert history.heights_made(LOG) == [7, 8, 7]
-    assert history.heights_made("") == []
+    assert history.parse_produced_heights(LOG) == [7, 8, 7]
+    assert history.parse_produced_heights("") == []
 
 
 @pytest.mark.parametrize(
@@ -104,17 +104,17 @@ def test_every_block_that_a_log_names_counts_as_often_as_it_does():
     ],
 )
 def test_a_height_that_was_made_twice_is_named(made, words):
-    assert history.made_twice(made) == words
+    assert history.find_duplicate_heights(made) == words
 
 
 def test_logs_that_tell_nothing_are_no_proof():
-    assert "would not be seen" in history.made_twice({"a": [], "b": []})[0]
+    assert "would not be seen" in history.find_duplicate_heights({"a": [], "b": []})[0]
 
 
 def test_every_accepted_transaction_is_counted_once_missing_or_duplicate():
     outcomes = {"a=1": "accepted", "b=1": "accepted", "c=1": "accepted", "d=1": "refused", "e=1": "unknown"}
     attempts = [Attempt(tx, 1.0, "node-1", outcome) for tx, outcome in outcomes.items()]
-    verdict = judge(attempts, [(1, [b"a=1"]), (2, [b"b=1", b"x=9"]), (3, [b"b=1", b"e=1"])])
+    verdict = evaluate(attempts, [(1, [b"a=1"]), (2, [b"b=1", b"x=9"]), (3, [b"b=1", b"e=1"])])
     assert (verdict.accepted, verdict.once, verdict.refused, verdict.unknown) == (3, 1, 1, 1)
     assert [attempt.tx for attempt in verdict.missing] == ["c=1"]
     assert [attempt.tx for attempt in verdict.duplicate] == ["b=1"]
