@@ -18,6 +18,9 @@ security_fixes:
   - Passphrase rotation never uses root's privileges in a sticky directory that the service account can write.
   - With ``--diff``, vaulted ``evnode_application_flags`` stay masked when they are replaced or removed.
   - A backup refuses directories that are nested more than 100 levels deep.
+  - A vaulted value in ``evnode_config_overrides`` or ``evnode_extra_peers`` is no longer put on a member's command line. A
+    running node keeps its command line until its next restart.
+  - Drift warnings, configuration changes and ``--diff`` mask a flag whose value the unit takes from an environment variable.
 known_issues:
   - Every account and container on a member can reach the unauthenticated Raft port. See the threat model in
     ``docs/design/security.md``.

@@ -29,6 +29,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_w
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.compare import (
+    expanded_values,
     pending_keys,
     restart_reason,
     with_pending,
@@ -142,7 +143,11 @@ class ActionModule(ActionBase):
         if before and changed:
             changed_files = [file for file in mode_files if file["path"] in changed]
             replaced = _replaced_secrets(on_disk, inputs)
-            result["diff"] = [_diff(file, before[file["path"]], inventory.hide, replaced) for file in changed_files]
+            expanded = Hider(value for _key, value in expanded_values(original, on_disk))
+            result["diff"] = [
+                _diff(file, before[file["path"]], lambda data: expanded(inventory.hide(data)), replaced)
+                for file in changed_files
+            ]
         return result
 
     def _request(
@@ -166,6 +171,7 @@ class ActionModule(ActionBase):
             kept_timings=_kept_timings(inventory, name),
             extra_peers=inputs.extra_peers,
             overrides=inputs.overrides,
+            vaulted=inputs.vaulted,
             application_flags=inputs.application_flags or None,
         )
 
@@ -307,7 +313,7 @@ def _without_value(argument: str) -> str:
     return f"{name}={HIDDEN}" if equals else name
 
 
-def _diff(file: dict[str, str], before: str, hide: Hider, replaced: Hide) -> dict[str, str]:
+def _diff(file: dict[str, str], before: str, hide: Hide, replaced: Hide) -> dict[str, str]:
     was, becomes = (base64.b64decode(text).decode("utf-8", "replace") for text in (before, file["content"]))
     return {
         "before": redacted(was, lambda data: hide(replaced(data))) if was else "",

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import (
@@ -60,5 +61,7 @@ def own_addresses(evidence: Evidence) -> Iterator[Verdict]:
     da_address = str(value(evidence.sequencer, "da.address") or "")
     if member and "da.address" not in overrides and holds_address(da_address, member):
         services.append(f"da.address={da_address}")
+    # Without the path of a URL, which may hold a key from the unit's environment.
+    services = [re.sub(r"(://[^/?#]*).*", r"\1", service) for service in services]
     if services:
         yield SERVICE_ON_SEQUENCER(name, "services that every member reaches without this host", ", ".join(services))

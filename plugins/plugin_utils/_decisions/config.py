@@ -158,7 +158,9 @@ def rollback_check(inventory: Inventory) -> ConfigCheck:
         on_disk = sources.readings_of(inventory).get(name)
         if not on_disk:
             raise ConfigError(f"the configuration of {name} could not be read")
-        changes = rollback_changes(sources.after_rollback(inventory, is_invalid=bool(errors)), inputs, on_disk)
+        changes = rollback_changes(
+            sources.after_rollback(inventory, is_invalid=bool(errors)), original, inputs, on_disk
+        )
     except HaError as exc:
         lines.append(f"WARNING: The rollback may revert settings, because they could not be compared: {exc.message}")
         return {"invalid": bool(errors), "lines": lines, "states": {}}

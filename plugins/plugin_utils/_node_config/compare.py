@@ -12,8 +12,10 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import for_host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import split_variable
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import variables_from
 
+from .._settings.vault import Hider
 from . import timings
 from .desired import Applied, carried_overrides, desired, in_effect, is_cluster_only
 from .member_files import override_problems
@@ -21,7 +23,7 @@ from .original import has_own_unit
 from .snapshot import APPLICATION_FLAGS, VARIABLE, Snapshot, as_texts, describe_change, differing_keys, is_generated
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
+    from collections.abc import Collection, Iterator, Mapping, Sequence
 
     from .._model.config import ConfigState, OnDisk
     from .desired import Inputs
@@ -54,13 +56,13 @@ def config_state(original: Original | None, inputs: Inputs, address: str, on_dis
         generated = _generated_inputs(applied.inputs), _generated_inputs(inputs)
         before, after = {**before, **generated[0]}, {**after, **generated[1]}
         is_outdated = is_outdated or generated[0] != generated[1]
-    vaulted = _vaulted(inputs, on_disk)
+    masked = _masked_keys(original, inputs, on_disk)
     state["changes"] = [
-        describe_change(key, before.get(key), after.get(key), vaulted) for key in differing_keys(before, after)
+        describe_change(key, before.get(key), after.get(key), masked) for key in differing_keys(before, after)
     ]
     state["drift"] = [
-        *_file_drift(written, current, inputs, target, on_disk),
-        *_flag_drift(original, inputs, target, on_disk),
+        *_file_drift(written, current, target, on_disk, masked),
+        *_flag_drift(original, inputs, target, on_disk, masked),
         *_variable_drift(original, inputs, address, on_disk),
     ]
     state["needs_restart"] = state["needs_restart"] or is_outdated
@@ -92,9 +94,40 @@ def restart_reason(on_disk: OnDisk, keys: Sequence[str]) -> str:
     return f"{', '.join(names or ['the Raft timeouts or peers'])} changed"
 
 
-def _vaulted(inputs: Inputs, on_disk: OnDisk) -> set[str]:
+def expanded_values(original: Original, on_disk: OnDisk | None) -> list[tuple[str, str]]:
+    """Return key and value of each flag in the unit that may have been expanded from a variable, now or originally.
+
+    The command lines are recorded after expansion, so a flag counts if it contains a word of any variable's value.
+    """
+    variables = [*original.variables.values(), *variables_from(original.environment).values()]
+    command_lines = [original.arguments]
+    if on_disk:
+        variables += on_disk["variables"].values()
+        command_lines.append(_unit_arguments(on_disk))
+    words = [word for value in variables for word in split_variable(value)]
+    hide = Hider([*variables, *words, *(word.partition("=")[2] for word in words if word.startswith("-"))])
+    values: list[tuple[str, str]] = []
+    for arguments in command_lines:
+        try:
+            line = flags.parse(arguments)
+        except flags.FlagError:
+            continue  # reported as drift, without any value
+        values += [(key, value) for key, value in line.flags.items() if key not in flags.BOOLEAN_FLAGS]
+        values += [
+            (APPLICATION_FLAGS, word.partition("=")[2] if word[:1] == "-" else word) for word in line.application
+        ]
+    return [(key, value) for key, value in values if hide(value) != value]
+
+
+def _masked_keys(original: Original, inputs: Inputs, on_disk: OnDisk) -> set[str]:
+    """Return the keys whose values are never shown, because they come from Ansible Vault or the unit's environment."""
     applied = Applied.of(on_disk)
-    return {*inputs.vaulted, *(applied.inputs.vaulted if applied else ())}
+    expanded = [key for key, _value in expanded_values(original, on_disk)]
+    return {*inputs.vaulted, *(applied.inputs.vaulted if applied else ()), *expanded}
+
+
+def _unit_arguments(on_disk: OnDisk) -> list[str]:
+    return [*(on_disk["unit_arguments"] or ["start"]), *on_disk["added_arguments"]]
 
 
 def _operator_values(values: Mapping[str, str]) -> dict[str, str]:
@@ -116,7 +149,7 @@ def _setting_for(key: str) -> str:
 
 
 def _file_drift(
-    written: Snapshot, current: Snapshot, inputs: Inputs, target: Mapping[str, str], on_disk: OnDisk
+    written: Snapshot, current: Snapshot, target: Mapping[str, str], on_disk: OnDisk, masked: Collection[str]
 ) -> Iterator[str]:
     directory, foreign = f"{CONFIG_DIR}/{on_disk['unit']}/raft", on_disk["foreign_yaml"]
     yaml_path = foreign["path"] if foreign else f"{directory}/evnode.yaml"
@@ -139,20 +172,21 @@ def _file_drift(
                 continue
             is_settable = key != "home" and not override_problems({key: ""})
             remedy = f"To keep it, set {_setting_for(key)}." if is_settable else "The collection manages this setting."
-            change = describe_change(key, before.get(key), after.get(key), _vaulted(inputs, on_disk))
+            change = describe_change(key, before.get(key), after.get(key), masked)
             yield f"{path} was edited ({change}). Applying the configuration overwrites the edit. {remedy}"
 
 
-def _flag_drift(original: Original, inputs: Inputs, target: Mapping[str, str], on_disk: OnDisk) -> Iterator[str]:
+def _flag_drift(
+    original: Original, inputs: Inputs, target: Mapping[str, str], on_disk: OnDisk, masked: Collection[str]
+) -> Iterator[str]:
     """Yield the edits to the command line in the unit, which a member does not use."""
     is_complete = on_disk["unit_arguments"] is not None and has_own_unit(on_disk)
-    arguments = [*(on_disk["unit_arguments"] or ["start"]), *on_disk["added_arguments"]]
-    before, after = _flag_values(original.arguments), _flag_values(arguments)
+    before, after = _flag_values(original.arguments), _flag_values(_unit_arguments(on_disk))
     for key in differing_keys(before, after):
         is_removed = not after.get(key)
         if (is_removed and (not is_complete or key in inputs.overrides)) or after.get(key) == target.get(key):
             continue
-        change = describe_change(key, before.get(key), after.get(key), _vaulted(inputs, on_disk))
+        change = describe_change(key, before.get(key), after.get(key), masked)
         remedy = "The collection manages this setting." if override_problems({key: ""}) else ""
         yield (
             f"The command line in {on_disk['unit']}.service was edited ({change}), but members get theirs from the "
@@ -185,7 +219,7 @@ def _variable_drift(original: Original, inputs: Inputs, address: str, on_disk: O
         )
 
 
-def rollback_changes(start: Snapshot, inputs: Inputs, on_disk: OnDisk) -> list[str]:
+def rollback_changes(start: Snapshot, original: Original, inputs: Inputs, on_disk: OnDisk) -> list[str]:
     """Return a sentence for each setting of the member that the single sequencer will not have when it starts."""
     current = in_effect(on_disk)
     if current is None:
@@ -199,6 +233,7 @@ def rollback_changes(start: Snapshot, inputs: Inputs, on_disk: OnDisk) -> list[s
         if on_disk["unit_arguments"] is not None
         else "and restart it, after the rollback"
     )
+    masked = _masked_keys(original, inputs, on_disk)
     sentences = []
     for key in sorted({*differing_keys(running, starting), *carried}):
         if is_cluster_only(key) or (is_generated(key) and key not in carried):
@@ -221,5 +256,5 @@ def rollback_changes(start: Snapshot, inputs: Inputs, on_disk: OnDisk) -> list[s
             reason = "This is the value from the inventory."
         else:
             reason = f"To keep it, set {_setting_for(key)}."
-        sentences.append(f"{describe_change(key, before, after, _vaulted(inputs, on_disk))}. {reason}")
+        sentences.append(f"{describe_change(key, before, after, masked)}. {reason}")
     return sentences

@@ -108,6 +108,8 @@ class Request:
     kept_timings: _timings.KeptTimings | None = None
     extra_peers: Sequence[str] = ()
     overrides: Mapping[str, object] = dataclasses.field(default_factory=dict)
+    vaulted: Sequence[str] = ()
+    """The keys with a value from Ansible Vault."""
     application_flags: Sequence[str] | None = None
     origin_address: str | None = None
     """The address of the host that ``base`` and ``arguments`` were written for, by default the sequencer's."""
@@ -293,12 +295,14 @@ class _Builder:
         """Return the beginning of a command line with these settings, and with those of the operator's command line.
 
         Flags win over evnode.yaml. So this member keeps its role also where another tool writes that file anew. Secrets
-        stay in the file, because every account of the host can read a command line.
+        and vaulted values stay in the file, because every account of the host can read a command line.
         """
         shown = {
             key: value
             for key, value in {**self._flags_of_the_operator(), **settings}.items()
-            if key not in _FILE_ONLY and value is not None and not flags.holds_secret(key, value)
+            if key not in {*_FILE_ONLY, *self.request.vaulted}
+            and value is not None
+            and not flags.holds_secret(key, value)
         }
         arguments = [f"--evnode.{key}={_as_flag(value)}" for key, value in shown.items()]
         return [self.line.subcommand or "start", "--home", str(self.request.profile["home"]), *arguments]

@@ -86,13 +86,14 @@ def original_of(inventory: Inventory, fresh: Mapping[str, OnDisk] | None = None)
 def inventory_inputs(inventory: Inventory, name: str) -> Inputs:
     overrides = inventory.setting("evnode_config_overrides", name)
     application_flags = inventory.setting("evnode_application_flags", name)
-    values = {**overrides, APPLICATION_FLAGS: application_flags}
+    extra_peers = inventory.setting("evnode_extra_peers")
+    values = [*overrides.items(), (APPLICATION_FLAGS, application_flags), ("p2p.peers", extra_peers)]
     return Inputs(
         overrides=overrides,
         application_flags=application_flags,
         environment=as_texts(inventory.setting("evnode_environment", name)),
-        extra_peers=inventory.setting("evnode_extra_peers"),
-        vaulted=sorted(key for key, value in values.items() if inventory.hide(value) != value),
+        extra_peers=extra_peers,
+        vaulted=sorted({key for key, value in values if inventory.hide(value) != value}),
     )
 
 

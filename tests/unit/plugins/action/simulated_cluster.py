@@ -46,7 +46,7 @@ PROFILE = {
 TYPES = {
     "da.address": "string", "da.auth_token": "string", "da.max_submit_attempts": "int", "da.mempool_ttl": "uint",
     "log.level": "string", "log.format": "string", "node.block_time": "duration", "raft.trailing_logs": "uint",
-    "raft.heartbeat_timeout": "duration", "node.catchup_timeout": "duration",
+    "raft.heartbeat_timeout": "duration", "node.catchup_timeout": "duration", "p2p.peers": "string",
 }  # fmt: skip
 CONFIG, STATE = "/etc/evnode-ha/chain", "/var/lib/evnode-ha/chain"
 RECORD = f"{STATE}/original-config.json"

@@ -240,6 +240,82 @@ def test_the_diff_masks_vaulted_application_flags_that_are_replaced(
     assert "hush" not in shown
 
 
+@pytest.mark.parametrize(
+    ("secret", "settings"),
+    [
+        ("https://da/hush", {"evnode_config_overrides": {"da.address": "https://da/hush"}}),
+        ("hush", {"evnode_config_overrides": {"da.address": "https://da/hush"}}),
+        ("/dns/hush/tcp/1/p2p/X", {"evnode_config_overrides": {"p2p.peers": "/dns/hush/tcp/1/p2p/X"}}),
+        ("/dns/hush/tcp/1/p2p/X", {"evnode_extra_peers": ["/dns/hush/tcp/1/p2p/X"]}),
+    ],
+    ids=["was a flag", "in a template", "generated setting", "extra peer"],
+)
+def test_a_vaulted_setting_is_on_no_command_line(
+    monkeypatch: pytest.MonkeyPatch, secret: str, settings: dict[str, t.Any]
+) -> None:
+    monkeypatch.setattr(Inventory, "hide", Hider([secret]))
+    cluster = Cluster([*ARGUMENTS, "--evnode.da.address=http://old"])
+    cluster.set(**settings)
+    cluster.migrate().apply(restarts_leader=True)
+    assert cluster.plan() == "The configuration of m1, m2, m3 matches the inventory."
+    for host in cluster.hosts.values():
+        assert secret in str(host.running.settings())
+        assert "--evnode.da.mempool_ttl=5" in host.running.arguments
+        assert not [path for path, content in host.files.items() if path.endswith(".env") and b"hush" in content]
+
+
+def with_expanded_variable(variable: str, flag: str) -> Cluster:
+    """Return a cluster whose first sequencer takes ``flag`` from a variable. ``{}`` in both is the secret."""
+    cluster = Cluster([*ARGUMENTS, *flag.format("hush-old").split()])
+    cluster.hosts["m1"].variables = {"VALUE": variable.format("hush-old")}
+    cluster.migrate().apply(restarts_leader=True)
+    return cluster
+
+
+EXPANSIONS = pytest.mark.parametrize(
+    ("variable", "flag"),
+    [
+        ("https://da/{}", "--evnode.da.address=https://da/{}"),
+        ("{}", "--evnode.da.address https://da/{}"),
+        ("--evnode.da.address=https://da/{} --evnode.log.trace", "--evnode.da.address=https://da/{}"),
+        ("{}", "--upstream=https://app/{}"),
+    ],
+    ids=["whole value", "part of a value", "several flags", "application flag"],
+)
+
+
+@EXPANSIONS
+@pytest.mark.parametrize("is_removed", [False, True], ids=["changed", "removed"])
+def test_drift_masks_a_value_from_the_units_environment(variable: str, flag: str, is_removed: bool) -> None:
+    cluster = with_expanded_variable(variable, flag)
+    host = cluster.hosts["m1"]
+    host.variables = {} if is_removed else {"VALUE": variable.format("hush-new")}
+    host.unit_arguments = [*ARGUMENTS, *([] if is_removed else flag.format("hush-new").split())]
+    shown = cluster.plan()
+    assert "The command line in chain.service was edited" in shown
+    assert "hush" not in shown
+
+
+@EXPANSIONS
+def test_changes_diffs_and_rollbacks_mask_a_value_from_the_units_environment(
+    monkeypatch: pytest.MonkeyPatch, variable: str, flag: str
+) -> None:
+    cluster = with_expanded_variable(variable, flag)
+    cluster.set(evnode_config_overrides={"da.address": "http://other"}, evnode_application_flags=["--limit=7"])
+    files = dict(cluster.hosts["m2"].files)
+    monkeypatch.setattr(
+        member_config.ActionModule,
+        "_before",
+        lambda _self, paths, _vars: {path: base64.b64encode(files[path]).decode() for path in paths},
+    )
+    changes = cluster.plan()
+    diff = json.dumps(cluster.write("m2", "final", ["raft"], diff=True)["diff"])
+    cluster.apply(restarts_leader=True)
+    rollback = cluster.rollback()
+    assert "m1, m2, m3: da.address: " in changes and "--limit=7" in diff and "application flags: " in rollback
+    assert "hush" not in changes + diff + rollback
+
+
 def test_a_rollback_carries_the_token_into_the_operators_own_file(cluster: Cluster) -> None:
     cluster.set(evnode_config_overrides={**TOKEN, "raft.trailing_logs": 20000, "node.catchup_timeout": "0s"})
     cluster.apply(restarts_leader=True)

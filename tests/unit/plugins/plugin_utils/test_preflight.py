@@ -1077,3 +1077,11 @@ def test_every_check_runs() -> None:
         and getattr(function, "__annotations__", None) == {"evidence": "Evidence", "return": "Iterator[Verdict]"}
     }
     assert checks == {*preflight._CHECKS, *preflight._SEQUENCER_CHECKS, producer.producer}
+
+
+def test_a_service_on_the_sequencer_is_listed_without_the_path_of_its_url(world):
+    setting("da.address", "http://10.0.0.1:7980/hush")(world)
+    change_sequencer(application_flags=["--oracle=http://10.0.0.1:99?id=hush"])(world)
+    text = table(judge(Evidence(**world)))
+    assert "da.address=http://10.0.0.1:7980" in text and "--oracle=http://10.0.0.1:99" in text
+    assert "hush" not in text
