@@ -9,15 +9,16 @@ import base64
 import json
 import re
 import subprocess
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
+import yaml
 
 from lab import chain, fleet, machine
 from lab.bench import export_tree
-from lab.settings import CHECKOUT, Settings
+from lab.settings import CHECKOUT, Host, Settings
 from lab.testkit import history
 from lab.testkit.playbook import Controller, Outcome
 
@@ -26,6 +27,8 @@ HOSTS = 3
 DEBIAN = "12"
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
 NEWEST = "0b49b61"
+# The settings that the collection generates differently than a released commit did.
+REGENERATED = re.compile(r"db_path|raft\.(\w+_timeout|snap_count|snapshot_threshold|trailing_logs)")
 
 
 class Cluster(NamedTuple):
@@ -57,20 +60,23 @@ def units(lab: Settings) -> dict[str, str]:
     params=[pytest.param(name, marks=() if name == NEWEST else pytest.mark.extended) for name in RELEASES],
 )
 def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Cluster:
-    release = request.param
+    return create_cluster(request.param, lab, directory / request.param, is_new_lab=request.param == NEWEST)
+
+
+def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: bool) -> Cluster:
     has_commit = subprocess.run(
         ["git", "cat-file", "-e", f"{release}^{{commit}}"], cwd=CHECKOUT, capture_output=True, check=False
     )
     if has_commit.returncode:
         pytest.skip(f"this checkout has no history with the commit {release}")
-    if release != next(iter(RELEASES)):
+    if not is_new_lab:
         fleet.down(lab)
         chain.up(lab)
     defaults = json.loads(RELEASES[release].read_text(encoding="utf-8"))["settings"]
     settings = {name: value for name, value in defaults.items() if "{{" not in str(value)}
     before = units(lab)
     source = export_tree(release)
-    old = Controller(lab, directory / release, settings=settings, cwd=source, collections=source / "collections")
+    old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
     for name in ("migrate", "migrate-again", "migrate-once-more"):
         # Without what changes nothing, because this takes minutes on a busy machine. There the old code may also take a
         # member for a lagging one, and then asks for the same command again.
@@ -78,7 +84,7 @@ def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> C
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()
-    return Cluster(release, Controller(lab, directory / f"{release}-today", settings=settings), before)
+    return Cluster(release, Controller(lab, directory / "today", settings=settings), before)
 
 
 def problems(lab: Settings) -> list[str]:
@@ -96,10 +102,46 @@ def test_status_shows_every_member(lab: Settings, cluster: Cluster) -> None:
         assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", outcome.text), outcome.tail()
 
 
+def flatten(document: Mapping[str, Any], prefix: str = "") -> dict[str, str]:
+    settings = {}
+    for key, value in document.items():
+        if isinstance(value, dict):
+            settings.update(flatten(value, f"{prefix}{key}."))
+        else:
+            settings[f"{prefix}{key}"] = str(value).lower() if isinstance(value, bool) else str(value)
+    return settings
+
+
+def effective_settings(lab: Settings, host: Host) -> dict[str, str]:
+    """Return the settings that a member would start with. A flag wins over evnode.yaml."""
+    directory = machine.root(host) / "etc/evnode-ha" / lab.layout.unit / "raft"
+    flags = re.findall(r"""--evnode\.([\w.]+)=([^\s"']*)""", (directory / "args.env").read_text(encoding="utf-8"))
+    return {**flatten(yaml.safe_load((directory / "evnode.yaml").read_text(encoding="utf-8"))), **dict(flags)}
+
+
+def changed_keys(before: Mapping[str, str], after: Mapping[str, str]) -> list[str]:
+    return sorted(key for key in {*before, *after} if before.get(key) != after.get(key))
+
+
+def node_pids(lab: Settings) -> dict[str, set[int]]:
+    return {host.name: machine.pids(host, f"{lab.layout.unit}.service") for host in lab.hosts}
+
+
 def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
-    """Give the plain command."""
+    """Run without tags. Only a member whose generated settings are outdated may be restarted."""
+    settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
+    pids = node_pids(lab)
+    unlinked = [host for host in lab.hosts if not (machine.root(host) / lab.layout.home[1:] / "data").is_symlink()]
     outcome = cluster.today.run("plain")
+    assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
+    changed = {host.name: changed_keys(settings[host.name], effective_settings(lab, host)) for host in lab.hosts}
+    assert all(REGENERATED.fullmatch(key) for keys in changed.values() for key in keys), changed
+    restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
+    assert all(changed[name] for name in restarted), (restarted, changed)
+    assert cluster.release != NEWEST or restarted == []
+    for host in unlinked:
+        assert f"/data on {host.name} becomes a symlink, so a backup of it contains no blocks" in outcome.text
     return outcome
 
 
@@ -141,6 +183,15 @@ def test_every_member_has_the_original_configuration(lab: Settings, cluster: Clu
     assert base64.b64decode(record["yaml"]) == (state[0] / "original" / "evnode.yaml").read_bytes()
 
 
+def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> None:
+    outcome = cluster.today.run("backup", "--tags", "backup")
+    assert outcome.code == 0, outcome.errors()
+    name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
+    script = f"cd {path}; sha256sum --check --quiet SHA256SUMS; find store -type f -size +0"
+    assert machine.execute(lab.host(name), ["sh", "-ec", script]).stdout
+    assert problems(lab) == []
+
+
 def test_the_way_back_keeps_every_block_and_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
     tip = history.height(lab, lab.hosts[0]) or 0
     history.wait_for_height(lab, tip)
@@ -151,3 +202,23 @@ def test_the_way_back_keeps_every_block_and_leaves_nothing(lab: Settings, cluste
     outcome = cluster.today.run("remove", "--tags", "remove")
     assert outcome.code == 0, outcome.errors()
     assert units(lab) == cluster.units
+
+
+@pytest.mark.extended
+def test_the_original_is_derived_from_a_member_if_the_first_sequencer_is_lost(lab: Settings, directory: Path) -> None:
+    cluster = create_cluster(NEWEST, lab, directory / "lost-sequencer", is_new_lab=False)
+    lost, source, other = lab.hosts
+    before = effective_settings(lab, source)
+    fleet.replace(lab, lost)
+    history.wait_for_height(lab, (history.height(lab, source) or 0) + history.GOES_ON, [source, other], timeout=180)
+    cluster.today.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, [source, lost, other])), encoding="utf-8")
+    outcome = cluster.today.run("replace", "-e", f"evnode_wiped={lost.name}")
+    assert outcome.code == 0, outcome.errors()
+    assert f"the original configuration is derived from the member {source.name}" in outcome.text
+    state = [machine.root(host) / "var/lib/evnode-ha" / lab.layout.unit for host in lab.hosts]
+    (text,) = {(directory / "original-config.json").read_text(encoding="utf-8") for directory in state}
+    assert (json.loads(text)["host"], json.loads(text)["derived"]) == (source.name, True)
+    # The new host has another peer ID.
+    changed = set(changed_keys(before, effective_settings(lab, source))) - {"p2p.peers"}
+    assert all(REGENERATED.fullmatch(key) for key in changed), changed
+    assert problems(lab) == []

@@ -15,7 +15,7 @@ from .._checks.overrides import check_inputs
 from .._model.verdicts import BLOCK, joined, sentence
 from .._node_config import sources
 from .._node_config.compare import config_state, rollback_changes
-from .._node_config.desired import carried_overrides
+from .._node_config.desired import Applied, carried_overrides
 from .._node_config.snapshot import Snapshot
 from .._settings.inventory import reason_of
 
@@ -126,6 +126,7 @@ def check(inventory: Inventory) -> ConfigCheck:
         )
     if states and not lines:
         lines = [f"The configuration of {', '.join(states)} matches the inventory."]
+    lines += _earlier_version_note(inventory)
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
 
@@ -200,6 +201,18 @@ def _derivation_note(inventory: Inventory, original: Original) -> list[str]:
     return [
         note + (f" Removing {', '.join(keys)} from the inventory does not restore an earlier value." if keys else "")
     ]
+
+
+def _earlier_version_note(inventory: Inventory) -> list[str]:
+    """Announce restarts that the comparison cannot predict, because it leaves out the generated settings."""
+    readings = sources.cluster_readings(inventory)
+    names = [name for name, on_disk in readings.items() if on_disk["mode"] == "raft" and not Applied.of(on_disk)]
+    note = (
+        f"An earlier version of the collection configured {', '.join(names)}. If the settings that the collection "
+        "generates have changed since (Raft timeouts and log retention, block store path), updating them takes a "
+        "restart."
+    )
+    return [note] if names else []
 
 
 def _is_minor(state: ConfigState) -> bool:

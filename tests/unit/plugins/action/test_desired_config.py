@@ -405,13 +405,16 @@ def operator_values(cluster: Cluster) -> list[dict[str, str]]:
 def test_a_released_cluster_gets_its_original_from_the_first_sequencer(commit: str, sequencer: str) -> None:
     cluster = released(commit)
     cluster.sequencer, before = sequencer, operator_values(cluster)
-    assert cluster.plan() == "The configuration of m1, m2, m3 matches the inventory."
+    planned = cluster.plan()
+    assert planned.startswith("The configuration of m1, m2, m3 matches the inventory.")
+    assert "An earlier version of the collection configured m1, m2, m3" in planned and "restart" in planned
     shown = cluster.apply(restarts_leader=True)
     (record,) = {host.files[RECORD] for host in cluster.hosts.values()}
     assert Original.from_json(record.decode())[2:4] == (YAML, ARGUMENTS)
     assert operator_values(cluster) == before
     # Older commits also get the Raft settings and the block store path of this version.
     assert ("Restarted" in shown) == (commit != "0b49b61")
+    assert "earlier version" not in cluster.plan()
 
 
 @pytest.mark.parametrize("commit", RELEASED)
