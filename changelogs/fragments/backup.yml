@@ -9,5 +9,5 @@ bugfixes:
 known_issues:
   - On every member, including those of existing clusters, a backup job that saves only ``config`` and ``data`` succeeds but
     contains no blocks, because ``data`` is a symbolic link. Add ``data.store`` to the job, or use the ``backup`` playbook.
-    The plan and the summary of a migration now point this out.
+    The plan and the summary of a migration now point this out, and so does the run that updates an existing cluster.
   - Restoring a backup is a manual procedure, and has not been tested. Neither has the backup of an execution client.

@@ -115,7 +115,7 @@ class ActionModule(ActionBase):
         ]
         changed_keys = [] if options["keep_time"] else changed_keys
         files_to_write = list(mode_files)
-        if on_disk or "raft" in texts:
+        if "raft" in texts or (on_disk and on_disk["original"] is None):
             # First: without the record, a later run would take the files of the mode single for the original.
             files_to_write.insert(0, _record(profile, ORIGINAL_CONFIG, original.to_json()))
         pending = []
@@ -162,7 +162,7 @@ class ActionModule(ActionBase):
             arguments=original.arguments,
             origin_address=original.address,
             member=name,
-            members=_member_files.members_from(self._known(cluster["members"], options["peer_ids"])),
+            members=_member_files.members_from(self._known(name, options)),
             raft_port=cluster["port"],
             raft_dir=cluster["raft_dir"],
             round_trip_ms=round_trip_ms,
@@ -175,8 +175,13 @@ class ActionModule(ActionBase):
             application_flags=inputs.application_flags or None,
         )
 
-    def _known(self, members: t.Sequence[MemberFacts], peer_ids: dict[str, str]) -> list[MemberFacts]:
+    def _known(self, name: str, options: dict[str, t.Any]) -> list[MemberFacts]:
         """Return the members with their peer IDs, in check mode with placeholders for node keys still to be made."""
+        members: t.Sequence[MemberFacts] = options["cluster"]["members"]
+        peer_ids: dict[str, str] = options["peer_ids"]
+        if options["stage"] == "final" and "raft" not in options["modes"]:
+            # A blank host has no peer ID, which must not prevent a rollback.
+            members = [m for m in members if peer_ids.get(m["name"]) or m["name"] == name or m.get("sequencer")]
         assumed = {member["name"]: f"<made-on-{member['name']}>" for member in members if self._task.check_mode}
         return [
             {**member, "peer_id": peer_ids.get(member["name"]) or assumed.get(member["name"]) or ""}

@@ -28,7 +28,9 @@ options:
     type: dict
     required: true
   peer_ids:
-    description: The peer ID of each member, keyed by host name. In check mode, a peer ID may be missing.
+    description:
+      - The peer ID of each member, keyed by host name. In check mode, a peer ID may be missing.
+      - With O(stage=final) and without the mode V(raft), other joiners without a peer ID are left out of the peers.
     type: dict
     required: true
   round_trip_ms:

@@ -74,7 +74,17 @@ def original_of(inventory: Inventory, fresh: Mapping[str, OnDisk] | None = None)
     A membership change reads the hosts before its rollback, so the new cluster keeps the original of the old one.
     """
     extra_peers = inventory.setting("evnode_extra_peers")
-    if found := of_cluster(cluster_readings(inventory, fresh), inventory.sequencer, inventory.addresses, extra_peers):
+    readings = cluster_readings(inventory, fresh)
+    try:
+        found = of_cluster(readings, inventory.sequencer, inventory.addresses, extra_peers)
+    except OriginalError:
+        if "rollback" not in inventory.run_tags:
+            raise
+        # A rollback needs only the current settings, which the members' files have too.
+        readings = {name: {**on_disk, "original": None} for name, on_disk in readings.items()}
+        found = of_cluster(readings, inventory.sequencer, inventory.addresses, extra_peers)
+        found = found._replace(derived=True) if found else None
+    if found:
         return found
     running = running_sequencer(inventory)
     on_disk = readings_of(inventory).get(inventory.sequencer)

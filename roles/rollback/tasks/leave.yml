@@ -1,15 +1,6 @@
 ---
-- name: Write the member's configuration for after the rollback
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-  vars:
-    node_config_cluster: "{{ rollback_cluster }}"
-    node_config_modes: "{{ rollback_modes }}"
-    node_config_stage: final
-  when: rollback_unprepared
-
-# The member already has files that can start, so a failure only warns. The mode single needs no other host's peer ID.
-- name: Update the configuration for after the rollback
+# A failure only warns, because a rollback is the emergency exit. The handover stops nothing if a mode has no files.
+- name: Write the configuration for after the rollback
   evnode.sequencer_ha.member_config:
     cluster: "{{ rollback_cluster }}"
     peer_ids: "{{ evnode_peer_ids }}"
@@ -20,7 +11,7 @@
   register: rollback_updated
   no_log: "{{ evnode_secure_logging and not ansible_diff_mode }}" # the module masks the diff itself
   ignore_errors: true
-  when: not rollback_unprepared and raft_bootstrap_outcome is not defined and inventory_hostname in discovery_chain.acting
+  when: discovery_self.sequencer.mode | default('') in ['raft', 'follower']
 - name: Warn about a configuration that was not updated
   ansible.builtin.debug:
     msg: >-
@@ -46,7 +37,7 @@
   ansible.builtin.meta: end_play
   when: ansible_check_mode
 
-# Otherwise it would fetch them while the chain stands still.
+# Otherwise it would fetch them during the downtime.
 - name: Sync missing blocks to the sequencer's host (no downtime)
   ansible.builtin.include_tasks:
     file: catch_up.yml

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks of the settings only warn, and never prevent a rollback."""
+"""Checking and writing the settings only warn, and never prevent a rollback."""
 
 from __future__ import annotations
 
@@ -19,3 +19,20 @@ def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: P
     run = played(tmp_path, [role("rollback", "settings")], hosts, answers)
     assert "WARNING: The rollback may revert settings" in run.shown
     assert run.calls[-1].arguments["about"] == "da_rollback"
+
+
+def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_written(tmp_path: Path) -> None:
+    hosts, _answers = level_members(leader="node-1", rollback_check={"behind": False, "floor": 4})
+    modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
+    for name, variables in hosts.items():
+        variables["discovery_self"] = {"sequencer": {"mode": modes[name], "final": False}}
+        variables["discovery_chain"].update(acting=["node-1", "node-2"], waiting=[], old=None, away=1)
+        variables["discovery_chain"]["cluster"].update(number=1, handover_port=5002, raft_dir="/srv/raft")
+        variables["discovery_handover_key"] = "key"
+    failure = {"failed": True, "msg": "injected failure"}
+    outcome = {"verdict": "healthy", "sentence": ""}
+    answers = {"member_config": failure, "handover": {}, "decide": outcome}
+    run = played(tmp_path, [role("rollback", "leave")], hosts, answers)
+    assert "WARNING: node-1 may start with outdated settings in mode single and follower" in run.shown
+    assert {call.host for call in run.calls if call.module == "member_config"} == {"node-1", "node-2"}
+    assert {call.host for call in run.calls if call.module == "handover"} == {"node-1", "node-2"}
