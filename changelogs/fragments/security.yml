@@ -21,6 +21,9 @@ security_fixes:
   - A vaulted value in ``evnode_config_overrides`` or ``evnode_extra_peers`` is no longer put on a member's command line. A
     running node keeps its command line until its next restart.
   - Drift warnings, configuration changes and ``--diff`` mask a flag whose value the unit takes from an environment variable.
+  - If a script starts the node, the service account can no longer redirect a relative path by choosing its working directory.
+    A relative path that resolves outside the node home must be confirmed in ``evnode_overrides``, which the plan now lists. An
+    execution client below a script needs absolute paths for files outside its data directory.
 known_issues:
   - Every account and container on a member can reach the unauthenticated Raft port. See the threat model in
     ``docs/design/security.md``.

@@ -167,6 +167,9 @@ material:
   returned: if O(material=true)
   type: dict
   contains:
+    working_directory:
+      description: The node's working directory if a script starts the node and the service account can choose it.
+      type: str
     base:
       description: The current C(evnode.yaml), Base64-encoded.
       type: str

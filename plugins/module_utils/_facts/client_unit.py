@@ -12,7 +12,7 @@ import typing as t
 from .._node import flags as _node_flags
 from .._system import disk
 from .._system.as_account import as_account
-from .._system.errors import HaError
+from .._system.errors import HaError, printable
 from .._system.paths import CONFIG_DIR
 from . import discovery
 
@@ -122,6 +122,24 @@ def described(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
         root,
         list(kind.host_files),
         as_account(discovery.rights_of(account), lambda: disk.real_bytes(root)) or 0,
+    )
+
+
+def resolve_path(unit: str, raw: t.Mapping[str, t.Any], flag: str, value: str) -> str:
+    """Return the absolute path in a flag of the client. Raises ClientUnitError if its account can have chosen it.
+
+    Below a start script, the account chooses the working directory. Only its own data directory is accepted then.
+    """
+    path = os.path.normpath(os.path.join(raw["working_directory"], value))
+    if os.path.isabs(value) or not raw["wrapper"] or raw["wrapper"]["directory_by_root"]:
+        return path
+    directory = data_dir(raw["arguments_by_root"])
+    if directory and path.startswith(f"{os.path.normpath(directory)}/"):
+        return path
+    raise ClientUnitError(
+        f"{unit}.service starts the client through {raw['wrapper']['command']} with --{flag} {printable(value)}, a "
+        f"relative path. {raw['account']['user']} can choose the directory that it is resolved against. Use an "
+        "absolute path, and restart the client"
     )
 
 

@@ -157,7 +157,9 @@ def read(
     line, exposed_home, home_error = _node_flags.parse(arguments), None, None
     home = overrides.get("home") or _home_flag(arguments, working_directory)
     if home and not overrides.get("home"):
-        if home != _home_flag(by_root[1:], working_directory) and not _below(home, account["home"]):
+        is_anchored = not node or node.directory_by_root or os.path.isabs(line.home or "")
+        is_trusted = is_anchored and home == _home_flag(by_root[1:], working_directory)
+        if not is_trusted and not _below(home, account["home"]):
             exposed_home, home = home, ""
     elif not home and managed_unit:
         # The original command line has no --home. Keep the home that the cluster was made with.
@@ -503,6 +505,7 @@ def _wrapper(
         "command": argv[0],
         "stays": node.pid != properties["MainPID"],
         "program_by_root": node.program is not None,
+        "directory_by_root": node.directory_by_root,
         "variables": sorted(node.variables),
         "obstacle": obstacle,
     }

@@ -6,6 +6,7 @@
 
 The node's own command line counts then. Its account could have given the process any arguments, so a path or program in
 them is root's choice only if root wrote it: in the unit, or in a script that the unit names and only root can change.
+The account can also choose the working directory, so a relative path is never root's choice.
 """
 
 from __future__ import annotations
@@ -81,6 +82,7 @@ class Node(t.NamedTuple):
     arguments: list[str]
     arguments_by_root: list[str]
     working_directory: str
+    directory_by_root: bool
     variables: dict[str, str]
     obstacle: tuple[str, str] | None
 
@@ -124,6 +126,7 @@ def read(
         arguments=arguments,
         arguments_by_root=arguments if is_root else _by_root(arguments, words_by_root),
         working_directory=read_link(f"{base}/cwd") or "/",
+        directory_by_root=is_root,
         variables={name: value for name, value in node_variables(pid, proc).items() if environment.get(name) != value},
         obstacle=_obstacle(pid, main_pid, proc),
     )

@@ -160,7 +160,7 @@ def read(
     _refuse_own_addresses(
         unit, [*(word for flag in flags for word in flag.arguments), *environment], addresses, address
     )
-    copied, directories, flags = _paths(unit, flags, raw["working_directory"], client.data_dir, account)
+    copied, directories, flags = _paths(unit, flags, raw, client.data_dir, account)
     jwt_file = copied.get(JWT_FLAG) or os.path.join(client.root, "jwtsecret" if client.kind == "geth" else "jwt.hex")
     genesis_file = ""
     if client.kind == "geth" and not {"override.genesis", *_NETWORK_FLAGS} & {flag.name for flag in flags}:
@@ -354,7 +354,7 @@ def _refuse_own_addresses(unit: str, texts: Sequence[str], addresses: Sequence[s
 
 
 def _paths(
-    unit: str, flags: Sequence[Flag], folder: str, data_dir: str, account: Account
+    unit: str, flags: Sequence[Flag], raw: t.Mapping[str, t.Any], data_dir: str, account: Account
 ) -> tuple[dict[str, str], list[str], list[Flag]]:
     """Return the files that a new machine gets, by flag, the directories of the client, and flags with absolute paths.
 
@@ -369,12 +369,16 @@ def _paths(
                 f"{unit}.service uses --{flag.name} with a relative path that contains '..', which a container may "
                 f"have chosen before it was adopted. Replace it with an absolute path, {_BY_HAND}"
             )
-        path = os.path.normpath(os.path.join(folder, flag.value or "")) if is_copied else flag.value or ""
+        path = (
+            os.path.normpath(os.path.join(raw["working_directory"], flag.value or ""))
+            if is_copied
+            else flag.value or ""
+        )
         if flag.name == "log.file":
             path = os.path.dirname(path)
         is_file = os.path.isabs(path) and _kind_and_owner(path, account)[0] == stat.S_IFREG
         if is_file and is_copied:
-            files[flag.name] = path
+            files[flag.name] = client_unit.resolve_path(unit, raw, flag.name, flag.value or "")
             flag = flag._replace(value=path, arguments=[f"--{flag.name}", path])
         elif os.path.isabs(path) and not f"{os.path.normpath(path)}/".startswith(f"{data_dir}/"):
             if is_file:

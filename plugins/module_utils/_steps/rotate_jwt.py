@@ -112,7 +112,7 @@ def client_file(client: Client) -> tuple[str, Account]:
     if path is None:
         described = client_unit.described(client.unit, raw)
         path = os.path.join(described.root, "jwtsecret" if described.kind == "geth" else "jwt.hex")
-    return os.path.normpath(os.path.join(raw["working_directory"], path)), discovery.rights_of(raw["account"])
+    return client_unit.resolve_path(client.unit, raw, JWT_FLAG, path), discovery.rights_of(raw["account"])
 
 
 def inspect_files(readers: Sequence[tuple[str, Account]]) -> list[JwtFile]:

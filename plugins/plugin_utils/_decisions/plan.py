@@ -32,6 +32,7 @@ class Choices(t.TypedDict, total=False):
 
     application_flags: Mapping[str, Sequence[str]]
     intake_ports: Sequence[int]
+    overrides: Mapping[str, str]
 
 
 class Options(t.TypedDict, total=False):
@@ -336,6 +337,8 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
     }
     if state == "regroup":
         rows["Changes"] = " ".join(options["apart"])
+    if overrides := (options.get("choices") or {}).get("overrides"):
+        rows["Confirmed"] = ", ".join(f"{key} {value}" for key, value in overrides.items()) + " (evnode_overrides)"
     if not _is_prepared(members, options):
         root_owns = " (environment files: root)" if profile.get("environment_files") else ""
         files = ", ".join(entry["path"] for entry in secret_files(profile))

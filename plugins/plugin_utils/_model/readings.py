@@ -79,6 +79,7 @@ class Wrapper(t.TypedDict, total=False):
     command: str
     stays: bool
     program_by_root: bool
+    directory_by_root: bool
     variables: t.Sequence[str]
     obstacle: tuple[str, str] | None
 

@@ -167,6 +167,7 @@ PATH_OUTSIDE_HOME = rule("path-outside-home", BLOCK)("""
     On every member, the collection accesses the node's home, block store, signing key, passphrase and JWT secret as
     root. A file that the service account can write may therefore only specify paths inside the node's home, and only a
     home inside the account's own home directory. This applies to `evnode.yaml` and to each `EnvironmentFile=`.
+    It also applies to relative paths if a script starts the node, because the account can choose the working directory.
     Evidence: these files, with owners, groups, ACLs and modes of each file and all its parent directories.
     Message: A path that the service account controls cannot be used as root: {found}.
     Remedy: confirm the path by setting it in evnode_overrides, or make the file that sets it writable by root only. The

@@ -326,6 +326,7 @@ class Reading:
             finding, remedy = self.unnamed_program
             raise HaError(f"{self.raw['unit']}.service {finding}; {remedy}")
         return {
+            "working_directory": self.raw["working_directory"] if self._is_directory_exposed else None,
             "base": self.raw["yaml"].get("content") or "",
             "arguments": base64.b64encode(json.dumps(self.arguments).encode()).decode(),
             "environment": self.raw["unit_settings"]["environment"],
@@ -337,15 +338,25 @@ class Reading:
     def _absolute(self, path: str) -> str:
         return os.path.normpath(os.path.join(self.raw["working_directory"], path))
 
+    @property
+    def _is_directory_exposed(self) -> bool:
+        """Whether the working directory comes from the running process, so that the service account can choose it."""
+        wrapper = self.raw["wrapper"]
+        return wrapper is not None and not wrapper["directory_by_root"]
+
+    def _source_of(self, path: str, source: str) -> str:
+        return "working directory" if self._is_directory_exposed and not os.path.isabs(path) else source
+
     def named_path(self, name: str) -> tuple[str | None, str]:
         """Return a path that the node uses, and its source.
 
         The source is ``root`` for a path that root has set. It is ``evnode.yaml`` or ``environment`` (an environment
-        file of the unit) for one from a file that the service account can write.
+        file of the unit) for one from a file that the service account can write, and ``working directory`` for a
+        relative path below a start script.
         """
         override, home = self.overrides.get(name), self.raw["home"]
         if override and name != "db_path":
-            return self._absolute(override), "root"
+            return self._absolute(override), self._source_of(override, "root")
         lines = (self.line, self.line_by_root)
         if name == "jwt_file":
             named_paths = [flags.application_value(line.application, flags.JWT_FLAGS) for line in lines]
@@ -361,6 +372,8 @@ class Reading:
                 source = "environment"
         if named_paths[0] is None:
             return None, source
+        if name != "db_path" and (name != "signer_path" or self.value("signer.signer_type") == "file"):
+            source = self._source_of(named_paths[0], source)
         start = home if name == "db_path" else self.raw["working_directory"]
         path = os.path.normpath(os.path.join(start, named_paths[0]))
         # evnode_overrides cannot move the store. A db_path there only confirms the one that the node uses.
@@ -381,11 +394,16 @@ class Reading:
         refused = {name: self.named_path(name) for name in _PATHS if self._path(name) is None}
         where, unit = f"outside {raw['home']}", f"{raw['unit']}.service"
         if raw["exposed_home"]:
-            refused, where = {"home": (raw["exposed_home"], "environment")}, f"outside the home of {user}"
+            source = self._source_of(self.line.home or "", "environment")
+            refused, where = {"home": (raw["exposed_home"], source)}, f"outside the home of {user}"
         for name, (path, source) in refused.items():
             if path is None:
                 continue
             confirm = f"if this path is correct, add {name}: {path} to evnode_overrides. The node needs no restart"
+            if source == "working directory":
+                finding = f"{name} is a relative path that resolves to {path}, {where}"
+                yield f"{finding}, and {user} can choose the working directory below the start script", confirm
+                continue
             if source == "evnode.yaml":
                 yield f"{raw['yaml']['path']} sets {name} to {path}, {where}, and is writable by {user}", confirm
                 continue

@@ -58,6 +58,13 @@ def running_sequencer(inventory: Inventory) -> Original:
     # Without that reading it is unknown whether these are the files of a single sequencer.
     if not material or (on_disk is not None and "config" not in on_disk):
         raise OriginalError(f"The configuration of {name} could not be read: {reason_of(on_disk) or 'no result'}")
+    # The unit gets the directory from discovery, and later runs trust the relative paths that are resolved against it.
+    directory = material.get("working_directory")
+    if directory and directory != inventory.chain["sequencer"]["working_directory"]:
+        raise OriginalError(
+            f"The working directory of the node on {name} has changed during this run, to {directory}. Find out why, "
+            "then run the playbook again."
+        )
     return Original(
         host=name,
         address=inventory.addresses[name],

@@ -58,6 +58,17 @@ def test_an_aborted_cutover_restarts_exactly_what_ran_before() -> None:
     assert (single.yaml, single.arguments, "GOGC" in single.environment) == (YAML, ARGUMENTS, False)
 
 
+def test_relative_paths_are_not_recorded_for_another_working_directory() -> None:
+    cluster = Cluster()
+    cluster.read("single")
+    cluster.registered["m1"]["node_config_material"]["material"]["working_directory"] = "/srv/n"
+    cluster.shared["discovery_chain"]["sequencer"]["working_directory"] = "/etc"
+    with pytest.raises(HaError, match="working directory of the node on m1 has changed"):
+        sources.running_sequencer(cluster.inventory())
+    cluster.shared["discovery_chain"]["sequencer"]["working_directory"] = "/srv/n"
+    assert sources.running_sequencer(cluster.inventory()).arguments == ARGUMENTS
+
+
 def test_the_first_leaders_timeouts_need_no_restart_and_a_second_run_changes_nothing() -> None:
     cluster = Cluster().migrate()
     assert cluster.apply() == "The configuration of m1, m2, m3 matches the inventory."

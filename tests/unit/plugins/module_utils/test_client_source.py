@@ -157,6 +157,18 @@ def test_a_script_and_flags_in_the_environment_are_refused(folder: Path) -> None
         read(folder, "--datadir ~/data --authrpc.jwtsecret ~/jwt.hex", Environment=["GETH_NAT=extip:203.0.113.7"])
 
 
+def test_a_relative_path_in_a_start_script_must_be_in_the_data_directory(folder: Path) -> None:
+    line = f"node --datadir {folder}/data --authrpc.jwtsecret jwt.hex"
+    command = [["/bin/sh", ["/bin/sh", "-c", f"cd {folder}/data; exec {folder}/ev-reth {line}"], False]]
+    shutil.copy(folder / "jwt.hex", folder / "data")
+    process = write_process(folder / "proc", 42, "reth", *line.split(), exe=folder / "ev-reth", cwd=folder / "data")
+    assert read(folder, "", ExecStart=command, User=CHAIN_USER).jwt_file == f"{folder}/data/jwt.hex"
+    (process / "cwd").unlink()
+    (process / "cwd").symlink_to(folder)
+    with pytest.raises(HaError, match=r"--authrpc.jwtsecret jwt.hex, a relative path"):
+        read(folder, "", ExecStart=command, User=CHAIN_USER)
+
+
 @pytest.mark.parametrize("chosen", ["x/ev-reth", "x\nExecStart=+/bin/sh -c id\nX=/ev-reth"])
 def test_a_program_that_only_the_process_names_is_refused(folder: Path, chosen: str) -> None:
     """Where a shell starts the client, its account can run another program with the same arguments."""

@@ -73,7 +73,7 @@ def test_the_node_below_a_script_counts_with_its_own_arguments(host: Host) -> No
     assert raw["process"]["pid"] == NODE
     assert raw["unit_settings"]["environment"] == ["REGION=eu", "TOKEN=hush"]
     facts = {"command": script, "stays": True, "program_by_root": True, "variables": ["TOKEN"], "obstacle": None}
-    assert raw["wrapper"] == facts
+    assert raw["wrapper"] == {**facts, "directory_by_root": False}
 
 
 @pytest.mark.parametrize("before", [("/usr/bin/nice", "-n", "5"), ("/usr/bin/env", "A=1")])

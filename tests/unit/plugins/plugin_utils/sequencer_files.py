@@ -21,7 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.sequencer import sequencer as judge
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from tests.unit.plugins.conftest import CHAIN_USER, systemd_tells, write_process
+from tests.unit.plugins.conftest import CHAIN_USER, systemd_tells, write_process, write_program
 
 
 class Sequencer:
@@ -36,6 +36,9 @@ class Sequencer:
         self.arguments = ["start", "--home", str(self.home), f"--evnode.signer.passphrase_file={self.home}/pass"]
         self.exec_start: list[str] = []
         self.environment_files: list[Path] = []
+        self.overrides: dict[str, str] = {}
+        self.script: Path | None = None
+        self.working_directory = Path("/")
         (self.home / "pass").touch()
         self.write_yaml(signer={"signer_path": f"{self.home}/config"})
 
@@ -56,12 +59,19 @@ class Sequencer:
         self.environment_files, self.exec_start = [path], list(exec_start)
         self.arguments = unit_file.expand(exec_start, variables)
 
+    def start_through_script(self, working_directory: Path, *arguments: str) -> None:
+        """Have a script of root start the node with these arguments. The process has this working directory."""
+        self.program.write_bytes(b"\x7fELF")
+        self.script = write_program(self.public_dir / "start.sh", f"exec {self.program} {' '.join(arguments)}")
+        self.arguments, self.working_directory = list(arguments), working_directory
+
     def raw(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:
         """Return what is read on the host while the unit's process is ``program`` with these arguments."""
         proc, uid = self.public_dir / "proc", pwd.getpwnam(CHAIN_USER).pw_uid
         shutil.rmtree(proc, ignore_errors=True)
-        write_process(proc, 77, str(program or self.program), *(arguments or self.arguments), uid=uid, gid=uid)
-        command = [str(self.program), *(self.exec_start or self.arguments)]
+        running = [str(program or self.program), *(arguments or self.arguments)]
+        write_process(proc, 77, *running, uid=uid, gid=uid, cwd=self.working_directory)
+        command = [str(self.script)] if self.script else [str(self.program), *(self.exec_start or self.arguments)]
         files = [[str(path), False] for path in self.environment_files]
         unit = {
             "MainPID": 77,
@@ -71,11 +81,11 @@ class Sequencer:
         }
         run = functools.partial(systemd_tells, unit=unit)
         self.host = discovery.Host(run=lambda argv, **_more: run(argv), proc=str(proc))
-        return discovery.read("chain", str(self.public_dir / "none"), {}, host=self.host)
+        return discovery.read("chain", str(self.public_dir / "none"), self.overrides, host=self.host)
 
     def profile(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:
         """Return the profile that a migration goes by; the node is not asked and its program is not run."""
-        reading = Reading(self.raw(program, arguments), {})
+        reading = Reading(self.raw(program, arguments), self.overrides)
         request = {**reading.request(), "rpc_address": "", "patience_s": 0, "settings": False}
         return reading.profile(discovery.probe(request, host=self.host))
 

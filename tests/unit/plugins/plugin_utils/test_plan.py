@@ -46,6 +46,12 @@ def rows(profile: t.Any = None, **options: t.Any) -> dict[str, str]:
     return {row[0]: row[1] for row in plan(profile, **options).rows}
 
 
+def test_it_lists_what_evnode_overrides_confirms() -> None:
+    overrides = {"home": "/srv/chain", "passphrase_file": "/etc/pass"}
+    assert "Confirmed" not in rows(choices={"overrides": {}})
+    assert rows(choices={"overrides": overrides})["Confirmed"].startswith("home /srv/chain, passphrase_file /etc/pass")
+
+
 def test_one_step_is_the_cutover_and_its_commit() -> None:
     (cutover,) = [step for step in plan().steps if "commit" in step]
     assert cutover.startswith("6. Cutover: stop node-1")

@@ -430,14 +430,26 @@ def test_a_script_that_starts_the_node_is_left_out_where_that_is_safe(
     case: Case, facts: dict[str, t.Any], log_level: str, remedy: str | None
 ) -> None:
     case.yaml += f"log: {{level: {log_level}}}\n"
-    wrapper = {"command": "/opt/run.sh", "stays": False, "program_by_root": True, "obstacle": None}
+    wrapper = {
+        "command": "/opt/run.sh",
+        "stays": False,
+        "directory_by_root": True,
+        "program_by_root": True,
+        "obstacle": None,
+    }
     case.raw["wrapper"] = {**wrapper, **facts}
     problems = case.problems()
     assert [problem["remedy"][: len(remedy or "")] for problem in problems.values()] == ([remedy] if remedy else [])
 
 
 def test_a_program_that_its_account_chose_is_taken_once_the_operator_confirms_it(case: Case) -> None:
-    case.raw["wrapper"] = {"command": "/opt/run.sh", "stays": False, "program_by_root": False, "obstacle": None}
+    case.raw["wrapper"] = {
+        "command": "/opt/run.sh",
+        "stays": False,
+        "directory_by_root": True,
+        "program_by_root": False,
+        "obstacle": None,
+    }
     assert set(case.problems()) == {"started_by_script"}
     with pytest.raises(HaError, match=r"starts /opt/node, a path that .* may have chosen"):
         case.reading().material()  # a run may begin behind preflight

@@ -85,6 +85,62 @@ def test_an_environment_file_of_the_account_names_no_path_outside_the_home(publi
     assert "path-outside-home" not in in_the_way(sequencer.profile())
 
 
+@pytest.mark.parametrize(
+    ("name", "flag"),
+    [
+        ("home", "--home"),
+        ("passphrase_file", "--evnode.signer.passphrase_file"),
+        ("signer_path", "--evnode.signer.signer_path"),
+        ("jwt_file", "--evm.jwt-secret-file"),
+    ],
+)
+def test_a_relative_path_in_a_start_script_needs_a_confirmation(public_dir: Path, name: str, flag: str) -> None:
+    sequencer, chosen = Sequencer(public_dir), f"{public_dir}/etc/relative"
+    sequencer.start_through_script(public_dir / "etc", *sequencer.arguments, f"{flag}=relative")
+    profile = sequencer.profile()
+    assert not [path for path in [profile["home"], *written_on_joiners(profile)] if path.startswith(chosen)]
+    (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path_outside_home")
+    assert "relative path" in problem["found"] and f"add {name}: {chosen} to evnode_overrides" in problem["remedy"]
+    with pytest.raises(HaError, match="relative path"):
+        Reading(sequencer.raw(), {}).material()
+    sequencer.overrides = {name: chosen}
+    profile = sequencer.profile()
+    assert "path-outside-home" not in in_the_way(profile)
+    assert [path for path in [profile["home"], *written_on_joiners(profile)] if path.startswith(chosen)]
+
+
+@pytest.mark.parametrize("source", ["default", "evnode.yaml of root", "evnode_overrides"])
+def test_other_relative_paths_below_a_start_script_need_it_too(public_dir: Path, source: str) -> None:
+    sequencer = Sequencer(public_dir)
+    sequencer.start_through_script(public_dir / "etc", *sequencer.arguments)
+    if source == "evnode_overrides":
+        sequencer.overrides = {"signer_path": "keys"}
+    else:
+        sequencer.write_yaml(signer={} if source == "default" else {"signer_path": "keys"})
+        subprocess.run(["chown", "-R", "root:", str(sequencer.home.parent)], check=True)
+    profile = sequencer.profile()
+    assert profile["signer"]["path"] is None
+    assert "path-outside-home" in in_the_way(profile)
+
+
+def test_relative_paths_inside_the_node_home_need_no_confirmation(public_dir: Path) -> None:
+    sequencer = Sequencer(public_dir)
+    sequencer.write_yaml()
+    sequencer.start_through_script(sequencer.home, *sequencer.arguments[:3], "--evnode.signer.passphrase_file=pass")
+    profile = sequencer.profile()
+    assert in_the_way(profile) == set()
+    assert profile["passphrase_file"] == f"{sequencer.home}/pass"
+    assert profile["signer"]["path"] == f"{sequencer.home}/config/signer.json"
+    assert Reading(sequencer.raw(), {}).material()["working_directory"] == str(sequencer.home)
+
+
+def test_the_default_signer_path_does_not_matter_with_a_kms(public_dir: Path) -> None:
+    sequencer = Sequencer(public_dir)
+    sequencer.write_yaml(signer={"signer_type": "kms"})
+    sequencer.start_through_script(public_dir / "etc", *sequencer.arguments)
+    assert "path-outside-home" not in in_the_way(sequencer.profile())
+
+
 def test_a_changed_evnode_yaml_does_not_get_from_preflight_into_the_members_files(public_dir: Path) -> None:
     sequencer = Sequencer(public_dir)
     assert Reading(sequencer.raw(), {}).material()["base"]
