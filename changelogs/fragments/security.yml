@@ -15,7 +15,8 @@ security_fixes:
   - Crafted JSON, Raft logs, binaries and container images can no longer exhaust memory, time or disk space.
   - A client's container can no longer put a host path into its adopted unit through a ``--log.file`` that is dropped.
   - The ``adopt`` tag rewrites a relative ``db_path`` that leaves the node's home, so that the unit uses the verified block store.
-  - Passphrase rotation never uses root's privileges in a sticky directory that the service account can write.
+  - Passphrase rotation, preflight and the cleanup of a Raft directory never use root's privileges in a sticky directory that
+    the service account can write.
   - With ``--diff``, vaulted ``evnode_application_flags`` stay masked when they are replaced or removed.
   - A backup refuses directories that are nested more than 100 levels deep.
   - A vaulted value in ``evnode_config_overrides`` or ``evnode_extra_peers`` is no longer put on a member's command line. A

@@ -19,7 +19,6 @@ import typing as t
 from .._system.as_account import Account, rights_in, with_account
 from .._system.errors import HaError
 from .._system.files import fsync_dir, make_dirs, read_bytes, read_link, switch_link, write_atomic
-from .._system.trust import exposure
 from .._system.trusted_path import TrustedPath, join, parent
 
 if t.TYPE_CHECKING:
@@ -111,9 +110,7 @@ def finish(paths: Sequence[str], account: Account) -> None:
 
 
 def _writer(path: str, account: Account) -> Account:
-    directory = os.path.dirname(path)
-    # In a sticky directory, rights_in can return root although the account owns other entries.
-    return account if exposure(directory, account) else rights_in(directory, account)
+    return rights_in(os.path.dirname(path), account)
 
 
 def _staging(paths: Sequence[str], account: Account) -> str:

@@ -130,9 +130,12 @@ def rights_for(path: str, account: Account) -> Account:
     return Account(os.geteuid(), os.getegid())
 
 
-def rights_in(folder: str, account: Account) -> Account:
-    """Return the rights for work on the files in a directory."""
-    return rights_for(os.path.join(folder, "file"), account)
+def rights_in(directory: str, account: Account) -> Account:
+    """Return the privileges for work on any file in a directory: root's only if the account cannot write to it.
+
+    The sticky bit makes no difference, because the account can still add links of its own.
+    """
+    return account if exposure(directory, account) else rights_for(directory, account)
 
 
 def with_account(

@@ -31,6 +31,15 @@ def test_what_it_makes_has_usual_rights_whatever_those_of_the_run_are(public_dir
     assert (public_dir / "made").stat().st_mode & 0o777 == 0o755
 
 
+@pytest.mark.parametrize(("mode", "is_root"), [(0o755, True), (0o777, False), (0o1777, False)])
+def test_root_works_only_in_a_directory_that_the_account_cannot_write(public_dir, mode: int, is_root: bool) -> None:
+    account, directory = as_account.account(CHAIN_USER, CHAIN_USER), public_dir / "shared"
+    directory.mkdir()
+    directory.chmod(mode)
+    (directory / "file").touch()  # in a sticky directory, an entry of root says nothing about the others
+    assert as_account.rights_in(str(directory), account).uid == (0 if is_root else account.uid)
+
+
 def test_a_directory_is_emptied_of_links_and_not_of_what_they_lead_to(tmp_path) -> None:
     assert not as_account.empty_dir(ME, str(tmp_path / "emptied"))
     for folder in ("kept", "emptied/inner"):

@@ -119,7 +119,7 @@ def test_root_follows_no_link_of_the_account_in_a_sticky_directory(public_dir: P
     for path in (key.parent, key):
         os.chown(path, account.uid, account.gid)
     passphrase.parent.chmod(0o1777)
-    (passphrase.parent / "file").touch()  # the name with which rights_in tests a directory
+    (passphrase.parent / "file").touch()  # an entry of root says nothing about the others
     passphrase.symlink_to(passphrase.rename(public_dir / "only-for-root"))
     os.lchown(passphrase, account.uid, account.gid)
     with pytest.raises(HaError, match="Permission denied"):
