@@ -210,7 +210,9 @@ def test_the_original_is_derived_from_a_member_if_the_first_sequencer_is_lost(la
     lost, source, other = lab.hosts
     before = effective_settings(lab, source)
     fleet.replace(lab, lost)
-    history.wait_for_height(lab, (history.height(lab, source) or 0) + history.GOES_ON, [source, other], timeout=180)
+    history.wait_for_height(
+        lab, (history.height(lab, source) or 0) + history.PROGRESS_BLOCKS, [source, other], timeout=180
+    )
     cluster.today.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, [source, lost, other])), encoding="utf-8")
     outcome = cluster.today.run("replace", "-e", f"evnode_wiped={lost.name}")
     assert outcome.code == 0, outcome.errors()
