@@ -20,7 +20,7 @@
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
-    - name: Copy the files that have changed
+    - name: Stop the follower and copy the data written since the first pass
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:

@@ -10,7 +10,7 @@
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
 
-- name: Check that the quorum can still spare the follower
+- name: Check that a quorum remains while the follower is stopped
   evnode.sequencer_ha.decide:
     about: backup
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }

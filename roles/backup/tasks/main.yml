@@ -4,7 +4,7 @@
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
 
-- name: Choose a follower that the quorum can spare
+- name: Choose a follower that can stop without a loss of quorum
   evnode.sequencer_ha.decide:
     about: backup
     needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }

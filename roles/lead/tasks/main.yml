@@ -1,5 +1,5 @@
 ---
-- name: Check that the cluster is complete
+- name: Check that every reachable host runs as a member
   ansible.builtin.assert:
     that:
       - discovery_chain.state == 'cluster'

@@ -16,7 +16,7 @@
       evnode.sequencer_ha.member:
         state: closed
         addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
-      throttle: 1 # a wrong rule then costs one member
+      throttle: 1 # a wrong rule then isolates only one member
       when: inventory_hostname in raft_ports_compared.differ
   always:
     # The systemd module fails for a transient unit that has already exited.

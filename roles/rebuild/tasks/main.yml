@@ -27,7 +27,7 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: level.yml
-- name: Check that the cluster does not need the member's data
+- name: Check that a quorum of the other members has the whole Raft log
   evnode.sequencer_ha.decide:
     about: rebuild
     needs: { chain: discovery_chain, blocks: rebuild_blocks, reference: verification_reference, level: verification_level }

@@ -1,5 +1,5 @@
 ---
-- name: Check the cluster
+- name: Check that a rolling restart is safe
   ansible.builtin.import_tasks:
     file: check.yml
 
@@ -37,7 +37,7 @@
   ansible.builtin.import_tasks:
     file: rolling.yml
 
-# A member that this run has left alone may still lead with a long lease.
+# A member that this run has not restarted may still be the leader, with a long lease.
 - name: Shorten the Raft timeouts after the first leader's restart
   ansible.builtin.include_tasks:
     file: timeouts.yml

@@ -1,5 +1,5 @@
 ---
-# On one member only, so that nothing of a program that turns out to be broken is left on the others.
+# The binary is copied to one member at a time, so that a broken one never reaches the others.
 - name: Copy the new binary to the member
   ansible.builtin.copy:
     src: "{{ evnode_program }}"
@@ -31,7 +31,7 @@
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_patience }}"
   when: evnode_reboot | bool
-- name: Restart the member and wait for the sync
+- name: Restart the member and wait until it is in sync
   evnode.sequencer_ha.member:
     state: joined
     restart_reason: "{{ restart_predicted or restart_forced }}"
@@ -44,7 +44,7 @@
     timeout: "{{ evnode_patience }}"
   register: restart_joined
   when: restart_upgrades or not evnode_reboot | bool
-- name: Reboot the host and wait for the sync
+- name: Reboot the host and wait until the member is in sync
   ansible.builtin.include_tasks:
     file: boot.yml
   when: evnode_reboot | bool

@@ -23,7 +23,7 @@
   register: restart_shortened
   when: inventory_hostname not in restart_leader
 
-# Last: if its node ended while the others still had long time-outs, it could be back before they have elected a leader.
+# The leader comes last. If its node exited while the others still had long timeouts, it could restart before the election.
 - name: Write the leader's Raft timeouts (no restart)
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config

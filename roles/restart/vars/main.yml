@@ -19,4 +19,4 @@ restart_from_url: "{{ '://' in evnode_program }}"
 restart_sha256: "{{ evnode_program_sha256 | lower if restart_from_url else restart_file.stat.checksum }}"
 restart_wanted_sha256: "{{ restart_sha256 if evnode_program | length > 0 and inventory_hostname in restart_scope.selected else '' }}"
 restart_upgrades: "{{ restart_wanted_sha256 | length > 0 and restart_sha256 != discovery_self.sequencer.binary_sha256 }}"
-restart_copy: /var/lib/evnode-ha/{{ evnode_unit }}/program # only root can change what is there
+restart_copy: /var/lib/evnode-ha/{{ evnode_unit }}/program # only root can write to this directory

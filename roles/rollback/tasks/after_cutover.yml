@@ -13,7 +13,7 @@
 - name: Leave the new cluster
   ansible.builtin.include_tasks:
     file: main.yml
-- name: Report the failure
+- name: Report that the migration was rolled back
   ansible.builtin.fail:
     msg: "The migration was rolled back, and the single sequencer is producing blocks. Cause: {{ raft_bootstrap_outcome.reason }}."
   run_once: true

@@ -1,14 +1,14 @@
 ---
-- name: Read every member (no downtime)
+- name: Read the latest block of every member
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 1
-    # After a cutover that failed the chain stands still, and nothing is refused any more.
+    # After a failed cutover, block production has stopped, so no check refuses the rollback.
     # Only the sequencer's own DA node can delay its first block.
     endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if evnode_is_sequencer and raft_bootstrap_outcome is not defined else [] }}"
   timeout: 300
   register: rollback_status
-  ignore_errors: true # a member that cannot be read is a reason, not the end
+  ignore_errors: true # the next task reports the members that could not be read
 
 - name: Check that a rollback is possible
   evnode.sequencer_ha.decide:

@@ -1,5 +1,5 @@
 ---
-# From a cluster back to the single sequencer: the same handover in the other direction. Nothing is copied.
+# A rollback is the handover of the cutover in reverse. No data is copied.
 - name: Leave the cluster
   ansible.builtin.include_tasks:
     file: leave.yml
@@ -9,10 +9,10 @@
   ansible.builtin.wait_for_connection:
     timeout: "{{ evnode_health_timeout | int }}"
   register: rollback_awaited
-  ignore_errors: true # it is named at the end
+  ignore_errors: true # report.yml lists the host
   when: raft_bootstrap_handover is defined and (raft_bootstrap_handover is failed or raft_bootstrap_handover is unreachable)
 
-# As long as one is away, the sequencer's host goes on telling how it ended: that one waits for it.
+# While a member is unreachable, the sequencer's host keeps serving the handover's result, which that member waits for.
 - name: Remove the cluster's files and restore the sequencer's unit
   evnode.sequencer_ha.member:
     state: left

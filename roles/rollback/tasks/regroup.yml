@@ -1,6 +1,6 @@
 ---
-# The membership of a cluster is fixed when it is made, so other members are another cluster: back to the single sequencer,
-# and from there to the members that the inventory names.
+# The Raft membership is fixed when a cluster is created. A membership change therefore rolls back to the single sequencer,
+# and then creates a new cluster from the inventory.
 - name: Check the inventory's settings for the new cluster
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
@@ -12,7 +12,7 @@
 - name: Leave the old cluster
   ansible.builtin.include_tasks:
     file: main.yml
-# They find no votes any more. Where they can be reached they are stopped all the same, so that nobody takes them for members.
+# Removed members can no longer win an election. Reachable ones become full nodes anyway, so that they do not look like members.
 - name: Add the removed members to the in-memory inventory
   ansible.builtin.add_host:
     name: "evnode-old-{{ item.key }}"
