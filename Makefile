@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DELETE_ON_ERROR:
 MAKEFLAGS += --no-print-directory
 .ONESHELL:
-# The output of the commands, not their text.
+# Print the output of commands, but not the commands themselves.
 .SILENT:
 
 VENV := .venv
@@ -19,11 +19,11 @@ INVENTORY := build/lab/$(LAB_NAME)/inventory.yml
 STANDIN := build/standin/evnode-standin
 N ?= 5
 SEED ?= 0
-# A Go toolchain from PATH, else the one that requirements-go.txt puts into the virtual environment.
+# Use the Go toolchain from PATH, or else the one that requirements-go.txt installs into the virtual environment.
 export PATH := $(PATH):$(CURDIR)/$(BIN)
 
-# One way to compile, so that vet, stand-in and execution client share what the compiler has made. Nobody debugs
-# them, and memory for the compiler is cheaper than its time.
+# The same flags everywhere, so that vet, the stand-in and geth share the build cache. Debug information is not needed,
+# and GOGC trades memory for compile time.
 export CGO_ENABLED := 0
 GOFLAGS += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 export GOFLAGS
@@ -40,7 +40,7 @@ tools: ## install the Debian packages that the lab needs
 .PHONY: venv
 venv: $(VENV)/.release $(OLDEST)/.ready $(NEXT)/.ready ## create the virtual environments: ansible-core 2.19, 2.16 and, with Python 3.13, 2.22
 
-# What a lab and a migration in it need. `make test` needs `.ready`, and `make lint` needs `.release` too.
+# Enough for a lab and a migration in it. `make test` needs `.ready`, and `make lint` also needs `.release`.
 $(VENV)/.lab: requirements.txt requirements-go.txt
 	.ci/tools lab
 	python=$$(.ci/find-python 3.11 3.12 3.13) || { echo "needs Python 3.11, 3.12 or 3.13" >&2; exit 1; }
@@ -59,13 +59,13 @@ $(VENV)/.release: $(VENV)/.ready requirements-release.txt
 	$(BIN)/pip install --quiet --no-compile -r requirements-release.txt
 	touch $@
 
-# The oldest ansible-core under the oldest Python of a controller, the newest one, and the oldest Python of a member: each
-# where this machine has a Python for it.
+# The oldest ansible-core on the oldest controller Python, the newest ansible-core, and the oldest member Python. Each
+# is created only if this machine has a suitable Python.
 PYTHONS_oldest := 3.10 3.11 3.12
 PYTHONS_next := 3.13
 PYTHONS_target := 3.9 3.10
 
-# After the first one, which has installed what the machine lacks.
+# After the main environment, which installs the missing system packages.
 .venv-%/.ready: requirements-%.txt | $(VENV)/.ready
 	if python=$$(.ci/find-python $(PYTHONS_$*)); then
 	    "$$python" -m venv --clear .venv-$*
@@ -123,7 +123,7 @@ demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab st
 	echo "Cut the power of a member:          $(LAB) power-cut node-1"
 	echo "Take it all down:                   make lab-down"
 
-# Parts that do not know of each other, two at a time; what each says stays together.
+# Run two independent targets at a time, and keep the output of each together.
 TOGETHER := --jobs=2 --output-sync=target
 LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint-go lint-alerts
 
@@ -131,7 +131,7 @@ LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint
 lint: $(VENV)/.release ## run all linters
 	$(NICE) $(MAKE) $(TOGETHER) $(LINTERS)
 
-# Without those that install programs of their own, or take longer than all others.
+# Skips the linters that install their own tools, or take longer than all the others.
 .PHONY: quick-lint
 quick-lint: $(VENV)/.ready
 	$(NICE) $(MAKE) $(TOGETHER) $(filter-out sanity lint-galaxy,$(LINTERS))
@@ -156,7 +156,7 @@ lint-types:
 lint-ansible:
 	PATH="$(CURDIR)/$(BIN):$$PATH" $(BIN)/ansible-lint --strict
 
-# Without what other linters do: ansible-lint, and reading the documentation of every plugin.
+# Skips what other linters cover: ansible-lint, and parsing the documentation of every plugin.
 .PHONY: lint-galaxy
 lint-galaxy: export GALAXY_IMPORTER_RUN_ANSIBLE_LINT := false
 lint-galaxy: export GALAXY_IMPORTER_RUN_ANSIBLE_DOC := false
@@ -189,23 +189,23 @@ lint-go:
 sanity: $(VENV)/.ready ## run ansible-test sanity on a copy of the tree
 	.ci/sanity $(CURDIR)/$(BIN)/python
 
-# First the one that waits most.
+# The target that waits the most starts first.
 UNITS := unit-systemd unit-target unit-controller unit-oldest unit-next model unit-integration
 PYTEST := -m pytest -q -p no:cacheprovider
-# They boot containers and wait for them, and leave the CPU to others meanwhile.
+# These tests boot containers and mostly wait, which leaves the CPU to other targets.
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*_in_systemd.py)
 
 .PHONY: unit
 unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## run the unit tests with every available Python and ansible-core, and the model check
 	$(NICE) $(MAKE) $(TOGETHER) $(UNITS)
 
-# What depends on ansible-core runs under the oldest and the newest one. The scenarios use the one between them.
+# Tests that depend on ansible-core run with the oldest and the newest version. The scenarios use the one in between.
 ANSIBLE_TESTS := $(addprefix tests/unit/,plugins/action plugins/modules plugins/plugin_utils roles)
 
 .PHONY: unit-controller
 unit-controller:
 	echo "--- $$($(BIN)/python --version), ansible-core $$($(BIN)/python -c 'import ansible.release as r; print(r.__version__)')"
-	# Other targets run these, where this machine has a Python for them.
+	# Other targets run these, if this machine has a Python for them.
 	others=($(addprefix --ignore=,$(IN_SYSTEMD)))
 	if [ -x $(TARGET)/bin/python ]; then others+=(--ignore=tests/unit/plugins/module_utils); fi
 	if [ -x $(OLDEST)/bin/python ] && [ -x $(NEXT)/bin/python ]; then others+=($(addprefix --ignore=,$(ANSIBLE_TESTS))); fi
@@ -217,7 +217,7 @@ unit-systemd:
 	if [ ! -x "$$python" ]; then python=$(BIN)/python; fi
 	$(NICE) $$python $(PYTEST) $(IN_SYSTEMD)
 
-# All other unit tests under the first Python alone, in two parts.
+# All other unit tests, with the main Python only, in two parts.
 .PHONY: unit-members unit-others
 unit-members:
 	$(NICE) $(BIN)/python $(PYTEST) tests/unit/plugins/module_utils $(addprefix --ignore=,$(IN_SYSTEMD))
@@ -251,7 +251,7 @@ unit-integration:
 model: $(VENV)/.ready ## model-check the cutover and the rollback with five members and two faults
 	PYTHONPATH=collections $(BIN)/python -m lab.model
 
-# These need the packages of the tests, not only those of a lab.
+# These need the test packages, not only those of a lab.
 conformance scenarios bench chaos trips stalls changes leaders preflight-matrix: $(VENV)/.ready
 
 .PHONY: conformance
@@ -263,7 +263,7 @@ scenarios: standin ## run the Molecule scenarios; S="NAME ..." selects some
 	.ci/tools
 	$(BIN)/python -m lab.scenarios $(S)
 
-# What notices most in the least time: a whole migration with its way back, and cutovers that are made to fail.
+# The best coverage for the time: a whole migration with its rollback, and cutovers that are made to fail.
 QUICK_SCENARIOS := migrate gates
 
 .PHONY: test
@@ -281,8 +281,8 @@ test-extended: ## run every scenario and case, including those that test-all lea
 	$(MAKE) geth
 	$(MAKE) scenarios S=--extended
 
-# Make what the tests need (1), then run them (2). What has real clocks in it waits much of the time, and the others
-# leave it the CPU.
+# Build the prerequisites (1), then run the tests (2). Tests with real clocks mostly wait, and the others run under nice
+# to leave them the CPU.
 define together
 	$(MAKE) --jobs=3 --output-sync=target $(1) || { echo "make $@: FAILED before the first test"; exit 1; }
 	prepared=$$SECONDS
@@ -290,7 +290,7 @@ define together
 	echo "make $@: passed in $$SECONDS s, $$prepared s of them to install and build"
 endef
 
-# Without prerequisites, so that it begins first. With `+` it prints as it goes.
+# Has no prerequisites, so that it starts first. `+` makes it print without buffering.
 .PHONY: quick-scenarios
 quick-scenarios:
 	+$(BIN)/python -m lab.scenarios $(QUICK_SCENARIOS)
@@ -304,7 +304,7 @@ conformance-and-scenarios:
 	$(MAKE) conformance try-geth
 	$(MAKE) --output-sync=none scenarios
 
-# Not in the lab that `make lab` and `make demo` leave up, because every run takes its lab down.
+# Each run removes its lab, so these use another lab name than `make lab` or `make demo`.
 .PHONY: bench
 bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),bench,$(LAB_NAME)) $(BIN)/python -m lab.bench --runs $(N) --against "$(AGAINST)"

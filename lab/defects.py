@@ -37,7 +37,7 @@ from lab.shell import exit_on_sigterm
 WITHOUT_EFFECT = Path(__file__).with_suffix(".yml")
 _HANDOVER, _UNIT = "plugins/module_utils/_handover", "tests/unit/plugins"
 _MACHINES = [f"{_UNIT}/module_utils/handover/test_{name}.py" for name in ("coordinator", "participant")]
-_MODEL = ["tests/unit/lab/test_model.py::test_every_schedule_of_three_members_with_a_fault_keeps_every_promise"]
+_MODEL = ["tests/unit/lab/test_model.py::test_three_members_with_one_fault_keep_every_invariant"]
 CONCERNED: dict[str, list[str]] = {
     f"{_HANDOVER}/coordinator.py": _MACHINES + _MODEL,
     f"{_HANDOVER}/participant.py": _MACHINES + _MODEL,

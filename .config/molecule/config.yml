@@ -1,5 +1,5 @@
 ---
-# What all scenarios share. The hosts are those of the lab; its own inventory is the only one that matters.
+# Shared by all scenarios. The hosts are those of the lab, and only the lab's inventory is used.
 prerun: false
 
 ansible:
@@ -9,7 +9,7 @@ ansible:
       ansible_playbook:
         - --inventory=${MOLECULE_PROJECT_DIRECTORY}/build/lab/${LAB_NAME:-lab}/inventory.yml
   env:
-    # Instead of Molecule's own: what a person in this checkout uses is what is tested.
+    # Test with the checkout's own configuration instead of the one that Molecule generates.
     ANSIBLE_CONFIG: ${MOLECULE_PROJECT_DIRECTORY}/ansible.cfg
     ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_PROJECT_DIRECTORY}/collections
     ANSIBLE_ROLES_PATH: ""
@@ -26,7 +26,7 @@ scenario:
     - create
   destroy_sequence:
     - destroy
-  # A scenario's tests make its lab and chain, run its playbooks and look at the result.
+  # A scenario's tests create its lab and chain, run its playbooks and check the result.
   test_sequence:
     - verify
     - destroy

@@ -1,4 +1,4 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a migration depends on in ev-node, stated as tests that run against any binary."""
+"""The ev-node behaviour that a migration depends on, as tests that run against any binary."""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters: members with chosen stores and timings, sealing, pinning, and one hand-made vote request."""
+"""Cluster helpers: members with given stores and timings, sealing, pinning the leader, and a raw vote request."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_pro
 
 from .node import Bench, ConformanceError, Json, Node
 
-# One member calls elections at once, the others not within a test. The leases are as long as may be: a busy machine
-# must not end a leader that a test needs.
+# An EAGER member starts elections immediately, a PATIENT one never within a test. The leases are as long as possible,
+# so that a busy machine does not depose a leader that a test needs.
 EAGER: dict[str, Any] = {
     "heartbeat_timeout": "350ms",
     "election_timeout": "1s",
@@ -39,14 +39,14 @@ FOLLOWING = "starting follower operations"
 
 @dataclass
 class Head:
-    """The head of a stopped chain: what a migration calls N."""
+    """The head of a stopped chain, which a migration calls N."""
 
     height: int
     hash: str
 
 
-def grow(node: Node, height: int) -> Head:
-    """Runs the single sequencer until it has ``height``, stops it cleanly and reads the head that it kept."""
+def produce_until(node: Node, height: int) -> Head:
+    """Run the single sequencer up to ``height``, stop it cleanly, and return the head of its store."""
     node.start()
     node.wait_height(height)
     stop_cleanly(node)
@@ -54,24 +54,24 @@ def grow(node: Node, height: int) -> Head:
 
 
 def stop_cleanly(node: Node) -> None:
-    """Stops a node that is no leader: exit code 0 and the line that says that the store is closed."""
+    """Stop a node that is not the leader, and check for exit code 0 and the log line that the store is closed."""
     code = node.stop()
     if code != 0 or not node.log_has(HALTED):
         raise ConformanceError(f"expected {node.name} to stop with 0 and {HALTED!r}, found {code}\n{node.describe()}")
 
 
-def refused(node: Node, text: str, *flags: str) -> None:
-    """The node ends with 1 and says ``text``, and RPC was never up."""
+def assert_start_fails(node: Node, text: str, *flags: str) -> None:
+    """Assert that the node exits with 1 and logs ``text``, without ever starting its RPC server."""
     node.start(*flags, passphrase=True)
     assert node.wait_exit() == 1, node.describe()
     assert node.log_has(text), f"expected {text!r}\n{node.describe(60)}"
     assert not node.log_has("Started RPC server"), node.describe()
 
 
-def stop_before(leader: Node, followers: Sequence[Node]) -> Head:
-    """Stops a sequencer when all ``followers`` have its latest block, between two blocks; the head that it kept.
+def stop_when_replicated(leader: Node, followers: Sequence[Node]) -> Head:
+    """Stop a sequencer between two blocks, once all ``followers`` have the latest one. Return its head.
 
-    A block is in the store before it is sent: a stop in that instant keeps it from the followers for good.
+    A block is stored before it is sent, so after a stop in between, the followers would never get it.
     """
     seen = leader.height()
     latest = leader.wait_height(seen + 1)
@@ -82,7 +82,7 @@ def stop_before(leader: Node, followers: Sequence[Node]) -> Head:
 
 
 def probe_flags(node: Node) -> list[str]:
-    """Flags that make a plain full node without peers and without DA of any home."""
+    """Return flags that start any home as a plain full node, without peers and without DA."""
     return [
         "--evnode.node.aggregator=false",
         "--evnode.raft.enable=false",
@@ -94,7 +94,7 @@ def probe_flags(node: Node) -> list[str]:
 
 
 def offline_head(node: Node) -> Head:
-    """Head of a stopped node's store: the home is started as a full node that talks to nobody, asked, and stopped."""
+    """Return the head of a stopped node's store, by running it briefly as an isolated full node."""
     node.start(*probe_flags(node), passphrase=False)
     node.wait_rpc()
     height, digest = node.header_store_head()
@@ -107,7 +107,7 @@ def offline_head(node: Node) -> Head:
 
 
 def offline_chain(node: Node) -> list[Json]:
-    """All signed headers of a stopped node's store, from height 1."""
+    """Return all signed headers in a stopped node's store, from height 1."""
     node.start(*probe_flags(node), passphrase=False)
     node.wait_rpc()
     headers = [node.header(height) for height in range(1, node.height() + 1)]
@@ -116,32 +116,32 @@ def offline_chain(node: Node) -> list[Json]:
 
 
 def members_of(bench: Bench, first: Node, count: int, *, data: bool = True) -> list[Node]:
-    """``first`` (stopped) and ``count - 1`` joiners of its chain, with copies of its store if ``data``."""
+    """Return ``first`` (stopped) and ``count - 1`` joiners of its chain, with copies of its store if ``data``."""
     return [first, *(bench.joiner(f"node-{number}", first, data=data) for number in range(2, count + 1))]
 
 
 def pin(members: Sequence[Node], leader: Node) -> None:
-    """Writes Raft mode for all: ``leader`` calls elections at once, the others not within a test."""
+    """Configure all members for Raft, so that only ``leader`` starts an election within a test."""
     for member in members:
         member.as_member(members, EAGER if member is leader else PATIENT)
 
 
 def seal(member: Node) -> None:
-    """Writes the membership into the member's Raft directory: started alone, which is no quorum, and stopped."""
+    """Write the membership to the member's Raft directory, by starting it alone, without a quorum, and stopping it."""
     member.start()
     member.wait_log(BOOTSTRAPPED)
     stop_cleanly(member)
 
 
-def forget_raft(member: Node) -> None:
-    """Removes what the member's Raft directory knows; snapshots stay."""
+def clear_raft_state(member: Node) -> None:
+    """Remove the member's Raft state, except for snapshots."""
     for entry in member.raft_dir.iterdir():
         if entry.is_file():
             entry.unlink()
 
 
 def start_pinned(members: Sequence[Node], leader: Node) -> None:
-    """Starts the others, waits until each is bootstrapped and listens, then starts ``leader``."""
+    """Start the other members, wait until each is bootstrapped and listening, then start ``leader``."""
     for member in members:
         if member is not leader:
             member.start()
@@ -152,14 +152,14 @@ def start_pinned(members: Sequence[Node], leader: Node) -> None:
 
 
 def wait_bootstrapped(member: Node) -> None:
-    """Waits until a started member knows the membership: nothing that others send can harm it from there on."""
+    """Wait until a started member knows the membership. After that, no message from a peer can harm it."""
     member.wait("it is bootstrapped", lambda: member.log_has(BOOTSTRAPPED) or member.log_has(EXISTING_STATE))
 
 
 def running_cluster(bench: Bench, count: int = 3, height: int = 4) -> tuple[list[Node], Head]:
-    """A cluster with equal stores that has made blocks above N, led by its first member; and N."""
+    """Return a cluster with equal stores that its first member has led beyond N, and N."""
     first = bench.sequencer()
-    head = grow(first, height)
+    head = produce_until(first, height)
     members = members_of(bench, first, count)
     pin(members, first)
     for member in members[1:]:
@@ -171,13 +171,13 @@ def running_cluster(bench: Bench, count: int = 3, height: int = 4) -> tuple[list
 
 
 def same_header(members: Sequence[Node], height: int) -> bool:
-    """Whether all members hold the same signed header at ``height``."""
+    """Return whether all members have the same signed header at ``height``."""
     headers = [member.header(height) for member in members]
     return all(header == headers[0] for header in headers)
 
 
 def ask_for_vote(target: Node, candidate: Node) -> None:
-    """Sends one RequestVote to ``target`` as soon as it listens, as ``candidate`` would."""
+    """Send one RequestVote from ``candidate`` to ``target`` as soon as ``target`` is listening."""
     address = candidate.raft_addr
     request = message(
         1,
@@ -194,9 +194,9 @@ def ask_for_vote(target: Node, candidate: Node) -> None:
 
 
 def send_early(target: Node, request: bytes, timeout: float = 10.0) -> None:
-    """Sends a Raft message to ``target`` as soon as it listens.
+    """Send a Raft message to ``target`` as soon as it is listening.
 
-    Returns once it is answered, or once ``target`` has ended: a process may die of the request before it answers.
+    Return once it responds or exits: the request may kill the process before it responds.
     """
     started = time.monotonic()
     while time.monotonic() - started < timeout:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fixtures: a bench per test. Every process ends with its bench."""
+"""Fixtures: one bench per test. Closing a bench kills its processes."""
 
 from __future__ import annotations
 
@@ -24,7 +24,10 @@ STANDIN = Path(__file__).resolve().parents[2] / "build" / "standin" / "evnode-st
 
 @contextlib.contextmanager
 def da_node(command: str | None, directory: Path, ports: int = 1) -> Iterator[str]:
-    """The address of a DA node, which runs meanwhile if there is a command for it. It may use `ports` in a row."""
+    """Yield the address of a DA node, and run it meanwhile if there is a command.
+
+    It may use `ports` consecutive ports.
+    """
     port = free_port(ports) if command is None or "{port}" in command else 7980
     address = f"http://127.0.0.1:{port}"
     if command is None:
@@ -42,7 +45,7 @@ def da_node(command: str | None, directory: Path, ports: int = 1) -> Iterator[st
 
 @pytest.fixture(scope="session")
 def new_bench() -> Iterator[Callable[[], Bench]]:
-    """Makes benches for the binary under test, which all have one DA node."""
+    """A factory of benches for the binary under test. All of them share one DA node."""
     source = Path(os.environ.get("EVNODE_BINARY") or STANDIN).resolve()
     if not source.is_file():
         raise ConformanceError(
@@ -53,7 +56,7 @@ def new_bench() -> Iterator[Callable[[], Bench]]:
     directory = Path(tempfile.mkdtemp(prefix="evnode-conformance-"))
     try:
         directory.chmod(0o755)
-        # To where an unprivileged user may run it.
+        # Copy the binary to where an unprivileged user can run it.
         binary = Path(shutil.copy(source, directory))
         binary.chmod(0o755)
         with da_node(os.environ.get("DA_COMMAND") or None, directory) as da_address:
@@ -64,13 +67,13 @@ def new_bench() -> Iterator[Callable[[], Bench]]:
 
 @pytest.fixture
 def bench(new_bench: Callable[[], Bench]) -> Iterator[Bench]:
-    """A directory of its own and the processes started in it."""
+    """A private directory, and the processes started in it."""
     with contextlib.closing(new_bench()) as opened:
         yield opened
 
 
 @pytest.fixture(scope="module")
 def shared_bench(new_bench: Callable[[], Bench]) -> Iterator[Bench]:
-    """As ``bench``, for a chain that the tests of one module only read."""
+    """Like ``bench``, for a chain that the tests of one module only read."""
     with contextlib.closing(new_bench()) as opened:
         yield opened

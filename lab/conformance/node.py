@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Driver for ev-node-like binaries on loopback: homes, processes, RPC, logs, and waits with limits.
+"""A driver for ev-node-like binaries on loopback: homes, processes, RPC, logs, and waits with timeouts.
 
-Every process belongs to a :class:`Bench`; closing the bench ends all of them, and they die with the Python process.
+Every process belongs to a :class:`Bench`. Closing the bench kills them all, and they also die with the Python process.
 """
 
 from __future__ import annotations
@@ -42,14 +42,14 @@ _PR_SET_PDEATHSIG = 1
 
 
 class ConformanceError(AssertionError):
-    """A condition was not met within its limit; the message holds the last state and the end of the logs."""
+    """A condition was not met in time. The message has the last state and the tail of the logs."""
 
 
 class RpcError(Exception):
-    """The node gave no usable answer.
+    """The node sent no usable response.
 
-    ``kind`` is one of ``refused``, ``timeout``, ``empty``, ``http``, ``bad_answer``; ``status`` is the HTTP status
-    or 0; ``body`` is the decoded JSON error where the node sent one.
+    ``kind`` is one of ``refused``, ``timeout``, ``empty``, ``http`` and ``bad_answer``. ``status`` is the HTTP status
+    or 0. ``body`` is the decoded JSON error, if the node sent one.
     """
 
     def __init__(self, kind: str, message: str, status: int = 0, body: Json | None = None) -> None:
@@ -61,7 +61,7 @@ class RpcError(Exception):
 
 @dataclass(frozen=True)
 class Completed:
-    """A command that has ended."""
+    """The result of a command."""
 
     argv: list[str]
     rc: int
@@ -70,7 +70,7 @@ class Completed:
 
     @property
     def error(self) -> str:
-        """The text after ``Error: ``; the usage text that follows it says nothing about the failure."""
+        """The text after ``Error: ``, without the usage text that follows it."""
         lines = (line for line in self.stderr.splitlines() if line.startswith("Error: "))
         return next(lines, "").removeprefix("Error: ")
 
@@ -79,7 +79,7 @@ class Completed:
 
 
 def die_with_parent() -> None:
-    """Let the kernel kill the calling process when its parent ends."""
+    """Make the kernel kill the calling process when its parent exits."""
     ctypes.CDLL(None, use_errno=True).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
@@ -91,10 +91,10 @@ def wait_for(
     describe: Callable[[], str] = lambda: "",
     give_up: Callable[[], str | None] = lambda: None,
 ) -> T:
-    """Calls ``probe`` until it returns something true and returns that.
+    """Poll ``probe`` until it returns a true value, and return that.
 
-    ``give_up`` may say why waiting on is pointless. Raises :class:`ConformanceError` naming the last value, the time
-    and ``describe()``.
+    ``give_up`` may return a reason to stop waiting. Raise :class:`ConformanceError` with the last value, the elapsed
+    time and ``describe()``.
     """
     started = time.monotonic()
     while True:
@@ -111,7 +111,7 @@ def wait_for(
         time.sleep(0.03)
 
 
-_handed_out: set[int] = set()
+_allocated_ports: set[int] = set()
 
 
 def _is_free(port: int) -> bool:
@@ -120,15 +120,15 @@ def _is_free(port: int) -> bool:
             probe.bind(("127.0.0.1", port))
         except OSError:
             return False
-    return port not in _handed_out
+    return port not in _allocated_ports
 
 
 def free_port(count: int = 1) -> int:
-    """The first of `count` unused TCP ports on loopback, below the range from which the kernel takes source ports."""
+    """Return the first of `count` consecutive free TCP ports on loopback, below the kernel's ephemeral range."""
     for port in random.sample(range(20000, 32000), 500):
         ports = range(port, port + count)
         if all(map(_is_free, ports)):
-            _handed_out.update(ports)
+            _allocated_ports.update(ports)
             return port
     raise ConformanceError("expected a free port between 20000 and 32000 on loopback, found none in 500 tries")
 
@@ -140,7 +140,7 @@ def port_open(port: int) -> bool:
 
 
 def signer_address_of(signer_file: Path) -> str:
-    """Base64 of sha256 of the signer's raw public key, as genesis spells a proposer."""
+    """Return the proposer address as in genesis: the Base64 SHA-256 of the signer's raw public key."""
     public = base64.b64decode(json.loads(signer_file.read_text())["pub_key"])
     return base64.b64encode(hashlib.sha256(public).digest()).decode()
 
@@ -195,7 +195,7 @@ class Node:
         return loaded
 
     def write_config(self, **sections: Mapping[str, Any] | None) -> None:
-        """Merges sections into this node's evnode.yaml and writes it; a section of ``None`` is removed."""
+        """Merge sections into this node's evnode.yaml and write it. A section of ``None`` is removed."""
         for section, values in sections.items():
             if values is None:
                 self.config.pop(section, None)
@@ -204,18 +204,18 @@ class Node:
         self.yaml_path.write_text(yaml.safe_dump(self.config, sort_keys=False))
 
     def as_full_node(self, *peers: Node) -> None:
-        """No aggregator, no Raft, following ``peers``."""
+        """Configure a full node that follows ``peers``: no aggregator, no Raft."""
         followed = ",".join(peer.multiaddr for peer in peers)
         self.write_config(raft=None, node={"aggregator": False}, p2p={"peers": followed})
 
     def as_single(self) -> None:
-        """The only sequencer: aggregator, no Raft, no peers."""
+        """Configure a single sequencer: aggregator, no Raft, no peers."""
         self.write_config(raft=None, node={"aggregator": True}, p2p={"peers": ""})
 
     def as_member(
         self, members: Sequence[Node], raft: Mapping[str, Any] | None = None, *, p2p_peers: Sequence[Node] | None = None
     ) -> None:
-        """A Raft member among ``members``; ``raft`` adds or replaces keys of the section."""
+        """Configure a Raft member among ``members``. ``raft`` adds or replaces keys of that section."""
         others = [member for member in members if member is not self]
         section: Json = {
             "enable": True,
@@ -230,7 +230,7 @@ class Node:
         self.write_config(node={"aggregator": True}, raft=section, p2p={"peers": dialled})
 
     def copy_data(self, other: Node) -> None:
-        """Takes the store of another node, with its holes. Lock files are left out: they belong to a process."""
+        """Copy another node's store as sparse files. Lock files are left out, because they belong to a process."""
         shutil.rmtree(self.data_dir, ignore_errors=True)
         subprocess.run(["cp", "--archive", "--sparse=auto", other.data_dir, self.data_dir], check=True, timeout=60)
         for lock in self.data_dir.rglob("LOCK"):
@@ -247,7 +247,7 @@ class Node:
         return None if self.process is None else self.process.poll()
 
     def start_args(self, *flags: str, passphrase: bool | None = None) -> list[str]:
-        """Arguments of ``start``; the passphrase file is named where the node needs a signer."""
+        """Return the arguments of ``start``, with the passphrase file if the node needs a signer."""
         needs = self.config.get("node", {}).get("aggregator", False) if passphrase is None else passphrase
         named = ["--evnode.signer.passphrase_file", str(self.bench.passphrase_file)] if needs else []
         return ["start", "--home", str(self.home), *named, *self.bench.start_args, *flags]
@@ -255,7 +255,7 @@ class Node:
     def start(
         self, *flags: str, passphrase: bool | None = None, cwd: Path | None = None, user: int | None = None
     ) -> None:
-        """Starts the process and returns at once."""
+        """Start the process without waiting for it."""
         if self.alive:
             raise ConformanceError(f"{self.name} is running already")
         log = self.bench.directory / f"{self.home.name}.{len(self.logs)}.log"
@@ -277,21 +277,21 @@ class Node:
 
     def signal(self, number: int) -> None:
         if self.process is not None:
-            self.process.send_signal(number)  # nothing is sent to a process that has ended
+            self.process.send_signal(number)  # does nothing if the process has exited
 
     def wait_exit(self, timeout: float = 20.0) -> int:
-        """Waits for the process to end; its exit code."""
+        """Wait for the process to exit, and return its exit code."""
         self.wait("it ends", lambda: not self.alive, timeout, running=False)
         assert self.exit_code is not None, f"{self.name} was never started"
         return self.exit_code
 
     def stop(self) -> int:
-        """SIGTERM, then the exit code."""
+        """Send SIGTERM, and return the exit code."""
         self.signal(signal.SIGTERM)
         return self.wait_exit()
 
     def kill(self) -> None:
-        """SIGKILL; the process is gone when this returns."""
+        """Send SIGKILL, and wait until the process is gone."""
         if self.process is not None:
             self.process.kill()
             self.process.wait(10)
@@ -299,7 +299,7 @@ class Node:
     # -- log ---------------------------------------------------------------------------------------------------------
 
     def log(self) -> str:
-        """Everything that the latest process has written."""
+        """Return the output of the latest process."""
         return self.logs[-1].read_text(errors="replace") if self.logs else ""
 
     def log_has(self, text: str) -> bool:
@@ -307,13 +307,13 @@ class Node:
 
     def describe(self, lines: int = 25) -> str:
         state = "running" if self.alive else f"ended with {self.exit_code}"
-        # What follows `Error:` is the usage text; it would hide the log.
+        # The usage text after `Error:` would crowd out the log.
         seen = self.log().split("\nUsage:\n")[0].splitlines()
         tail = "\n    ".join(line[:400] for line in seen[-lines:])
         return f"{self.name} ({self.home}): {state}; end of its log:\n    {tail}"
 
     def wait(self, what: str, probe: Callable[[], T | None], timeout: float = 20.0, *, running: bool = True) -> T:
-        """:func:`wait_for` with this node's log in the failure; the end of a ``running`` process ends it."""
+        """:func:`wait_for`, with this node's log in the error. If ``running``, fail as soon as the process exits."""
 
         def ended() -> str | None:
             return f"{self.name} has ended with {self.exit_code}" if running and not self.alive else None
@@ -321,19 +321,19 @@ class Node:
         return wait_for(f"{self.name}: {what}", probe, timeout, describe=self.describe, give_up=ended)
 
     def wait_log(self, text: str, timeout: float = 20.0, *, running: bool = True) -> float:
-        """Waits for a text in the log; seconds from the start of the process until it was seen."""
+        """Wait for a text in the log, and return the seconds since the start of the process."""
         self.wait(f"log has {text!r}", lambda: self.log_has(text), timeout, running=running)
         return time.monotonic() - self.started_at
 
     # -- RPC ---------------------------------------------------------------------------------------------------------
 
     def request(self, method: str, path: str, body: str | None = None, *, port: int | None = None) -> tuple[int, bytes]:
-        """One HTTP request, to the node's RPC port unless another is named: status and body."""
+        """Send one HTTP request, by default to the node's RPC port. Return the status and the body."""
         connection = http.client.HTTPConnection("127.0.0.1", port or self.ports.rpc, timeout=3.0)
         try:
             connection.request(method, path, body, {"Content-Type": "application/json"})
-            answer = connection.getresponse()
-            return answer.status, answer.read()
+            response = connection.getresponse()
+            return response.status, response.read()
         except ConnectionRefusedError as refused:
             raise RpcError("refused", str(refused)) from refused
         except TimeoutError as late:
@@ -344,43 +344,43 @@ class Node:
             connection.close()
 
     def call(self, method: str, body: Json | None = None) -> Json:
-        """One unary call, for example ``StoreService/GetState``."""
+        """Make one unary call, for example ``StoreService/GetState``."""
         status, raw = self.request("POST", f"/evnode.v1.{method}", json.dumps(body or {}))
         try:
-            answer: Json = json.loads(raw)
+            response: Json = json.loads(raw)
         except ValueError as error:
             raise RpcError("bad_answer", f"{method}: {raw[:200]!r}", status) from error
         if status != 200:
-            raise RpcError("http", f"{method}: {status} {answer}", status, answer)
-        return answer
+            raise RpcError("http", f"{method}: {status} {response}", status, response)
+        return response
 
     def state(self) -> Json:
         state: Json = self.call("StoreService/GetState")["state"]
         return state
 
     def height(self) -> int:
-        """Height by GetState; 0 while the field is absent."""
+        """Return the height from GetState, or 0 if the field is absent."""
         return int(self.state().get("lastBlockHeight", "0"))
 
     def height_or_none(self) -> int | None:
-        """Height, or nothing while the node does not answer or has no state yet."""
+        """Return the height, or None if the node does not respond or has no state yet."""
         try:
             return self.height()
         except RpcError:
             return None
 
     def header(self, height: int) -> Json:
-        """The header of a block with its signature: equal objects are equal blocks."""
+        """Return the signed header of a block. Equal headers mean equal blocks."""
         header: Json = self.call("StoreService/GetBlock", {"height": str(height)})["block"]["header"]
         return header
 
     def parent_hash(self, height: int) -> str:
-        """The hash that block ``height`` names as its parent's, base64."""
+        """Return the parent hash in block ``height``, in Base64."""
         parent: str = self.header(height)["header"]["lastHeaderHash"]
         return parent
 
     def header_store_head(self) -> tuple[int, str]:
-        """Height and hash (base64) of the head of the header store; (0, "") while it is empty."""
+        """Return the height and Base64 hash of the head of the header store, or (0, "") if it is empty."""
         stores = {store["label"]: store for store in self.call("StoreService/GetP2PStoreInfo")["stores"]}
         head = stores["Header Store"].get("head", {})
         return int(head.get("height", "0")), head.get("hash", "")
@@ -389,7 +389,7 @@ class Node:
         return self.call("ConfigService/GetNamespace")
 
     def wait_rpc(self) -> None:
-        """Waits until GetState is answered, with a state or with ``not_found``."""
+        """Wait until GetState returns a state or ``not_found``."""
 
         def answers() -> bool:
             try:
@@ -401,7 +401,7 @@ class Node:
         self.wait("RPC answers", answers)
 
     def wait_height(self, height: int) -> int:
-        """Waits until the node has at least ``height``; the height seen."""
+        """Wait until the node has reached ``height``, and return its actual height."""
 
         def reached() -> int | None:
             seen = self.height_or_none() or 0
@@ -418,7 +418,7 @@ class Bench:
         self.directory = directory
         self.da_address = da_address
         self.start_args = start_args
-        # All chains of a session share one DA node: each has a namespace of its own there.
+        # All chains of a session share one DA node, so each has its own namespace.
         self.namespace = f"conformance-{random.getrandbits(48):012x}"
         self.nodes: list[Node] = []
         directory.mkdir()
@@ -427,14 +427,14 @@ class Bench:
         self.passphrase_file.write_text(PASSPHRASE + "\n")
 
     def close(self) -> None:
-        """Ends every process and removes the homes; logs stay until their directory goes."""
+        """Kill every process and remove the homes. The logs stay until their directory is removed."""
         for node in self.nodes:
             node.kill()
         for node in self.nodes:
             shutil.rmtree(node.home, ignore_errors=True)
 
     def run(self, *args: str) -> Completed:
-        """Runs the binary to its end."""
+        """Run the binary and wait for it to exit."""
         argv = [str(self.binary), *args]
         done = subprocess.run(
             argv, capture_output=True, text=True, errors="replace", timeout=30, stdin=subprocess.DEVNULL, umask=0o022
@@ -442,18 +442,18 @@ class Bench:
         return Completed(argv, done.returncode, done.stdout, done.stderr)
 
     def add(self, name: str) -> Node:
-        """A node without anything in its home."""
+        """Add a node with an empty home."""
         node = Node(self, self.directory / f"{name}-{len(self.nodes)}", name)
         self.nodes.append(node)
         return node
 
     def init(self, node: Node, *, aggregator: bool = False) -> Completed:
-        """Runs ``init`` on the node's home."""
+        """Run ``init`` on the node's home."""
         signer = ["--evnode.node.aggregator", "--evnode.signer.passphrase_file", str(self.passphrase_file)]
         return self.run("init", "--home", str(node.home), "--chain_id", CHAIN_ID, *(signer if aggregator else []))
 
     def base_config(self, node: Node, block_time: str) -> Json:
-        """The configuration that every node of a test chain shares, with the node's own ports."""
+        """Return the configuration that all nodes of a test chain share, with this node's ports."""
         return {
             "node": {"block_time": block_time, "aggregator": False},
             "da": {"address": self.da_address, "namespace": self.namespace, "block_time": "1s"},
@@ -464,7 +464,7 @@ class Bench:
         }
 
     def sequencer(self, name: str = "node-1", block_time: str = "100ms") -> Node:
-        """A new chain's single sequencer, not started."""
+        """Create the single sequencer of a new chain, without starting it."""
         node = self.add(name)
         done = self.init(node, aggregator=True)
         assert done.rc == 0, done.describe()
@@ -473,7 +473,9 @@ class Bench:
         return node
 
     def joiner(self, name: str, of: Node, *, data: bool = False) -> Node:
-        """A machine prepared for the chain of ``of``: own node key, same genesis and signer, its data if asked for."""
+        """Create a node for the chain of ``of``: its own node key, the same genesis and signer, and optionally its
+        data.
+        """
         node = self.add(name)
         done = self.init(node)
         assert done.rc == 0, done.describe()
@@ -493,5 +495,5 @@ class Bench:
         return "\n".join(node.describe(8) for node in self.nodes if node.logs)
 
     def wait(self, what: str, probe: Callable[[], T | None], timeout: float) -> T:
-        """:func:`wait_for` with the logs of all nodes in the failure."""
+        """:func:`wait_for`, with the logs of all nodes in the error."""
         return wait_for(what, probe, timeout, describe=self.describe)

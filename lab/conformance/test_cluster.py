@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Clusters: the seam, who may lead at Raft height 0 and what follows from it, losing leadership, going back."""
+"""Clusters: continuity at the cutover, who may lead at Raft height 0 and the effects, losing leadership, rollback."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ from .cluster import (
     LEADING,
     PATIENT,
     Head,
-    grow,
     members_of,
     offline_chain,
     offline_head,
     pin,
+    produce_until,
     running_cluster,
     same_header,
     seal,
     start_pinned,
-    stop_before,
     stop_cleanly,
+    stop_when_replicated,
 )
 from .node import Bench, Node
 
@@ -46,16 +46,16 @@ LATER = {**EAGER, "heartbeat_timeout": "3s", "election_timeout": "3s"}
 
 
 def leaders(members: Sequence[Node]) -> list[str]:
-    """Names of the members that say that they lead."""
+    """Return the names of the members that report being the leader."""
     answers = [json.loads(member.request("GET", "/raft/node")[1]) for member in members]
     assert [answer["node_id"] for answer in answers] == [member.name for member in members]
     return [answer["node_id"] for answer in answers if answer["is_leader"]]
 
 
-def waiting_for_a_leader(bench: Bench) -> tuple[list[Node], Head]:
-    """Three members of equal stores that run, and call no election by themselves within a test."""
+def leaderless_cluster(bench: Bench) -> tuple[list[Node], Head]:
+    """Start three members with equal stores, none of which starts an election by itself within a test."""
     first = bench.sequencer()
-    head = grow(first, 3)
+    head = produce_until(first, 3)
     members = members_of(bench, first, 3)
     for member in members:
         member.as_member(members, PATIENT)
@@ -67,10 +67,10 @@ def waiting_for_a_leader(bench: Bench) -> tuple[list[Node], Head]:
     return members, head
 
 
-def test_sealed_and_pinned_five_go_on_at_the_seam(bench: Bench) -> None:
-    """The way of the collection: equal stores, sealed joiners, one first leader."""
+def test_sealed_and_pinned_cluster_continues_at_the_next_block(bench: Bench) -> None:
+    """The collection's procedure: equal stores, sealed joiners, and one first leader."""
     first = bench.sequencer()
-    head = grow(first, 5)
+    head = produce_until(first, 5)
     members = members_of(bench, first, 5)
     pin(members, first)
     for member in members[1:]:
@@ -91,7 +91,7 @@ def test_sealed_and_pinned_five_go_on_at_the_seam(bench: Bench) -> None:
     assert times == sorted(set(times))
 
 
-def test_followers_stop_with_0_and_come_back(bench: Bench) -> None:
+def test_follower_stops_with_0_and_rejoins(bench: Bench) -> None:
     members, _ = running_cluster(bench)
     follower = members[1]
     assert follower.stop() == 0
@@ -104,7 +104,7 @@ def test_followers_stop_with_0_and_come_back(bench: Bench) -> None:
     assert same_header([members[0], follower], reached)
 
 
-def test_a_stopped_leader_hands_over_and_may_exit_1(bench: Bench) -> None:
+def test_stopped_leader_transfers_leadership_and_may_exit_1(bench: Bench) -> None:
     members, _ = running_cluster(bench)
     old, others = members[0], members[1:]
     code = old.stop()
@@ -120,7 +120,7 @@ def test_a_stopped_leader_hands_over_and_may_exit_1(bench: Bench) -> None:
     assert len(leaders(others)) == 1
 
 
-def test_a_lost_lease_ends_the_process(bench: Bench) -> None:
+def test_leader_exits_when_its_lease_expires(bench: Bench) -> None:
     members, _ = running_cluster(bench)
     for member in members[1:]:
         member.kill()
@@ -131,10 +131,10 @@ def test_a_lost_lease_ends_the_process(bench: Bench) -> None:
 
 
 @pytest.mark.parametrize("lease", ["175ms", "10s"])
-def test_a_leader_with_one_follower_outlasts_its_stall_by_the_lease_only(bench: Bench, lease: str) -> None:
-    """The first second of three members: the last joiner still serves block N, so one follower is the whole quorum."""
+def test_leader_with_one_follower_survives_its_stall_only_within_the_lease(bench: Bench, lease: str) -> None:
+    """In the first second of a three-member cluster, one joiner still serves block N, so the quorum needs the other."""
     first = bench.sequencer()
-    head = grow(first, 3)
+    head = produce_until(first, 3)
     members = members_of(bench, first, 3)
     follower = members[1]
     pin(members, first)
@@ -159,9 +159,9 @@ def test_a_leader_with_one_follower_outlasts_its_stall_by_the_lease_only(bench: 
         first.wait_height(head.height + 1)
 
 
-def test_a_first_leader_without_a_block_in_its_raft_log_starts_again_and_makes_it(bench: Bench) -> None:
-    """The rule by which a handover starts it at once: nobody can have a block that is not in its log."""
-    members, head = waiting_for_a_leader(bench)
+def test_first_leader_without_a_block_in_its_raft_log_restarts_and_produces_it(bench: Bench) -> None:
+    """This is why a handover may restart it immediately: no node can have a block that is not in its log."""
+    members, head = leaderless_cluster(bench)
     first = members[0]
     stand_for_election(first.raft_addr, timeout=5.0)
     first.wait_log(LEADING)
@@ -175,49 +175,49 @@ def test_a_first_leader_without_a_block_in_its_raft_log_starts_again_and_makes_i
     assert same_header(members, head.height + 1) and first.parent_hash(head.height + 1) == head.hash
 
 
-def test_where_a_first_leader_had_made_a_block_another_member_takes_its_place_when_asked(bench: Bench) -> None:
-    members, head = waiting_for_a_leader(bench)
+def test_another_member_takes_over_on_request_after_the_first_leader_produced_a_block(bench: Bench) -> None:
+    members, head = leaderless_cluster(bench)
     first, *others = members
     stand_for_election(first.raft_addr, timeout=5.0)
     for member in others:
         member.wait_height(head.height + 1)
-    # The block itself reaches them over P2P, and may do so before the entry in the Raft log.
+    # The block itself arrives over P2P, possibly before its Raft log entry.
     index = ask(first.raft_addr, timeout=5.0).last_index
     first.wait("its Raft log on all", lambda: min(ask(it.raft_addr, timeout=5.0).last_index for it in others) >= index)
     first.kill()
     assert newest_block(TrustedPath(f"{first.raft_dir}/raft-log.db")) > head.height
     successor = max(others, key=lambda member: ask(member.raft_addr, timeout=5.0).last_index)
     stand_for_election(successor.raft_addr, timeout=5.0)
-    made = max(member.height() for member in others)
+    tip = max(member.height() for member in others)
     for member in others:
-        member.wait_height(made + 2)
+        member.wait_height(tip + 2)
     assert leaders(others) == [successor.name]
     assert same_header(others, head.height + 1)
 
 
-def test_any_member_may_win_at_raft_height_0_and_signs_again_what_exists(bench: Bench) -> None:
-    """The guide's hazard: node-1 went on after the copy, and the one that calls the election has the old store."""
+def test_stale_member_can_win_at_raft_height_0_and_double_sign(bench: Bench) -> None:
+    """The hazard in ev-node's guide: node-1 continued after the copy, and the candidate has the old store."""
     first = bench.sequencer()
-    old = grow(first, 4)
+    old = produce_until(first, 4)
     members = members_of(bench, first, 3)
-    true = grow(first, old.height + 4)
-    truth = offline_chain(first)
+    true_head = produce_until(first, old.height + 4)
+    true_chain = offline_chain(first)
     stale = members[1]
     pin(members, stale)
     start_pinned(members, stale)
     stale.wait_height(old.height + 1)
     signed_again = stale.header(old.height + 1)
-    assert true.height > old.height
-    assert signed_again != truth[old.height], "the stale winner holds the original block"
+    assert true_head.height > old.height
+    assert signed_again != true_chain[old.height], "the stale winner holds the original block"
     assert signed_again["header"]["lastHeaderHash"] == old.hash
-    assert signed_again["signer"] == truth[old.height]["signer"]
+    assert signed_again["signer"] == true_chain[old.height]["signer"]
     assert stale.log_has(LEADING) and not first.log_has(LEADING)
 
 
 def test_equal_timings_let_any_member_lead(bench: Bench) -> None:
-    """Which one is left to chance; that one of them leads, and that the others follow it, is not."""
+    """Which member wins is random. That exactly one leads and the others follow is not."""
     first = bench.sequencer()
-    head = grow(first, 3)
+    head = produce_until(first, 3)
     members = members_of(bench, first, 3)
     for member in members:
         member.as_member(
@@ -233,18 +233,18 @@ def test_equal_timings_let_any_member_lead(bench: Bench) -> None:
     assert members[0].parent_hash(head.height + 1) == head.hash
 
 
-def test_promotion_at_raft_height_0_after_following_ends_the_process(bench: Bench) -> None:
-    """The first leader goes before its first block; the next one has followed and its store is not empty."""
+def test_follower_promoted_at_raft_height_0_exits(bench: Bench) -> None:
+    """The first leader dies before its first block. The next leader has followed, and its store is not empty."""
     first = bench.sequencer()
-    grow(first, 3)
+    produce_until(first, 3)
     members = members_of(bench, first, 3)
     followers = members[1:]
-    # Later than the first election, and soon after the end of its winner: a follower with a longer time-out would
-    # refuse its vote to the other one for that long.
+    # The followers' timeout expires after the first election, but soon after its winner dies. A follower with a longer
+    # timeout would refuse its vote to the other one for that long.
     for member in members:
         member.as_member(members, EAGER if member is first else LATER)
         seal(member)
-    # Longer than this test: the first leader leads and makes no block.
+    # Longer than this test, so the first leader leads but produces no block.
     first.write_config(node={"block_time": "10m"})
     for member in members:
         member.start()
@@ -257,22 +257,22 @@ def test_promotion_at_raft_height_0_after_following_ends_the_process(bench: Benc
     def ended() -> Node | None:
         return next((member for member in followers if not member.alive), None)
 
-    heir = bench.wait("one of the followers to end", ended, 30.0)
-    assert heir.exit_code == 1, heir.describe()
-    assert heir.log_has("became leader but not synced, attempting recovery"), heir.describe()
-    assert heir.log_has("recovery failed") and heir.log_has("unmarshal header: signed header's Header is nil"), (
-        heir.describe()
-    )
+    successor = bench.wait("one of the followers to end", ended, 30.0)
+    assert successor.exit_code == 1, successor.describe()
+    assert successor.log_has("became leader but not synced, attempting recovery"), successor.describe()
+    assert successor.log_has("recovery failed") and successor.log_has(
+        "unmarshal header: signed header's Header is nil"
+    ), successor.describe()
     assert not any(member.log_has("produced block") for member in members)
 
 
-def test_a_first_leader_with_a_foreign_signer_ends_without_a_block(bench: Bench) -> None:
-    """It hands the lead over before it ends, so the log has its reason, or only that it lost the lead."""
+def test_first_leader_with_a_foreign_signer_exits_without_a_block(bench: Bench) -> None:
+    """It transfers the leadership before it exits, so its log has either the reason or only the lost leadership."""
     first = bench.sequencer()
-    grow(first, 3)
+    produce_until(first, 3)
     members = members_of(bench, first, 3)
-    stranger = bench.sequencer("stranger")
-    shutil.copy(stranger.signer_file, first.signer_file)
+    foreign = bench.sequencer("stranger")
+    shutil.copy(foreign.signer_file, first.signer_file)
     pin(members, first)
     start_pinned(members, first)
     assert first.wait_exit(20.0) == 1, first.describe()
@@ -287,11 +287,11 @@ def test_the_first_leader_waits_for_p2p_unless_an_anchor_is_its_only_peer(bench:
     first.start()
     first.wait_height(2)
     members = [first, *(bench.joiner(f"node-{number}", first) for number in range(2, 6))]
-    # Without an anchor nothing but members may know node-1: the leader asks whoever is connected.
+    # Without an anchor, only members may know node-1, because the leader asks every connected peer.
     anchors = [bench.joiner("anchor", first)] if anchored else []
     for node in [*members[1:], *anchors]:
         node.start()
-    head = stop_before(first, [*members[1:], *anchors])
+    head = stop_when_replicated(first, [*members[1:], *anchors])
     for node in [*members[1:], *anchors]:
         node.wait_height(head.height)
     for member in members[1:]:
@@ -312,9 +312,9 @@ def test_the_first_leader_waits_for_p2p_unless_an_anchor_is_its_only_peer(bench:
         anchors[0].wait_height(head.height + 1)
 
 
-def test_a_single_sequencer_goes_on_from_the_most_advanced_member(bench: Bench) -> None:
+def test_single_sequencer_continues_from_the_most_advanced_member(bench: Bench) -> None:
     members, head = running_cluster(bench)
-    for member in members:  # all at once, as one would stop a cluster
+    for member in members:  # simultaneously, as an operator would stop a cluster
         member.signal(signal.SIGTERM)
     for member in members:
         assert member.wait_exit() in (0, 1)
@@ -331,33 +331,33 @@ def test_a_single_sequencer_goes_on_from_the_most_advanced_member(bench: Bench) 
     stop_cleanly(survivor)
 
 
-def test_raft_directories_of_before_a_rollback_stop_the_leader(bench: Bench) -> None:
+def test_raft_directories_from_before_a_rollback_stop_the_leader(bench: Bench) -> None:
     members, _ = running_cluster(bench)
     first = members[0]
-    # Killed, not stopped: no follower may take over for a moment, so that the leader's Raft log stays the longest.
+    # Kill rather than stop them, so that no follower takes over briefly and the leader's Raft log stays the longest.
     for member in members[1:]:
         member.kill()
     assert first.wait_exit() == 1, first.describe()
     first.as_single()
-    grow(first, offline_head(first).height + 3)
+    produce_until(first, offline_head(first).height + 3)
     pin(members, first)
     start_pinned(members, first)
     assert first.wait_exit() == 1, first.describe()
     assert first.log_has(LEADING)
-    # As with a foreign signer: the lead may be gone before the reason is written.
+    # As with a foreign signer, the leadership may be lost before the reason is logged.
     assert first.log_has("ahead of raft") or first.log_has(LOST), first.describe()
     assert not first.log_has("produced block"), first.describe()
 
 
-def test_a_follower_ahead_with_another_history_ends(bench: Bench) -> None:
-    """The member with the true chain is the one that dies when it comes after the fork."""
+def test_follower_ahead_of_a_fork_exits(bench: Bench) -> None:
+    """If the member with the true chain joins after the fork, it is the one that exits."""
     first = bench.sequencer()
-    old = grow(first, 3)
+    old = produce_until(first, 3)
     members = members_of(bench, first, 3)
-    true = grow(first, old.height + 5)
+    true_head = produce_until(first, old.height + 5)
     stale = members[1]
     pin(members, stale)
-    # The fork has to stay below the true head until the true member has compared, which has to hear of it before.
+    # The fork must stay below the true head until the true member has received it and compared it with its store.
     stale.write_config(node={"block_time": "1500ms"})
     first.write_config(raft={"send_timeout": "3s"})
     seal(first)
@@ -369,4 +369,4 @@ def test_a_follower_ahead_with_another_history_ends(bench: Bench) -> None:
     assert first.log_has("local state diverged from raft at height") or first.log_has("header hash mismatch"), (
         first.describe()
     )
-    assert offline_head(first) == true
+    assert offline_head(first) == true_head

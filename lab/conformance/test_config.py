@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Configuration: flag before file before default, silence about a broken file, and what is refused."""
+"""Configuration: flags override the file and the defaults, a broken file is silently ignored, and what is rejected."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
-from .cluster import grow, refused
+from .cluster import assert_start_fails, produce_until
 from .node import UNPRIVILEGED_ID, Bench, Node, free_port, port_open
 
 
-def belt_flags(bench: Bench, node: Node) -> list[str]:
-    """What a unit says on the command line so that the node starts even without its file."""
+def fallback_flags(bench: Bench, node: Node) -> list[str]:
+    """Return the flags with which a unit starts the node even without its file."""
     return [
         "--evnode.node.aggregator=true",
         f"--evnode.da.address={bench.da_address}",
@@ -28,7 +28,7 @@ def belt_flags(bench: Bench, node: Node) -> list[str]:
 
 
 @pytest.mark.parametrize("prefix", ["evnode", "rollkit"])
-def test_a_flag_beats_the_file(bench: Bench, prefix: str) -> None:
+def test_flag_overrides_the_file(bench: Bench, prefix: str) -> None:
     node = bench.sequencer()
     in_file = node.ports.rpc
     node.ports.rpc = free_port()
@@ -37,22 +37,22 @@ def test_a_flag_beats_the_file(bench: Bench, prefix: str) -> None:
     assert not port_open(in_file)
 
 
-def test_the_default_where_neither_speaks(bench: Bench) -> None:
+def test_default_applies_without_flag_and_file(bench: Bench) -> None:
     node = bench.sequencer()
     node.write_config(rpc=None)
     node.start()
     node.wait_log("127.0.0.1:7331", running=False)
 
 
-def test_an_empty_flag_beats_the_file(bench: Bench) -> None:
+def test_empty_flag_overrides_the_file(bench: Bench) -> None:
     leader = bench.sequencer()
     leader.start()
     leader.wait_height(3)
     node = bench.joiner("node-2", leader)
-    # Nor from a DA node, which has the blocks after a while.
+    # Also disconnect the DA node, from which it would get the blocks after a while.
     node.start("--evnode.p2p.peers=", "--evnode.da.address=http://127.0.0.1:1")
     node.wait_rpc()
-    # Three block times: the same node with its peers is at the tip after a fraction of one.
+    # Wait three block times. With its peers, the same node reaches the tip in a fraction of one.
     reached = leader.height() + 3
     leader.wait_height(reached)
     assert node.height() == 0, node.describe()
@@ -61,7 +61,7 @@ def test_an_empty_flag_beats_the_file(bench: Bench) -> None:
     node.wait_height(reached)
 
 
-def test_a_file_behind_symbolic_links_is_read_and_unknown_keys_are_ignored(bench: Bench) -> None:
+def test_file_behind_symlinks_is_read_and_unknown_keys_are_ignored(bench: Bench) -> None:
     node = bench.sequencer()
     node.write_config(no_such_section={"key": 1}, node={"no_such_key": True})
     real = bench.directory / "modes" / "single"
@@ -74,8 +74,8 @@ def test_a_file_behind_symbolic_links_is_read_and_unknown_keys_are_ignored(bench
 
 
 @pytest.mark.parametrize("unreadable", [False, True], ids=["broken", "unreadable"])
-def test_a_file_that_cannot_be_read_means_defaults_without_a_word(bench: Bench, unreadable: bool) -> None:
-    """The file asks for Raft; without it the node is a single sequencer that produces."""
+def test_unreadable_file_silently_falls_back_to_defaults(bench: Bench, unreadable: bool) -> None:
+    """The file enables Raft. Without it, the node is a single sequencer and produces blocks."""
     node = bench.sequencer()
     node.as_member([node], {"peers": "node-2@127.0.0.1:1,node-3@127.0.0.1:2"})
     user = UNPRIVILEGED_ID if unreadable and os.geteuid() == 0 else None
@@ -88,16 +88,16 @@ def test_a_file_that_cannot_be_read_means_defaults_without_a_word(bench: Bench, 
         bench.passphrase_file.chmod(0o644)
     if unreadable:
         node.yaml_path.chmod(0o000)
-    node.start(*belt_flags(bench, node), user=user)
+    node.start(*fallback_flags(bench, node), user=user)
     node.wait_height(1)
     assert not port_open(node.ports.raft)
     assert "yaml" not in node.log().lower()
 
 
-def test_the_belt_refuses_to_start_on_a_broken_file(bench: Bench) -> None:
+def test_raft_flag_prevents_a_start_with_a_broken_file(bench: Bench) -> None:
     node = bench.sequencer()
     node.yaml_path.write_text("raft: [broken\n")
-    refused(node, "node ID is required", *belt_flags(bench, node), "--evnode.raft.enable=true")
+    assert_start_fails(node, "node ID is required", *fallback_flags(bench, node), "--evnode.raft.enable=true")
 
 
 @pytest.mark.parametrize(
@@ -112,12 +112,12 @@ def test_the_belt_refuses_to_start_on_a_broken_file(bench: Bench) -> None:
 def test_a_wrong_type_is_refused(bench: Bench, section: str, key: str, value: object) -> None:
     node = bench.sequencer()
     node.write_config(**{section: {key: value}})
-    refused(node, "failed decoding viper")
+    assert_start_fails(node, "failed decoding viper")
     assert node.log_has("reading evnode.yaml")
 
 
 @pytest.mark.parametrize("flag", ["--evnode.signer.passphrase=secret", "--evm.jwt-secret=00", "--evnode.no_such=1"])
-def test_flags_of_the_guide_that_do_not_exist(bench: Bench, flag: str) -> None:
+def test_flags_from_the_guide_do_not_exist(bench: Bench, flag: str) -> None:
     done = bench.run(*bench.sequencer().start_args(flag))
     assert (done.rc, done.error) == (1, f"unknown flag: {flag.split('=')[0]}"), done.describe()
 
@@ -135,14 +135,14 @@ def test_flags_of_the_guide_that_do_not_exist(bench: Bench, flag: str) -> None:
     ],
     ids=["no DA address", "catch-up", "promotable", "no aggregator"],
 )
-def test_settings_that_a_member_cannot_have(bench: Bench, sections: dict[str, Any], text: str) -> None:
+def test_settings_incompatible_with_raft_are_refused(bench: Bench, sections: dict[str, Any], text: str) -> None:
     node = bench.sequencer()
     node.as_member([node])
     node.write_config(**sections)
-    refused(node, text)
+    assert_start_fails(node, text)
 
 
-def test_flags_exclude_each_other_even_when_off(bench: Bench) -> None:
+def test_flags_are_mutually_exclusive_even_when_disabled(bench: Bench) -> None:
     """The guide's rollback command plus the original flags."""
     off = ["--evnode.raft.enable=false", "--evnode.node.catchup_timeout=0s"]
     done = bench.run(*bench.sequencer().start_args(*off))
@@ -151,7 +151,7 @@ def test_flags_exclude_each_other_even_when_off(bench: Bench) -> None:
     assert "none of the others can be" in done.error
 
 
-def test_without_a_namespace_each_start_takes_another(bench: Bench) -> None:
+def test_namespace_changes_at_each_start_if_unset(bench: Bench) -> None:
     node = bench.sequencer()
     del node.config["da"]["namespace"]
     node.write_config()
@@ -161,7 +161,7 @@ def test_without_a_namespace_each_start_takes_another(bench: Bench) -> None:
         node.wait_rpc()
         seen.append(node.namespaces()["headerNamespace"])
         assert node.stop() == 0
-        # The namespace is drawn from a generator that is seeded with the second of the clock.
+        # The namespace comes from a random generator that is seeded with the current second.
         now = int(time.time())
         bench.wait("the next second of the clock", lambda now=now: int(time.time()) > now, 3.0)  # type: ignore[misc]
     assert seen[0] != seen[1]
@@ -179,8 +179,8 @@ def test_a_space_in_the_p2p_peers_loses_a_peer(bench: Bench) -> None:
     assert not node.height_or_none(), node.describe()
 
 
-def test_flags_of_the_application_stand_beside_those_of_the_node(bench: Bench) -> None:
-    """What is not ``evnode.*`` is known to ``start`` only from the command line, so it has to be carried over."""
+def test_application_flags_are_accepted_with_those_of_the_node(bench: Bench) -> None:
+    """``start`` takes settings outside ``evnode.*`` only from the command line, so they must be carried over."""
     shown = bench.run("start", "--help")
     # The evm node has other flags of its own, and needs an execution client before it starts at all.
     if "--kv-endpoint " not in shown.stdout + shown.stderr:
@@ -199,17 +199,17 @@ def test_flags_of_the_application_stand_beside_those_of_the_node(bench: Bench) -
     node.wait("the value is in the state", value, 10.0)
 
 
-def test_a_relative_signer_path_hangs_on_the_working_directory(bench: Bench) -> None:
+def test_relative_signer_path_depends_on_the_working_directory(bench: Bench) -> None:
     node = bench.sequencer()
     node.write_config(signer={"signer_path": "config"})
-    refused(node, "key file not found at")
+    assert_start_fails(node, "key file not found at")
     node.start(cwd=node.home)
     node.wait_height(1)
 
 
 def test_block_time_of_the_file_is_kept(bench: Bench) -> None:
     node = bench.sequencer(block_time="300ms")
-    head = grow(node, 5)
+    head = produce_until(node, 5)
     node.start()
     node.wait_height(head.height)
     times = [int(node.header(height)["header"]["time"]) for height in range(2, 6)]

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collection computes the hash of a block, to find one on which the next block does not stand."""
+"""The collection computes block hashes itself, to detect orphaned blocks."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.header_h
 from .node import Bench
 
 
-def test_a_block_names_the_hash_that_the_collection_computes(bench: Bench) -> None:
+def test_computed_hash_matches_the_parent_hash_of_the_next_block(bench: Bench) -> None:
     node = bench.sequencer()
     node.start()
     top = node.wait_height(5)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""``init``: which files it writes, with which modes, and why it is not to be run twice."""
+"""``init``: which files it writes, with which modes, and why it must not be run twice."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def modes(node: Node) -> dict[str, int]:
     return {entry.name: stat.S_IMODE(entry.stat().st_mode) for entry in node.config_dir.iterdir()}
 
 
-def written(node: Node) -> dict[str, Any]:
+def read_config(node: Node) -> dict[str, Any]:
     loaded: dict[str, Any] = yaml.safe_load(node.yaml_path.read_text())
     return loaded
 
@@ -36,7 +36,7 @@ def test_an_aggregator_has_four_private_files_and_is_the_proposer(bench: Bench) 
     genesis = node.genesis()
     assert genesis["proposer_address"] == signer_address_of(node.signer_file)
     assert (genesis["chain_id"], genesis["initial_height"]) == (CHAIN_ID, 1)
-    config = written(node)
+    config = read_config(node)
     assert config["node"]["aggregator"] is True
     assert config["signer"]["signer_path"] == str(node.config_dir)
 
@@ -53,13 +53,13 @@ def test_key_files_have_the_known_fields(bench: Bench) -> None:
     assert [len(base64.b64decode(signer[name])) for name in ("nonce", "pub_key", "salt")] == [12, 32, 16]
 
 
-def test_without_aggregator_there_is_no_proposer_and_so_no_usable_genesis(bench: Bench) -> None:
+def test_init_without_aggregator_writes_an_unusable_genesis(bench: Bench) -> None:
     node = bench.add("node-2")
     done = bench.init(node)
     assert done.rc == 0, done.describe()
     assert modes(node) == dict.fromkeys(FILES, 0o600)
     assert node.genesis()["proposer_address"] is None
-    config = written(node)
+    config = read_config(node)
     assert config["node"]["aggregator"] is False
     assert config["signer"]["signer_path"] == "config"
     again = bench.init(node)
@@ -85,7 +85,7 @@ def test_an_aggregator_needs_the_right_passphrase(bench: Bench) -> None:
     assert again.rc == 1 and "wrong passphrase" in again.error, again.describe()
 
 
-def test_again_on_a_sequencers_home_flips_it_and_loses_what_the_operator_wrote(bench: Bench) -> None:
+def test_second_init_disables_the_aggregator_and_drops_operator_settings(bench: Bench) -> None:
     node = bench.add("node-1")
     assert bench.init(node, aggregator=True).rc == 0
     kept = {name: (node.config_dir / name).read_bytes() for name in ("genesis.json", "node_key.json", "signer.json")}
@@ -94,6 +94,6 @@ def test_again_on_a_sequencers_home_flips_it_and_loses_what_the_operator_wrote(b
     assert again.rc == 0, again.describe()
     assert f"Genesis file already exists at {node.config_dir / 'genesis.json'}, skipping creation." in again.stderr
     assert {name: (node.config_dir / name).read_bytes() for name in kept} == kept
-    assert written(node)["node"]["aggregator"] is False
+    assert read_config(node)["node"]["aggregator"] is False
     text = node.yaml_path.read_text()
     assert "operator's note" not in text and "my_own_key" not in text

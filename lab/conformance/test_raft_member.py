@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One Raft member alone: addresses, timings, peers, sealing, and that nothing answers before there is a role."""
+"""A single Raft member: addresses, timings, peers, sealing, and that RPC is down until it has a role."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from .cluster import (
     EXISTING_STATE,
     HALTED,
     ask_for_vote,
-    forget_raft,
-    grow,
+    assert_start_fails,
+    clear_raft_state,
     members_of,
     offline_head,
-    refused,
+    produce_until,
     seal,
     stop_cleanly,
 )
@@ -25,8 +25,8 @@ from .node import Bench, Node, RpcError, port_open
 NOT_ADVERTISABLE = "create raft node: create transport: local bind address is not advertisable"
 
 
-def five(bench: Bench, **raft: object) -> list[Node]:
-    """Five members of a chain without blocks, of which only the first is meant to be started."""
+def five_members(bench: Bench, **raft: object) -> list[Node]:
+    """Return five members of a chain without blocks. Only the first is meant to be started."""
     first = bench.sequencer()
     members = members_of(bench, first, 5, data=False)
     for member in members:
@@ -68,12 +68,12 @@ def five(bench: Bench, **raft: object) -> list[Node]:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_settings_that_are_refused(bench: Bench, settings: dict[str, object], text: str) -> None:
-    node = five(bench)[0]
+def test_invalid_raft_settings_are_refused(bench: Bench, settings: dict[str, object], text: str) -> None:
+    node = five_members(bench)[0]
     if address := settings.get("raft_addr"):
         settings = {"raft_addr": str(address).format(port=node.ports.raft)}
     node.write_config(raft=settings)
-    refused(node, text)
+    assert_start_fails(node, text)
     assert not port_open(node.ports.raft)
 
 
@@ -88,20 +88,20 @@ def test_settings_that_are_refused(bench: Bench, settings: dict[str, object], te
     ],
     ids=["blanks", "own entry", "empty element", "own id with another address", "another id with the same address"],
 )
-def test_which_peers_are_taken(bench: Bench, peers: str, text: str) -> None:
-    members = five(bench)
+def test_peer_list_validation(bench: Bench, peers: str, text: str) -> None:
+    members = five_members(bench)
     node = members[0]
     node.write_config(raft={"peers": peers.format("", *(member.raft_addr for member in members))})
     if text:
-        refused(node, text)
+        assert_start_fails(node, text)
     else:
         node.start()
         node.wait_log(BOOTSTRAPPED)
 
 
-def test_alone_there_is_no_role_and_nothing_answers(bench: Bench) -> None:
+def test_member_without_quorum_has_no_role_and_no_rpc(bench: Bench) -> None:
     first = bench.sequencer()
-    head = grow(first, 3)
+    head = produce_until(first, 3)
     members = members_of(bench, first, 5, data=False)
     first.as_member(
         members, {"heartbeat_timeout": "100ms", "election_timeout": "200ms", "leader_lease_timeout": "50ms"}
@@ -122,7 +122,7 @@ def test_alone_there_is_no_role_and_nothing_answers(bench: Bench) -> None:
 
 def test_a_sealed_member_starts_with_its_state_and_ignores_other_peers(bench: Bench) -> None:
     first = bench.sequencer()
-    head = grow(first, 3)
+    head = produce_until(first, 3)
     members = members_of(bench, first, 5)
     member = members[1]
     member.as_member(members)
@@ -130,7 +130,7 @@ def test_a_sealed_member_starts_with_its_state_and_ignores_other_peers(bench: Be
     assert {entry.name for entry in member.raft_dir.iterdir()} >= {"raft-log.db", "raft-stable.db", "snapshots"}
     member.write_config(raft={"peers": f"node-9@{first.raft_addr}"})
     member.start()
-    # It may be asked at any time.
+    # A vote request is harmless at any time.
     ask_for_vote(member, first)
     member.wait_log(EXISTING_STATE)
     member.wait_log("node-5")
@@ -139,12 +139,12 @@ def test_a_sealed_member_starts_with_its_state_and_ignores_other_peers(bench: Be
     assert offline_head(member) == head
 
 
-def test_asked_for_a_vote_before_it_has_bootstrapped_a_member_is_lost(bench: Bench) -> None:
-    """The bootstrap race, made to happen: the listener opens before the membership is written."""
-    members = five(bench)
+def test_vote_request_before_bootstrap_breaks_a_member(bench: Bench) -> None:
+    """Provoke the bootstrap race: the listener opens before the membership is written."""
+    members = five_members(bench)
     node = members[0]
     lost = "error while starting leader election: bootstrap cluster: bootstrap only works on new clusters"
-    # Where this process is not given the CPU in time the node wins the race.
+    # If this process does not get the CPU in time, the node wins the race.
     for _attempt in range(10):
         node.start()
         ask_for_vote(node, members[1])
@@ -152,11 +152,11 @@ def test_asked_for_a_vote_before_it_has_bootstrapped_a_member_is_lost(bench: Ben
         if not node.log_has(BOOTSTRAPPED):
             break
         stop_cleanly(node)
-        forget_raft(node)
+        clear_raft_state(node)
     assert node.wait_exit() == 1, node.describe()
     assert node.log_has(lost), node.describe(60)
-    # Nobody asks any more, and still it does not come up again: the term is on its disk.
-    refused(node, lost)
-    forget_raft(node)
+    # It fails to start even without further requests, because the term is on its disk.
+    assert_start_fails(node, lost)
+    clear_raft_state(node)
     node.start()
     node.wait_log(BOOTSTRAPPED)

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a member's Raft port answers to the collection's own messages, and what they do to the member."""
+"""How a member's Raft port responds to the collection's messages, and how they affect the member."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_pro
 from .cluster import (
     BOOTSTRAPPED,
     PATIENT,
-    forget_raft,
-    grow,
+    clear_raft_state,
     members_of,
+    produce_until,
     running_cluster,
     seal,
     send_early,
@@ -34,18 +34,18 @@ from .node import Bench, Node
 TIMEOUT_NOW = 3
 
 
-def three_patient(bench: Bench) -> list[Node]:
-    """Three members with equal stores of which none stands for election within a test."""
+def three_patient_members(bench: Bench) -> list[Node]:
+    """Return three members with equal stores, none of which stands for election within a test."""
     first = bench.sequencer()
-    grow(first, 3)
+    produce_until(first, 3)
     members = members_of(bench, first, 3)
     for member in members:
         member.as_member(members, PATIENT)
     return members
 
 
-def test_a_member_tells_its_id_term_and_last_index_and_does_not_change(bench: Bench) -> None:
-    member = three_patient(bench)[0]
+def test_probe_returns_id_term_and_last_index_without_side_effects(bench: Bench) -> None:
+    member = three_patient_members(bench)[0]
     seal(member)
     member.start()
     wait_bootstrapped(member)
@@ -54,8 +54,8 @@ def test_a_member_tells_its_id_term_and_last_index_and_does_not_change(bench: Be
     assert member.stop() == 0
 
 
-def test_a_member_may_be_asked_before_it_has_written_its_membership(bench: Bench) -> None:
-    member = three_patient(bench)[0]
+def test_probe_is_safe_before_bootstrap(bench: Bench) -> None:
+    member = three_patient_members(bench)[0]
     member.start()
 
     def answer() -> RaftMember | None:
@@ -68,10 +68,10 @@ def test_a_member_may_be_asked_before_it_has_written_its_membership(bench: Bench
     member.wait_log(BOOTSTRAPPED)
 
 
-def test_a_member_without_a_membership_is_lost_if_it_is_told_to_stand(bench: Bench) -> None:
-    """The reason why ``stand_for_election`` looks first."""
-    member = three_patient(bench)[0]
-    # Where this process is not given the CPU in time the node wins the race.
+def test_election_request_before_bootstrap_breaks_a_member(bench: Bench) -> None:
+    """This is why ``stand_for_election`` checks the membership first."""
+    member = three_patient_members(bench)[0]
+    # If this process does not get the CPU in time, the node wins the race.
     for _attempt in range(10):
         member.start()
         send_early(member, message(TIMEOUT_NOW, {}))
@@ -79,7 +79,7 @@ def test_a_member_without_a_membership_is_lost_if_it_is_told_to_stand(bench: Ben
         if not member.log_has(BOOTSTRAPPED):
             break
         member.stop()
-        forget_raft(member)
+        clear_raft_state(member)
     assert member.wait_exit() == 1
     member.start()
     assert member.wait_exit() == 1, "it does not heal by a restart"
@@ -87,7 +87,7 @@ def test_a_member_without_a_membership_is_lost_if_it_is_told_to_stand(bench: Ben
         stand_for_election(member.raft_addr)
 
 
-def test_a_member_tells_whom_it_follows_and_does_not_change(bench: Bench) -> None:
+def test_probe_identifies_the_leader_without_side_effects(bench: Bench) -> None:
     members, _head = running_cluster(bench)
     leader, follower, other = members
     before = ask(follower.raft_addr).term
@@ -99,8 +99,8 @@ def test_a_member_tells_whom_it_follows_and_does_not_change(bench: Bench) -> Non
     assert ask(follower.raft_addr).term == before
 
 
-def test_a_member_without_a_leader_names_none(bench: Bench) -> None:
-    members = three_patient(bench)
+def test_member_without_a_leader_reports_none(bench: Bench) -> None:
+    members = three_patient_members(bench)
     seal(members[0])
     members[0].start()
     wait_bootstrapped(members[0])
@@ -109,9 +109,9 @@ def test_a_member_without_a_leader_names_none(bench: Bench) -> None:
     assert ask(members[0].raft_addr).term == 1
 
 
-def test_a_candidate_whose_votes_were_lost_stands_again_when_told_so(bench: Bench) -> None:
-    """It would wait for its election time-out, and does not stand again because it is told to stand."""
-    member, *_others = three_patient(bench)
+def test_candidate_restarts_its_election_on_request(bench: Bench) -> None:
+    """It would otherwise wait for its election timeout, because a candidate ignores a plain election request."""
+    member, *_others = three_patient_members(bench)
     seal(member)
     member.start()
     wait_bootstrapped(member)
@@ -122,7 +122,7 @@ def test_a_candidate_whose_votes_were_lost_stands_again_when_told_so(bench: Benc
     assert ask(member.raft_addr).term == 4
 
 
-def test_a_leader_goes_on_when_it_is_told_to_stand_again(bench: Bench) -> None:
+def test_leader_ignores_a_request_to_restart_the_election(bench: Bench) -> None:
     members, _head = running_cluster(bench)
     leader = members[0]
     before = ask(leader.raft_addr).term

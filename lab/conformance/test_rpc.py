@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Commands and answers of a running single sequencer: ``version``, RPC, health."""
+"""Commands and responses of a running single sequencer: ``version``, RPC and health."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from .node import CHAIN_ID, Bench, Node, RpcError
 
 @pytest.fixture(scope="module")
 def single(shared_bench: Bench) -> Node:
-    """A single sequencer with some blocks; the tests of this module only read."""
+    """A single sequencer with some blocks. The tests of this module only read from it."""
     node = shared_bench.sequencer()
     node.start()
     node.wait_height(5)
@@ -25,7 +25,7 @@ def single(shared_bench: Bench) -> Node:
 def test_version_has_two_lines_between_empty_ones(bench: Bench) -> None:
     done = bench.run("version")
     if done.rc != 0:
-        # A build without stamps says so, and a tool has to fall back to a checksum.
+        # A build without version information reports an error, so tools must fall back to a checksum.
         assert done.error in ("git SHA not set", "version not set"), done.describe()
         return
     assert re.fullmatch(r"\nevolve version:  \S+\nevolve git sha:  \S+\n\n", done.stdout), repr(done.stdout)
@@ -44,7 +44,7 @@ def test_get_state(single: Node) -> None:
 
 
 def test_get_state_leaves_out_a_height_of_0(bench: Bench) -> None:
-    """A full node that has nobody to follow has a state without a height."""
+    """A full node without peers has a state without a height."""
     node = bench.joiner("node-2", bench.sequencer())
     node.as_full_node()
     node.start()
@@ -71,7 +71,7 @@ def test_get_block_0_is_the_latest(single: Node) -> None:
 
 
 def test_get_block_that_does_not_exist(single: Node) -> None:
-    """v1.2.3 says 500 and ``internal`` here, where 404 and ``not_found`` are documented: a tool has to take both."""
+    """v1.2.3 returns 500 and ``internal`` instead of the documented 404 and ``not_found``. Tools must accept both."""
     with pytest.raises(RpcError) as refused:
         single.header(10_000_000)
     assert refused.value.status in (404, 500)
@@ -85,7 +85,7 @@ def test_get_metadata_that_does_not_exist(single: Node) -> None:
     assert refused.value.status == 404 and refused.value.body["code"] == "not_found"
 
 
-def test_hash_of_the_head_is_named_by_the_next_block(single: Node) -> None:
+def test_head_hash_is_the_parent_hash_of_the_next_block(single: Node) -> None:
     height, digest = single.header_store_head()
     assert height >= 5
     single.wait_height(height + 1)

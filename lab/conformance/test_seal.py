@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The collection's own sealing, done to the binary under test: the node accepts a signer that nobody knows."""
+"""Seal the binary under test with the collection's own code. The node accepts a throwaway signer for this."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from .node import Bench, Node
 
 
 def prepare(member: Node, members: list[Node], first: Node) -> Member:
-    """Lay out the member's Raft mode as the collection does, and leave the member a follower of ``first``."""
+    """Write the member's Raft mode as the collection does, and leave the member a follower of ``first``."""
     mode = member.home / "modes" / "ev-node" / "raft"
     mode.mkdir(parents=True)
     member.as_member(members, PATIENT)

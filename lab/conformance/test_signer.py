@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signer: what is checked at the start, what only when a node leads, and how a passphrase is proven offline."""
+"""The signer: what is checked at startup, what only when a node leads, and how a passphrase is verified offline."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def test_a_start_needs_the_passphrase_from_the_command_line(bench: Bench, passph
     assert node.log_has(text), node.describe(60)
 
 
-def test_a_missing_signer_ends_the_start_of_a_sequencer_and_not_of_a_follower(bench: Bench) -> None:
+def test_missing_signer_stops_a_sequencer_but_not_a_follower(bench: Bench) -> None:
     leader = bench.sequencer()
     follower = bench.joiner("node-2", leader)
     follower.signer_file.unlink()
@@ -56,7 +56,7 @@ def test_the_running_chain_proposes_with_the_address_in_genesis(bench: Bench) ->
     assert node.header(2)["signer"]["address"] == address
 
 
-def test_a_foreign_signer_is_noticed_when_the_node_leads(bench: Bench) -> None:
+def test_foreign_signer_is_detected_when_the_node_leads(bench: Bench) -> None:
     node = bench.sequencer()
     stranger = bench.sequencer("stranger")
     node.signer_file.write_bytes(stranger.signer_file.read_bytes())
@@ -66,7 +66,7 @@ def test_a_foreign_signer_is_noticed_when_the_node_leads(bench: Bench) -> None:
     assert not node.log_has("produced block")
 
 
-def test_export_proves_the_passphrase_of_a_key_behind_a_link(bench: Bench) -> None:
+def test_export_verifies_the_passphrase_of_a_symlinked_key(bench: Bench) -> None:
     home = bench.directory / "only-a-link"
     (home / "config").mkdir(parents=True)
     (home / "config" / "signer.json").symlink_to(bench.sequencer().signer_file)

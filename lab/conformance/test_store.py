@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Store and process: restart, second opener, what a clean stop leaves, reading a stopped store, following."""
+"""Store and process: restarts, the store lock, clean shutdown, reading a stopped store, and following."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ import signal
 
 import pytest
 
-from .cluster import HALTED, grow, offline_chain, offline_head, stop_before, stop_cleanly
+from .cluster import HALTED, offline_chain, offline_head, produce_until, stop_cleanly, stop_when_replicated
 from .node import Bench
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_a_single_sequencer_stops_with_0_and_says_so_last(bench: Bench, number: signal.Signals) -> None:
+def test_single_sequencer_exits_with_0_and_logs_the_halt_last(bench: Bench, number: signal.Signals) -> None:
     node = bench.sequencer()
     node.start()
     node.wait_height(2)
@@ -25,7 +25,7 @@ def test_a_single_sequencer_stops_with_0_and_says_so_last(bench: Bench, number: 
 
 
 @pytest.mark.parametrize("killed", [False, True], ids=["stopped", "killed"])
-def test_a_restarted_sequencer_goes_on_at_the_next_height(bench: Bench, killed: bool) -> None:
+def test_restarted_sequencer_continues_at_the_next_height(bench: Bench, killed: bool) -> None:
     node = bench.sequencer()
     node.start()
     node.wait_height(4)
@@ -40,7 +40,7 @@ def test_a_restarted_sequencer_goes_on_at_the_next_height(bench: Bench, killed: 
     assert node.parent_hash(head.height + 1) == head.hash
 
 
-def test_a_second_opener_is_refused(bench: Bench) -> None:
+def test_second_process_cannot_open_the_store(bench: Bench) -> None:
     node = bench.sequencer()
     node.start()
     node.wait_height(1)
@@ -52,9 +52,9 @@ def test_a_second_opener_is_refused(bench: Bench) -> None:
     node.wait_height(node.height() + 1)
 
 
-def test_a_copy_of_a_large_sparse_store_is_small_and_as_good_as_the_original(bench: Bench) -> None:
+def test_copy_of_a_sparse_store_is_small_and_usable(bench: Bench) -> None:
     node = bench.sequencer()
-    head = grow(node, 4)
+    head = produce_until(node, 4)
     files = [path.stat() for path in node.data_dir.rglob("*") if path.is_file()]
     assert any(file.st_size >= 64 << 20 and file.st_blocks * 512 < file.st_size // 20 for file in files), files
     copy = bench.joiner("copy", node, data=True)
@@ -67,9 +67,9 @@ def test_a_copy_of_a_large_sparse_store_is_small_and_as_good_as_the_original(ben
     assert copy.parent_hash(head.height + 1) == head.hash
 
 
-def test_the_stopped_store_of_a_member_is_read_by_a_full_node_that_talks_to_nobody(bench: Bench) -> None:
+def test_isolated_full_node_reads_the_stopped_store_of_a_member(bench: Bench) -> None:
     node = bench.sequencer()
-    head = grow(node, 4)
+    head = produce_until(node, 4)
     node.as_member([node], {"peers": "node-2@127.0.0.1:1,node-3@127.0.0.1:2"})
     assert offline_head(node) == head == offline_head(node)
     assert len(offline_chain(node)) == head.height
@@ -82,7 +82,7 @@ def test_the_stopped_store_of_a_member_is_read_by_a_full_node_that_talks_to_nobo
 @pytest.mark.parametrize("copied", [False, True], ids=["from nothing", "on a copy"])
 def test_a_full_node_catches_up_and_follows(bench: Bench, copied: bool) -> None:
     leader = bench.sequencer()
-    head = grow(leader, 4)
+    head = produce_until(leader, 4)
     node = bench.joiner("node-2", leader, data=copied)
     leader.start()
     leader.wait_height(head.height + 6)
@@ -95,14 +95,14 @@ def test_a_full_node_catches_up_and_follows(bench: Bench, copied: bool) -> None:
     node.wait("it has a peer", lambda: node.request("GET", "/health/ready")[0] == 200, 10.0)
 
 
-def test_followers_hold_the_head_of_a_stopped_sequencer(bench: Bench) -> None:
+def test_followers_have_the_head_of_a_stopped_sequencer(bench: Bench) -> None:
     leader = bench.sequencer(block_time="500ms")
     leader.start()
     leader.wait_height(2)
     followers = [bench.joiner(f"node-{number}", leader) for number in (2, 3)]
     for follower in followers:
         follower.start()
-    head = stop_before(leader, followers)
+    head = stop_when_replicated(leader, followers)
     for follower in followers:
         follower.wait_height(head.height)
         assert follower.header_store_head() == (head.height, head.hash)
@@ -110,7 +110,7 @@ def test_followers_hold_the_head_of_a_stopped_sequencer(bench: Bench) -> None:
         assert offline_head(follower) == head
 
 
-def test_a_clone_of_the_node_key_cannot_follow(bench: Bench) -> None:
+def test_node_with_a_cloned_node_key_cannot_follow(bench: Bench) -> None:
     leader = bench.sequencer()
     leader.start()
     leader.wait_height(3)

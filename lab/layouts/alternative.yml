@@ -1,7 +1,7 @@
 ---
-# Another operator: other names and paths, another home than the user's, other ports, and the command line
-# spread over the unit, two drop-ins, an environment file of root, one in the account's home and evnode.yaml, with quotes
-# in it, members on IPv6. The unit may write to the node's home only, and open no Unix socket.
+# An unusual setup: other names, paths and ports, a node home outside the user's, and members on IPv6. The command line
+# is spread over the unit, two drop-ins, an environment file of root, one in the account's home, and evnode.yaml, and
+# contains quotes. The unit may write only to the node's home, and may not open Unix sockets.
 unit: rollup-sequencer
 user: chain
 group: chaind
@@ -21,7 +21,7 @@ settings:
 
 ipv6: true
 
-# Not to be found on a joiner, and not the default: which port Raft shall have.
+# The Raft port is not the default, and cannot be discovered on a joiner.
 inventory_vars:
   evnode_raft_port: 15001
 

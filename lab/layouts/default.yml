@@ -1,5 +1,5 @@
 ---
-# What most operators have: one unit written by hand, the chain's home below the service user's home.
+# The most common setup: one hand-written unit, with the chain's home below the service user's home.
 unit: ev-node
 user: evnode
 group: evnode

@@ -1,5 +1,5 @@
 ---
-# The faults of an EVM chain (LAB_EXECUTION=geth), in the form of faults.yml.
+# The faults of an EVM chain (LAB_EXECUTION=geth), in the format of faults.yml.
 - fault: nothing
   finds: {}
 

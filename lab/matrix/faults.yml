@@ -1,9 +1,9 @@
 ---
-# One fault each, and exactly what preflight has to say of it beyond "ok".
-#   does: run on the host `on` (node-1 unless named) as root; settings: changed in its evnode.yaml, the file's time kept
+# Each entry has one fault, and exactly the results other than "ok" that preflight must report for it.
+#   does: run on the host `on` (node-1 unless named) as root; settings: changed in its evnode.yaml, keeping the mtime
 #   everywhere: run on every host as root, before that
 #   groups, vars: the inventory; arguments: of ansible-playbook
-#   finds: verdict: member, or members
+#   finds: check ID: member, or list of members
 # Placeholders are those of lab/layouts.
 - fault: nothing
   finds: {}
@@ -182,7 +182,7 @@
 - fault: a disk on which the last block is late for a new leader
   'on': node-4
   does: |
-    # Hosts of one machine have one disk; what waits for it here takes longer instead.
+    # All lab hosts share one disk, so slow down the call that waits for it instead.
     echo 'import os, time; sync = os.fdatasync; os.fdatasync = lambda file: time.sleep(0.06) or sync(file)' \
         >> $(python3 -c 'import sitecustomize; print(sitecustomize.__file__)')
     python3 -c 'import sitecustomize'
@@ -190,7 +190,7 @@
 - fault: a clock that is ahead
   'on': node-4
   does: |
-    # Hosts of one kernel have one clock; what reads it here is wrong instead.
+    # All lab hosts share one clock, so skew the call that reads it instead.
     echo 'import time; right = time.time; time.time = lambda: right() + 60' \
         >> $(python3 -c 'import sitecustomize; print(sitecustomize.__file__)')
     python3 -c 'import sitecustomize'
@@ -476,7 +476,7 @@
         with urllib.request.urlopen(question, timeout=3) as answer:
             made = json.load(answer)["state"]["lastBlockTime"]
         return time.time() - time.mktime(time.strptime(made[:19], "%Y-%m-%dT%H:%M:%S")) + time.timezone
-    # Until the newest block is older than what preflight waits for.
+    # Repeat until the latest block is older than preflight's timeout.
     for _turn in range(100):
         try:
             if age() > 12:

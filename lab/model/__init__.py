@@ -1,4 +1,4 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An exhaustive search through every schedule of the window, on the very functions that run on the hosts."""
+"""An exhaustive model check of every schedule of a handover, using the same functions that run on the hosts."""

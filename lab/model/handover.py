@@ -1,19 +1,18 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A handover's world: the product's two state machines, and hosts, disks, links, faults and a liar around them.
+"""A model of a handover: the collection's two state machines, with hosts, disks, links, faults and an adversary.
 
-The machines are imported, not rewritten. What stands here is the rest of the world, as adverse as it may be:
+The state machines are imported, not reimplemented. This module models their environment at its most hostile:
 
-* a message arrives at any later moment, after or before anything that happens elsewhere, or never, when its connection
-  ends first;
-* a process is killed, a host loses power or is lost for good, a network is cut, a disk or a stop refuses, between any
-  two steps;
-* a limit runs out, a host boots and a network heals when nothing else can happen, in any order. A limit that runs out
-  before that (a host was paused, a link was slow) is a fault like the others.
+* a message arrives at any later time, in any order with events elsewhere, or never if its connection closes first;
+* a process is killed, a host loses power or is lost for good, the network is partitioned, or a disk write or a stop
+  fails, between any two steps;
+* a timeout expires, a host boots and a partition heals when nothing else can happen, in any order. A timeout that
+  expires earlier (a host was paused, a link was slow) counts as a fault.
 
-All participants are alike, so worlds that differ only in which of them is which are one. That one of them is asked for
-the last block before the others adds none: it is as if what the others are told took longer.
+Participants are symmetric, so worlds that differ only by a permutation of them are merged. Asking one of them for the
+last block before the others adds no worlds: it is equivalent to a delay of the messages to the others.
 """
 
 from __future__ import annotations
@@ -59,7 +58,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
 
 N, HASH, CLIENT = 10, "H", "E"
 ALTERED = ("X", "Y", "Z")
-"""Hashes of a block N that is not the chain's: no two stores are altered alike."""
+"""Hashes of a block N that differs from the chain's. No two stores are altered in the same way."""
 HEARS = {
     "Report": "where a member is",
     "Ack": "that a member holds the last block",
@@ -77,23 +76,23 @@ class Leader(NamedTuple):
     """Node-1: the coordinator's host."""
 
     mode: str
-    """single, follower or raft: how its node starts, by the link on its disk."""
+    """single, follower or raft: the mode in which its node starts, according to the symlink on its disk."""
     node: str
-    """How its node runs; empty where it is stopped."""
+    """The mode in which its node is running. Empty if it is stopped."""
     machine: coordinator.State = coordinator.State()
-    """Without the peers: each participant carries its own."""
+    """Without the peers, which are stored with each participant."""
     timers: frozenset[str] = frozenset()
     doing: str = ""
     host: str = "runs"
-    """runs, over (everybody knows how it ended), off, or lost for good."""
+    """runs, over (every host knows the outcome), off, or lost for good."""
     ended: bool = False
     cut: bool = False
     disk: str = ""
-    """The mode that a power cut leaves, where that is another one."""
+    """The mode that a power cut would leave on disk, if that differs."""
     ahead: bool = False
-    """Whether it knows of block N + 1, which the cluster made while it was being left."""
+    """Whether it knows of block N + 1, which the cluster produced while members were leaving it."""
     old: bool = False
-    """Whether an old node with the key runs there, which somebody has started beside the unit."""
+    """Whether an old node with the key is running there, started manually outside the unit."""
 
 
 class Member(NamedTuple):
@@ -107,56 +106,56 @@ class Member(NamedTuple):
     doing: tuple[str, ...] = ()
     host: str = "runs"
     record: str = "open"
-    """open, or promised: it holds block N, and a member of an old cluster has written that it stays out of it."""
+    """open, or promised: it has block N, and a member of an old cluster has recorded that it will stay out of it."""
     disk: str = ""
-    """The record that a power cut leaves, where that is another one."""
+    """The record that a power cut would leave on disk, if that differs."""
     other: str = ""
-    """The hash of its block N, where that is not the chain's."""
+    """The hash of its block N, if that differs from the chain's."""
     ahead: bool = False
     link: str = ""
-    """empty, up, or broken: each side has still to notice."""
+    """empty, up, or broken (until both sides have noticed)."""
     near_lost: bool = False
-    """Of a broken link: whether this side has noticed."""
+    """For a broken link: whether this side has noticed."""
     far_lost: bool = False
-    """Of a broken link: whether node-1 has noticed."""
+    """For a broken link: whether node-1 has noticed."""
     inbound: tuple[Told, ...] = ()
     outbound: tuple[Event, ...] = ()
     cut: bool = False
 
 
 class Fault(NamedTuple):
-    """What may hit node-1."""
+    """A fault that can hit node-1."""
 
-    counts: int
-    words: str
+    cost: int
+    label: str
     after: int
-    """Node-1's number then."""
+    """Node-1's number after the fault."""
     change: Callable[[int], int]
-    """What it does to each participant."""
+    """The effect on each participant."""
     events: tuple[Event, ...] = ()
-    """What node-1's machine hears then."""
+    """The events that node-1's state machine then receives."""
 
 
 World = tuple[int, tuple[int, ...], int]
-"""Numbers of node-1 and of the participants, smaller ones first, and how many faults may still happen."""
+"""The numbers of node-1 and of the participants in ascending order, and the number of faults left."""
 Step = tuple[str, World]
 Changed = tuple[str, int, tuple[int, ...]]
-"""What happened, and the numbers afterwards."""
-Thing = TypeVar("Thing")
+"""The label of a step, and the numbers after it."""
+Value = TypeVar("Value")
 
 
-class Numbered(Generic[Thing]):
-    """Every value has a number: worlds are compared and kept as a few numbers."""
+class Interner(Generic[Value]):
+    """Assigns a number to each distinct value, so that worlds can be stored and compared as a few numbers."""
 
     def __init__(self) -> None:
-        self.values: list[Thing] = []
-        self._numbers: dict[Thing, int] = {}
+        self.values: list[Value] = []
+        self._numbers: dict[Value, int] = {}
 
-    def __getitem__(self, number: int) -> Thing:
+    def __getitem__(self, number: int) -> Value:
         return self.values[number]
 
-    def of(self, value: Thing) -> int:
-        """The number of a value, a new one for a new value."""
+    def of(self, value: Value) -> int:
+        """Return the number of a value, assigning a new one if necessary."""
         number = self._numbers.setdefault(value, len(self.values))
         if number == len(self.values):
             self.values.append(value)
@@ -164,17 +163,19 @@ class Numbered(Generic[Thing]):
 
 
 class Handover:
-    """A handover to a cluster, or to a single sequencer, with so many participants and faults.
+    """A handover to a cluster or to a single sequencer, with a given number of participants and faults.
 
-    ``away``: members of the old cluster that take no part, and use the votes that they have.
-    ``liar``: somebody cuts and delays every link as often as he likes; that is no fault then.
-    ``old_node``: somebody starts the old sequencer by hand, with its key, whenever its store is free and can be found.
+    ``away``: members of the old cluster that do not take part, and still vote. ``adversary``: an attacker cuts and
+    delays every link without limit, which then does not count as a fault. ``old_node``: an operator starts the old
+    sequencer manually, with its key, whenever its store is unlocked and can be found.
 
-    The others take one care each away, for tests that want to see a protocol fail. ``trusting``: a member that has lost
-    node-1 starts in Raft mode once anybody answers on its Raft port. ``logs``: what a member has only agreed to counts.
-    ``looks``: when node-1 ends old nodes that have the store open, after its rename, and again after a restart that may
-    have come before that. ``unsynced``: a restart does not force to disk what it goes on from, the ``commit`` or a
-    ``promise``. ``lead`` and ``take_part`` are the product's machines. ``shortcuts``: see ``successors``.
+    The other options each remove one safeguard, for tests that expect the protocol to fail. ``trusting``: a member that
+    has lost node-1 starts in Raft mode once anything answers on node-1's Raft port. ``logs``: blocks that a member has
+    only in its Raft log count. ``old_node_checks``: when node-1 kills old nodes that have the store open: after its
+    rename, and again after a restart that may have preceded that check. ``unsynced``: a restart does not fsync the
+    state it resumes from, which is the ``commit`` or a ``promise``.
+
+    ``lead`` and ``take_part`` are the collection's state machines. For ``shortcuts``, see ``successors``.
     """
 
     def __init__(
@@ -185,11 +186,11 @@ class Handover:
         *,
         away: int = 0,
         clients: bool = False,
-        liar: bool = False,
+        adversary: bool = False,
         old_node: bool = False,
         trusting: bool = False,
         logs: bool = True,
-        looks: Collection[str] = ("rename", "restart"),
+        old_node_checks: Collection[str] = ("rename", "restart"),
         unsynced: str = "",
         shortcuts: bool = True,
         lead: Callable[[Plan, coordinator.State, Event], coordinator.Result] = coordinator.step,
@@ -197,18 +198,19 @@ class Handover:
     ) -> None:
         self.names = tuple(f"p{number}" for number in range(participants))
         self.plan = Plan("s", "s", self.names, to=to, clients=clients)
-        self.away, self.faults, self.wire = away, faults, 0 if liar else 1
+        self.away, self.faults, self.wire = away, faults, 0 if adversary else 1
         self.trusting, self.logs, self.unsynced, self.shortcuts = trusting, logs or not away, unsynced, shortcuts
-        self.old_node, self.looks = old_node and to == CLUSTER, looks
+        self.old_node, self.old_node_checks = old_node and to == CLUSTER, old_node_checks
         self.quorum = (participants + 1 + away) // 2 + 1
         self.to_cluster = to == CLUSTER
         self.before, self.after = ("single", "raft") if self.to_cluster else ("raft", "single")
         self.member_before, self.member_after = ("follower", "raft") if self.to_cluster else ("raft", "follower")
         self._lead, self._take_part = lead, take_part
-        self.leaders: Numbered[Leader] = Numbered()
-        self.members: Numbered[Member] = Numbered()
-        self._peers: Numbered[coordinator.Peer] = Numbered()
-        # Like things happen to like hosts: each is worked out once. Events are told apart by their types.
+        self.leaders: Interner[Leader] = Interner()
+        self.members: Interner[Member] = Interner()
+        self._peers: Interner[coordinator.Peer] = Interner()
+        # Equal hosts have equal steps, so each is computed once. The cache is typed, to tell events apart by their
+        # class.
         once = functools.lru_cache(maxsize=None, typed=True)
         for name in ("lead_once", "tell", "peer", "sent_by", "hang_up", "part", "lose", "know"):
             setattr(self, f"_{name}", once(getattr(self, f"_{name}")))
@@ -216,23 +218,22 @@ class Handover:
             setattr(self, f"_{name}", once(getattr(self, f"_{name}")))
 
     def initial(self) -> World:
-        """Everybody has begun, nobody is connected."""
-        number = self.members.of(self._took_part(Member(self.member_before, self.member_before), Begin()))
+        """Return the initial world: every host has started, and none is connected."""
+        number = self.members.of(self._step_participant(Member(self.member_before, self.member_before), Begin()))
         members = (number,) * len(self.names)
         leader = self.leaders.of(Leader(self.before, self.before))
         began: tuple[Event, ...] = (Begin(), Head(N)) if self.to_cluster else (Begin(),)
-        _words, leader, members = self._then("", leader, members, began)
+        _label, leader, members = self._after_events("", leader, members, began)
         return _world(leader, members, self.faults)
 
-    # ---- node-1's machine -------------------------------------------------------------------------------------------
+    # ---- node-1's state machine -------------------------------------------------------------------------------------
 
-    def _led(self, leader: int, members: tuple[int, ...], event: Event) -> tuple[int, tuple[int, ...]]:
-        """Let the coordinator's machine take an event, and do what it asks for."""
+    def _step_coordinator(self, leader: int, members: tuple[int, ...], event: Event) -> tuple[int, tuple[int, ...]]:
+        """Feed an event to the coordinator's state machine, and perform its actions."""
         after, told = self._lead_once(leader, tuple(map(self._peer, members)), event)
-        called_off = self.leaders[after].machine.phase == coordinator.DONE
+        aborted = self.leaders[after].machine.phase == coordinator.DONE
         members = tuple(
-            self._tell(number, peer, messages, called_off)
-            for number, (peer, messages) in zip(members, told, strict=True)
+            self._tell(number, peer, messages, aborted) for number, (peer, messages) in zip(members, told, strict=True)
         )
         return after, tuple(map(self._hang_up, members)) if self.leaders[after].host == "over" else members
 
@@ -258,7 +259,7 @@ class Handover:
                 elif isinstance(action, (Freeze, Pause, Reach, Commit)):
                     assert not leader.doing, f"{action} while {leader.doing} is being done"
                     leader = leader._replace(doing=type(action).__name__)
-                # What cannot go two ways is done at once.
+                # Deterministic actions are performed immediately.
                 elif isinstance(action, Start):
                     leader = leader._replace(node=leader.mode)
                     events.append(Started())
@@ -270,7 +271,7 @@ class Handover:
         peers_now = state.peers
         state = dataclasses.replace(state, peers=(), reason="")
         if leader.ended:
-            # From here on the same is said to everybody, and only who has heard it makes a difference.
+            # From here on every peer gets the same message, so it only matters which of them have received it.
             peers_now = tuple(
                 coordinator.Peer(peer.id, waits=peer.waits and not peer.ended, ended=peer.ended) for peer in peers_now
             )
@@ -280,18 +281,18 @@ class Handover:
         told = tuple((self._peers.of(_plain(peer)), messages.get(peer.id, ())) for peer in peers_now)
         return self.leaders.of(leader._replace(machine=state)), told
 
-    def _tell(self, number: int, peer: int, messages: tuple[Told, ...], called_off: bool) -> int:
+    def _tell(self, number: int, peer: int, messages: tuple[Told, ...], aborted: bool) -> int:
         member = self.members[number]._replace(peer=self._peers[peer])
-        if called_off:
-            member = member._replace(ahead=False)  # nobody will produce alone without that block
+        if aborted:
+            member = member._replace(ahead=False)  # no single sequencer will continue without that block
         if member.link == "up":
             member = member._replace(inbound=(*member.inbound, *messages))
         return self.members.of(member)
 
-    # ---- a participant's machine ------------------------------------------------------------------------------------
+    # ---- a participant's state machine ------------------------------------------------------------------------------
 
-    def _took_part(self, member: Member, event: Event) -> Member:
-        """Let a participant's machine take an event, and do what it asks for."""
+    def _step_participant(self, member: Member, event: Event) -> Member:
+        """Feed an event to a participant's state machine, and perform its actions."""
         machine, actions = self._take_part(self.plan, member.machine, event)
         refused = "refused" if machine.refused else ""
         member = member._replace(machine=dataclasses.replace(machine, reason="", refused=refused))
@@ -306,93 +307,95 @@ class Handover:
                 member = _sent(member, Report("", height, follows))
             elif isinstance(action, (Pause, Reach, Start, Return)):
                 member = member._replace(doing=(*member.doing, type(action).__name__))
-                # What cannot go two ways is done at once, but after what is being done.
+                # Deterministic actions are performed immediately, unless another action is in progress.
                 if member.doing in (("Start",), ("Return",)):
-                    member = self._did(member)
+                    member = self._finish_action(member)
         if member.machine.phase == participant.DONE and member.link and not member.near_lost and member.host == "runs":
-            return _without_process(member, "over")  # it has said so
+            return _without_process(member, "over")  # it has sent Done
         return member
 
-    def _did(self, member: Member) -> Member:
-        """Finish what a participant is doing, and tell its machine."""
+    def _finish_action(self, member: Member) -> Member:
+        """Finish a participant's current action, and report it to its state machine."""
         (action, *more), member = member.doing, member._replace(doing=())
         if action == "Start":
-            return self._took_part(member._replace(mode=self.member_after, node=self.member_after), Started())
+            return self._step_participant(member._replace(mode=self.member_after, node=self.member_after), Started())
         if action == "Return":
             back = member._replace(mode=self.member_before, node=self.member_before, record="open")
-            return self._took_part(back, Returned())
+            return self._step_participant(back, Returned())
         if action == "Pause":
-            member = self._took_part(member._replace(mode="follower", node="follower"), Paused())
+            member = self._step_participant(member._replace(mode="follower", node="follower"), Paused())
         else:
             member = self._reached(member)
-        return self._did(member._replace(doing=tuple(more))) if more else member
+        return self._finish_action(member._replace(doing=tuple(more))) if more else member
 
     def _reached(self, member: Member) -> Member:
         found, wanted, n = member.other or HASH, member.machine.hash, member.machine.n
         if self.plan.clients:
-            # Its header is the right one always; what may be another one is its client's block.
+            # Its header is always correct. Only its client's block may differ.
             found, client = HASH, member.other or CLIENT
         elif wanted and found != wanted:
-            return self._took_part(member, Failed("another block"))
+            return self._step_participant(member, Failed("another block"))
         else:
             client = ""
         node = "" if self.to_cluster else member.node
         member = member._replace(node=node, record="promised", ahead=member.ahead or n > N)
-        return self._took_part(member, Reached(n, found, client))
+        return self._step_participant(member, Reached(n, found, client))
 
     # ---- steps ------------------------------------------------------------------------------------------------------
 
     def successors(self, now: World) -> Iterator[Step]:
-        """Every step that may come next, with words for it; those of a fault begin with "!".
+        """Yield every possible next step with its label. The label of a fault starts with "!".
 
-        Most of what a participant does by itself is seen by nobody until node-1 hears of it. So such steps are taken by
-        one participant after the other, and not in every order; whatever can hit that participant meanwhile comes
-        before each of them. Without these ``shortcuts`` there are many more worlds, and the same ends.
+        Most local steps of a participant are invisible until node-1 hears of them. They are therefore taken by one
+        participant after the other instead of in every order, and any fault that can hit that participant is tried
+        before each of them. Without these ``shortcuts`` there are many more worlds, but the same end states.
         """
         number, members, faults = now
         listening = self.leaders[number].host == "runs" and not self.leaders[number].cut
-        busy = [place for place, own in _different(members) if self.shortcuts and self._own_steps(own, False, True)][:1]
-        places = [(place, own) for place, own in _different(members) if not busy or place in busy]
-        quick: list[Changed] = [] if busy else list(self._heard(number, members))
-        for place, own in places:
-            for words, after in self._own_steps(own, listening and not busy, bool(busy)):
-                quick.append((words, number, _put(members, place, after)))
-        for words, leader, changed in (*quick, *self._anytime(number, members, places)):
-            yield words, _world(leader, changed, faults)
-        limits = () if busy else self._run_out(number, members)
+        busy = [index for index, own in _distinct(members) if self.shortcuts and self._own_steps(own, False, True)][:1]
+        indexes = [(index, own) for index, own in _distinct(members) if not busy or index in busy]
+        quick: list[Changed] = [] if busy else list(self._coordinator_steps(number, members))
+        for index, own in indexes:
+            for label, after in self._own_steps(own, listening and not busy, bool(busy)):
+                quick.append((label, number, _put(members, index, after)))
+        for label, leader, changed in (*quick, *self._optional_steps(number, members, indexes)):
+            yield label, _world(leader, changed, faults)
+        limits = () if busy else self._timeouts(number, members)
         if not quick:
-            for words, leader, changed in (*limits, *self._mended(number, members)):
-                yield words, _world(leader, changed, faults)
+            for label, leader, changed in (*limits, *self._recoveries(number, members)):
+                yield label, _world(leader, changed, faults)
         elif self.wire <= faults:
-            for words, leader, changed in limits:
-                yield f"!{words}, too early", _world(leader, changed, faults - self.wire)
-        for cost, (words, leader, changed) in self._hit(number, members, places, bool(busy), faults):
-            yield f"!{words}", _world(leader, changed, faults - cost)
+            for label, leader, changed in limits:
+                yield f"!{label}, too early", _world(leader, changed, faults - self.wire)
+        for cost, (label, leader, changed) in self._fault_steps(number, members, indexes, bool(busy), faults):
+            yield f"!{label}", _world(leader, changed, faults - cost)
 
-    def _heard(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
-        """What node-1 does, and hears of each participant: its next message, or that the connection is gone."""
+    def _coordinator_steps(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
+        """Yield node-1's own steps, and what it receives from each participant: a message, or the connection's loss."""
         if self.leaders[number].host != "runs":
             return
-        for words, after, events in self._leader_steps(number):
-            yield self._then(words, after, members, events)
+        for label, after, events in self._leader_steps(number):
+            yield self._after_events(label, after, members, events)
         if self.leaders[number].machine.phase == coordinator.FREEZING and not self.to_cluster:
-            for place, own in _different(members):
-                knows = _put(members, place, self._know(own))
-                yield self._then("the cluster makes block N, and soon N+1 on a member", number, knows, (Head(N),))
-        for place, own in _different(members):
+            for index, own in _distinct(members):
+                knows = _put(members, index, self._know(own))
+                yield self._after_events(
+                    "the cluster makes block N, and soon N+1 on a member", number, knows, (Head(N),)
+                )
+        for index, own in _distinct(members):
             event, left = self._sent_by(own)
             if event:
-                words = f"node-1 hears {HEARS.get(type(event).__name__, 'no more of a member')}"
-                heard = event._replace(member=self.names[place])
-                yield self._then(words, number, _put(members, place, left), (heard,))
+                label = f"node-1 hears {HEARS.get(type(event).__name__, 'no more of a member')}"
+                heard = event._replace(member=self.names[index])
+                yield self._after_events(label, number, _put(members, index, left), (heard,))
 
-    def _then(self, words: str, leader: int, members: tuple[int, ...], events: tuple[Event, ...]) -> Changed:
+    def _after_events(self, label: str, leader: int, members: tuple[int, ...], events: tuple[Event, ...]) -> Changed:
         for event in events:
-            leader, members = self._led(leader, members, event)
-        return words, leader, members
+            leader, members = self._step_coordinator(leader, members, event)
+        return label, leader, members
 
     def _sent_by(self, number: int) -> tuple[Report | Ack | Nack | Done | Lost | None, int]:
-        """What node-1 hears next on this connection, and the participant afterwards."""
+        """Return the next event that node-1 receives on this connection, and the participant afterwards."""
         member = self.members[number]
         if member.outbound and not member.far_lost:
             left = member._replace(outbound=member.outbound[1:])
@@ -405,13 +408,14 @@ class Handover:
         return self.members.of(self.members[number]._replace(ahead=True))
 
     def _leader_steps(self, number: int) -> list[tuple[str, int, tuple[Event, ...]]]:
-        """What node-1 does by itself, and what its machine is told then."""
+        """Return node-1's local steps, each with the events that its state machine then receives."""
         leader = self.leaders[number]
         n, idle = leader.machine.n, leader._replace(doing="")
         steps: list[tuple[str, Leader, tuple[Event, ...]]] = []
         if leader.machine.phase == coordinator.FREEZING and not self.to_cluster:
-            # It makes one more only while it is being left, as long as a quorum is not out. Who knows of that block has
-            # seen it from the start: nobody else can tell the difference.
+            # The cluster produces another block only while members are leaving it, until a quorum has left. A host that
+            # knows of that block is modelled as knowing it from the start, because no other host can tell the
+            # difference.
             steps.append(("the cluster makes block N", idle, (Head(N),)))
             steps.append(("the cluster makes block N, and soon N+1 on node-1", idle._replace(ahead=True), (Head(N),)))
         if leader.doing == "Freeze":
@@ -433,89 +437,93 @@ class Handover:
             steps.append(("node-1 finds an old node in its last proof", idle, (Failed("a second node"),)))
         elif leader.doing == "Commit" and self.old_node:
             steps.append(("node-1 has its last proof", leader._replace(doing="Rename"), ()))
-        elif leader.doing == "Rename" and "rename" in self.looks:
+        elif leader.doing == "Rename" and "rename" in self.old_node_checks:
             steps.append(("node-1 COMMITS", leader._replace(mode=self.after, doing="Look"), ()))
         elif leader.doing == "Look":
             steps.append(("node-1 ends the old nodes that it finds", idle._replace(old=False), (Committed(),)))
         elif leader.doing in ("Commit", "Rename"):
             steps.append(("node-1 COMMITS", idle._replace(mode=self.after), (Committed(),)))
-        return [(words, self.leaders.of(after), events) for words, after, events in steps]
+        return [(label, self.leaders.of(after), events) for label, after, events in steps]
 
     def _own_steps(self, number: int, listening: bool, unseen: bool) -> list[tuple[str, int]]:
-        """What a participant does by itself, or as it connects; ``unseen``: but for what others could tell."""
+        """Return a participant's local steps, and its connecting. ``unseen``: only steps that others cannot observe."""
         member = self.members[number]
         steps: list[tuple[str, Member]] = []
         if member.host != "runs":
             return []
         if not member.link and listening and not member.cut:
-            steps.append(("a member connects", self._took_part(member._replace(link="up"), Connected())))
+            steps.append(("a member connects", self._step_participant(member._replace(link="up"), Connected())))
         if member.inbound and not member.near_lost:
             left = member._replace(inbound=member.inbound[1:])
-            words = f"a member hears {HEARS[member.inbound[0].kind]}"
-            steps.append((words, self._took_part(left, member.inbound[0])))
+            label = f"a member hears {HEARS[member.inbound[0].kind]}"
+            steps.append((label, self._step_participant(left, member.inbound[0])))
         elif member.link == "broken" and not member.near_lost:
             left = _settled(member._replace(near_lost=True))
-            steps.append(("a member hears no more of node-1", self._took_part(left, Lost("p"))))
+            steps.append(("a member hears no more of node-1", self._step_participant(left, Lost("p"))))
         if member.doing and not (unseen and member.doing[0] == "Reach"):
-            words = "leaves the cluster" if member.doing[0] == "Pause" else "holds the last block"
-            steps.append((f"a member {words}", self._did(member)))
-        return [(words, self.members.of(after)) for words, after in steps]
+            label = "leaves the cluster" if member.doing[0] == "Pause" else "holds the last block"
+            steps.append((f"a member {label}", self._finish_action(member)))
+        return [(label, self.members.of(after)) for label, after in steps]
 
-    def _anytime(self, number: int, members: tuple[int, ...], places: list[tuple[int, int]]) -> Iterator[Changed]:
-        """What may happen now or never, and keeps nobody waiting."""
+    def _optional_steps(
+        self, number: int, members: tuple[int, ...], indexes: list[tuple[int, int]]
+    ) -> Iterator[Changed]:
+        """Yield the steps that may happen now or never, and that no host waits for."""
         leader = self.leaders[number]
         if self.old_node and leader.host == "runs" and not (leader.node or leader.old) and leader.mode == self.before:
             yield "SOMEBODY starts the old sequencer on node-1", self.leaders.of(leader._replace(old=True)), members
-        for place, own in places:
+        for index, own in indexes:
             member = self.members[own]
             went_back = member.node == "raft" and "arm" not in member.timers and not member.doing
             if went_back and not member.ahead and self.leaders[number].machine.phase in UNDECIDED:
-                words = "the cluster makes block N+1 with a member that went back"
-                yield words, number, _put(members, place, self._know(own))
+                label = "the cluster makes block N+1 with a member that went back"
+                yield label, number, _put(members, index, self._know(own))
             if self.trusting and member.machine.phase == participant.HOLDING and not member.machine.connected:
                 joined = self.members.of(_without_process(member._replace(mode="raft", node="raft"), "over"))
-                words = "SOMEBODY answers on node-1's Raft port, and a member starts in Raft mode"
-                yield words, number, _put(members, place, joined)
+                label = "SOMEBODY answers on node-1's Raft port, and a member starts in Raft mode"
+                yield label, number, _put(members, index, joined)
 
-    # ---- limits, boots ----------------------------------------------------------------------------------------------
+    # ---- timeouts and recovery --------------------------------------------------------------------------------------
 
-    def _run_out(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
+    def _timeouts(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
         leader = self.leaders[number]
         for timer in sorted(leader.timers) if leader.host == "runs" else ():
             rest = self.leaders.of(leader._replace(timers=leader.timers - {timer}))
-            yield (f"node-1 waits no longer ({timer})", *self._led(rest, members, Due(timer)))
-        for place, own in _different(members):
-            for words, after in self._limits(own):
-                yield words, number, _put(members, place, after)
+            yield (f"node-1 waits no longer ({timer})", *self._step_coordinator(rest, members, Due(timer)))
+        for index, own in _distinct(members):
+            for label, after in self._limits(own):
+                yield label, number, _put(members, index, after)
 
     def _limits(self, number: int) -> list[tuple[str, int]]:
         member = self.members[number]
         ended = []
         for timer in sorted(member.timers) if member.host == "runs" else ():
             rest = member._replace(timers=member.timers - {timer})
-            ended.append((f"a member waits no longer ({timer})", self.members.of(self._took_part(rest, Due(timer)))))
+            ended.append(
+                (f"a member waits no longer ({timer})", self.members.of(self._step_participant(rest, Due(timer))))
+            )
         return ended
 
-    def _mended(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
+    def _recoveries(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
         leader = self.leaders[number]
         if leader.cut:
             yield "node-1's network is whole again", self.leaders.of(leader._replace(cut=False)), members
         if leader.host == "off":
             after, event = self._restarted(leader)
-            yield self._then("node-1 boots", after, tuple(map(self._hang_up, members)), event)
-        for place, own in _different(members):
+            yield self._after_events("node-1 boots", after, tuple(map(self._hang_up, members)), event)
+        for index, own in _distinct(members):
             member = self.members[own]
             if member.cut:
                 whole = self.members.of(member._replace(cut=False))
-                yield "a member's network is whole again", number, _put(members, place, whole)
+                yield "a member's network is whole again", number, _put(members, index, whole)
             if member.host == "off":
-                yield "a member boots", number, _put(members, place, self.members.of(self._member_restarted(member)))
+                yield "a member boots", number, _put(members, index, self.members.of(self._member_restarted(member)))
 
     def _restarted(self, leader: Leader) -> tuple[int, tuple[Event, ...]]:
-        """Node-1's process, and its node where that does not run, start by what the disk says."""
+        """Restart node-1's process, and its node if that is stopped, from the state on disk."""
         disk = leader.disk if self.unsynced == "commit" else ""
-        # Before the commit the node takes the store and the ports of an old one.
-        old = leader.old and leader.mode == self.after and "restart" not in self.looks
+        # Before the commit, the node takes the store and the ports from an old node.
+        old = leader.old and leader.mode == self.after and "restart" not in self.old_node_checks
         fresh = Leader(leader.mode, leader.node or leader.mode, cut=leader.cut, disk=disk, ahead=leader.ahead, old=old)
         begin = Begin("committed", N, HASH) if leader.mode == self.after else Begin("open")
         return self.leaders.of(fresh), (begin,)
@@ -527,22 +535,22 @@ class Handover:
         disk = member.disk if self.unsynced == "promise" else ""
         fresh = _without_process(member, "runs")._replace(node=member.node or member.mode, disk=disk)
         fresh = fresh._replace(machine=participant.initial(self.plan), cut=member.cut)
-        return self._took_part(fresh, Begin(before, N, member.other or HASH))
+        return self._step_participant(fresh, Begin(before, N, member.other or HASH))
 
     # ---- faults -----------------------------------------------------------------------------------------------------
 
-    def _hit(
-        self, number: int, members: tuple[int, ...], places: list[tuple[int, int]], busy: bool, faults: int
+    def _fault_steps(
+        self, number: int, members: tuple[int, ...], indexes: list[tuple[int, int]], busy: bool, faults: int
     ) -> Iterator[tuple[int, Changed]]:
-        """Everything that may go wrong with so many faults left, and what it counts."""
-        for counts, words, after, change, events in self._leader_faults(number, busy):
-            if counts <= faults:
-                yield counts, self._then(words, after, tuple(map(change, members)), events)
+        """Yield every fault that fits into the remaining budget, with its cost."""
+        for cost, label, after, change, events in self._leader_faults(number, busy):
+            if cost <= faults:
+                yield cost, self._after_events(label, after, tuple(map(change, members)), events)
         known = frozenset(self.members[own].other for own in members) if self.to_cluster else frozenset()
-        for place, own in places:
-            for counts, words, after in self._member_faults(own, known, busy):
-                if counts <= faults:
-                    yield counts, (words, number, _put(members, place, after))
+        for index, own in indexes:
+            for cost, label, after in self._member_faults(own, known, busy):
+                if cost <= faults:
+                    yield cost, (label, number, _put(members, index, after))
 
     def _leader_faults(self, number: int, busy: bool) -> list[Fault]:
         leader = self.leaders[number]
@@ -553,8 +561,8 @@ class Handover:
         found = [Fault(1, "node-1's process is killed and starts again", after, hang_up, begin)]
         if leader.doing == ("Rename" if self.old_node else "Commit"):
             after, begin = self._restarted(leader._replace(mode=self.after, disk=leader.mode))
-            words = "node-1 renames its link, its process is killed and starts again"
-            found.append(Fault(1, words, after, hang_up, begin))
+            label = "node-1 renames its link, its process is killed and starts again"
+            found.append(Fault(1, label, after, hang_up, begin))
         for mode in {leader.mode, leader.disk or leader.mode}:
             off = Leader(mode, "", host="off", ahead=leader.ahead)
             found.append(Fault(1, "node-1 loses power", of(off), hang_up))
@@ -586,14 +594,14 @@ class Handover:
                 lost = self.members[self._lose(number)]._replace(cut=True)
                 hits.append((self.wire, "a member is cut off from what was on its way", lost))
         if member.doing:
-            idle, more = self._took_part(member._replace(doing=()), Failed("refused")), member.doing[1:]
-            idle = self._did(idle._replace(doing=more)) if more else idle
+            idle, more = self._step_participant(member._replace(doing=()), Failed("refused")), member.doing[1:]
+            idle = self._finish_action(idle._replace(doing=more)) if more else idle
             hits.append((1, f"a member cannot {member.doing[0].lower()}", idle))
         if "arm" in member.timers and not member.other and self.to_cluster:
             other = next(digest for digest in ALTERED if digest not in known)
             hits.append((1, "a member's block N is another one", member._replace(other=other)))
-        found = [(cost, words, self.members.of(after)) for cost, words, after in hits]
-        return found + [(self.wire, f"{words}, too early", after) for words, after in self._limits(number) if busy]
+        found = [(cost, label, self.members.of(after)) for cost, label, after in hits]
+        return found + [(self.wire, f"{label}, too early", after) for label, after in self._limits(number) if busy]
 
     def _hang_up(self, number: int) -> int:
         member = self.members[number]._replace(peer=_plain(coordinator.Peer("")), outbound=())
@@ -609,18 +617,18 @@ class Handover:
     # ---- properties -------------------------------------------------------------------------------------------------
 
     def _acting(self, leader: Leader, members: Iterable[Member]) -> int:
-        """How many members use the votes that they have."""
+        """Count the members that are voting."""
         return self.away + (leader.node == "raft") + sum(1 for member in members if member.node == "raft")
 
     def violated(self, now: World) -> str:
-        """The promise that does not hold in this world; empty where all do."""
+        """Return the invariant that this world violates, or an empty string."""
         leader, members = self.leaders[now[0]], [self.members[number] for number in now[1]]
         acting = self._acting(leader, members)
         if (leader.node == "single" or leader.old) and acting >= self.quorum:
             old = "an old" if leader.old else "the single"
             return f"one writer: {old} sequencer runs beside {acting} members in Raft mode, and they can make blocks"
         if self.trusting:
-            return ""  # what follows is broken on the way there
+            return ""  # the other invariants are violated on the way to a split brain
         joined = any("raft" in (member.mode, member.node) for member in members)
         if leader.mode != self.after:
             if joined and self.to_cluster:
@@ -639,7 +647,7 @@ class Handover:
         return ""
 
     def end(self, now: World) -> tuple[str, str]:
-        """What a world is called from which nothing leads on, and what is wrong with ending there."""
+        """Return the name of a terminal world, and the invariant that ending there violates."""
         leader, members = self.leaders[now[0]], [self.members[number] for number in now[1]]
         live = [member for member in members if member.host != "lost"]
         acting = self._acting(leader, members)
@@ -649,8 +657,8 @@ class Handover:
             if not out and not self.to_cluster:
                 return f"node-1 is lost for good, {cluster}", ""
             free = not self.to_cluster and leader.mode != self.after and any(one.record == "open" for one in out)
-            wrong = "two end states: a member has promised nothing, and stays out of its cluster" if free else ""
-            return "node-1 is lost for good, and a person has to decide", wrong
+            violation = "two end states: a member has promised nothing, and stays out of its cluster" if free else ""
+            return "node-1 is lost for good, and a person has to decide", violation
         if self.trusting:
             return "some end", ""
         mode = self.member_after if leader.mode == self.after else self.member_before
@@ -674,20 +682,23 @@ def _timers(timers: frozenset[str], action: Timer) -> frozenset[str]:
 
 
 def _plain(peer: coordinator.Peer) -> coordinator.Peer:
-    """A peer without its name, and with words only where it matters that there are any."""
+    """Normalize a peer: drop its name, and reduce its error text to whether there is one."""
     return peer._replace(id="", trouble="some" if peer.trouble else "")
 
 
-def _put(members: tuple[int, ...], place: int, number: int) -> tuple[int, ...]:
-    return (*members[:place], number, *members[place + 1 :])
+def _put(members: tuple[int, ...], index: int, number: int) -> tuple[int, ...]:
+    return (*members[:index], number, *members[index + 1 :])
 
 
-def _different(members: tuple[int, ...]) -> Iterator[tuple[int, int]]:
-    """Place and number of each participant that is not like the one before: like ones do like things."""
+def _distinct(members: tuple[int, ...]) -> Iterator[tuple[int, int]]:
+    """Yield the index and number of each participant that differs from the previous one.
+
+    Equal ones have equal steps.
+    """
     last = -1
-    for place, number in enumerate(members):
+    for index, number in enumerate(members):
         if number != last:
-            yield place, number
+            yield index, number
         last = number
 
 
@@ -699,14 +710,14 @@ def _sent(member: Member, message: Report | Ack | Nack | Done) -> Member:
 
 
 def _settled(member: Member) -> Member:
-    """A broken link that both sides know of is none."""
+    """Remove a broken link once both sides have noticed."""
     if member.near_lost and member.far_lost:
         return member._replace(link="", near_lost=False, far_lost=False, inbound=(), outbound=())
     return member
 
 
 def _without_process(member: Member, host: str) -> Member:
-    """Without its process; node-1 hears what was sent before, then of the loss."""
+    """Return the member without its process. Node-1 receives the messages sent so far, and then notices the loss."""
     machine = participant.State(phase=participant.DONE)
     member = member._replace(host=host, machine=machine, doing=(), timers=frozenset(), inbound=(), cut=False)
     return _settled(member._replace(link="broken", near_lost=True)) if member.link else member

@@ -1,12 +1,12 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Leader leases and heartbeat time-outs of three members, while runs change the files of their nodes.
+"""Leader leases and heartbeat timeouts of three members, while runs change their configuration files.
 
-A node keeps the timings with which it was started. A leader that is cut off leads until its lease has run out, and a
-follower that hears no leader stands for election after its heartbeat time-out. So no follower may have a heartbeat
-time-out that is shorter than the leader's lease. Between any two steps of a run its controller can die, and any node
-can end and start again. The timings are those that the collection writes.
+A node keeps the timings that it was started with. A partitioned leader leads until its lease expires, and a follower
+that hears from no leader stands for election after its heartbeat timeout. No follower may therefore have a heartbeat
+timeout that is shorter than the leader's lease. Between any two steps of a run, the controller can die and any node can
+restart. The timings are those that the collection writes.
 """
 
 from __future__ import annotations
@@ -26,18 +26,18 @@ MEMBERS = _member_files.members_from(
     ]
 )
 SLOW = (("raft.heartbeat_timeout", "3s"), ("raft.election_timeout", "3s"), ("raft.leader_lease_timeout", "1s"))
-"""Settings of an operator who takes them back later."""
+"""Overrides that an operator later removes."""
 
 
 class Timing(NamedTuple):
-    """Heartbeat time-out and leader lease, in milliseconds."""
+    """Heartbeat timeout and leader lease, in milliseconds."""
 
     heartbeat: float
     lease: float
 
 
 class Node(NamedTuple):
-    """A member: what its process was started with, its file, and whether the file counts as newer than the process."""
+    """A member: the timings of its process, those in its file, and whether the file is newer than the process."""
 
     running: Timing
     file: Timing
@@ -53,21 +53,21 @@ class Write(NamedTuple):
 
 
 class Restart(NamedTuple):
-    """A step of a run: start the node of a member again if its file is newer, a leader only if `leader_too`."""
+    """A step of a run: restart a member's node if its file is newer. A leader is restarted only if `leader_too`."""
 
     member: int
     leader_too: bool = False
 
 
 class Shorten(NamedTuple):
-    """The last step of the action `restart`: time-outs that were long because of a lease become short."""
+    """The last step of the `restart` action: shorten the timeouts that were kept long because of a lease."""
 
 
 Work = tuple[Write | Restart | Shorten, ...]
 
 
 class State(NamedTuple):
-    """The members, who leads, and what the present run has read and has still to do."""
+    """The members, the leader, the leases that the current run has read, and its remaining steps."""
 
     nodes: tuple[Node, ...]
     leader: int = 0
@@ -80,16 +80,16 @@ class State(NamedTuple):
 
 Step = tuple[str, State]
 Reading = Callable[[Node], float]
-"""What a run takes for the lease of a member's node."""
+"""How a run estimates the lease of a member's node."""
 
 
 def by_its_file(node: Node) -> float:
-    """Keep heartbeat time-outs as long as the lease of any running node."""
+    """Keep heartbeat timeouts as long as the lease of any running node."""
     return _timings.longest_lease_ms(*node.file, is_older=node.is_older)
 
 
 def ignored(_node: Node) -> float:
-    """Give all members the short time-outs at once."""
+    """Give all members the short timeouts at once."""
     return 0.0
 
 
@@ -97,7 +97,7 @@ def ignored(_node: Node) -> float:
 def written(
     member: int, stage: str, leases: tuple[float, ...] = (), overrides: tuple[tuple[str, str], ...] = ()
 ) -> tuple[Timing, bool]:
-    """Return the timings that the collection writes, and whether it says that they are long because of a lease."""
+    """Return the timings that the collection writes, and whether it reports them as lengthened for a lease."""
     request = _member_files.Request(
         profile={"unit": "node", "home": "/srv/node", "db_path": "/srv/node/data"},
         base=b"da: {address: http://da, namespace: lab}\n",
@@ -125,19 +125,19 @@ def after_the_cutover() -> State:
 
 
 def with_slow_settings() -> State:
-    """Return the state of a cluster whose operator has just taken long time-outs out of the inventory."""
+    """Return the state of a cluster whose operator has just removed long timeouts from the inventory."""
     timing = written(0, "final", (), SLOW)[0]
     return State((Node(timing, timing),) * len(MEMBERS))
 
 
 def successors(reading: Reading, state: State) -> Iterator[Step]:
-    """Every step that may come next."""
+    """Yield every possible next step."""
     members = range(len(state.nodes))
     for member in members:
         for leader in set(members) - {member} if member == state.leader else [state.leader]:
-            yield f"m{member} ends and starts again, m{leader} leads", _started(state, member)._replace(leader=leader)
+            yield f"m{member} ends and starts again, m{leader} leads", _restart(state, member)._replace(leader=leader)
     if state.work:
-        yield _worked(state)
+        yield _next_run_step(state)
         yield "the run ends early", state._replace(work=(), leases=())
         return
     leases = tuple(reading(node) for node in state.nodes)
@@ -148,7 +148,7 @@ def successors(reading: Reading, state: State) -> Iterator[Step]:
     yield "--tags restart begins", state._replace(work=(*map(Write, members), *restarts, Shorten()), leases=leases)
 
 
-def _worked(state: State) -> Step:
+def _next_run_step(state: State) -> Step:
     step, state = state.work[0], state._replace(work=state.work[1:])
     if isinstance(step, Write):
         timing, _long = written(step.member, "final", () if step.after_restart else state.leases)
@@ -160,7 +160,7 @@ def _worked(state: State) -> Step:
         if not state.nodes[step.member].is_older or (leads and not step.leader_too):
             return f"m{step.member} needs no restart", state
         leader = (step.member + 1) % len(state.nodes) if leads else state.leader
-        return f"m{step.member} is restarted", _started(state, step.member)._replace(leader=leader)
+        return f"m{step.member} is restarted", _restart(state, step.member)._replace(leader=leader)
     if not written(0, "final", state.leases)[1]:
         return "time-outs are short already", state
     followers = [member for member in range(len(state.nodes)) if member != state.leader]
@@ -172,13 +172,13 @@ def _worked(state: State) -> Step:
     return "time-outs can be short now", state._replace(work=work)
 
 
-def _started(state: State, member: int) -> State:
+def _restart(state: State, member: int) -> State:
     file = state.nodes[member].file
     return state.put(member, Node(file, file))
 
 
 def violated(state: State) -> str:
-    """The rule that does not hold; empty where it does."""
+    """Return the violated invariant, or an empty string."""
     lease = state.nodes[state.leader].running.lease
     others = (node for member, node in enumerate(state.nodes) if member != state.leader)
     short = any(node.running.heartbeat < lease for node in others)
@@ -186,5 +186,5 @@ def violated(state: State) -> str:
 
 
 def end(_state: State) -> tuple[str, str]:
-    """What a state is called from which nothing leads on; there is none."""
+    """Return the name of a terminal state. This model has none."""
     return "nothing to do", ""

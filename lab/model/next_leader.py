@@ -1,16 +1,16 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster of three whose leader ends with its block on the way, and the guards that judge the next leaders.
+"""A three-member cluster whose leader dies while it replicates a block, and the guards that check the next leaders.
 
-Block N+1 is in the Raft logs of a quorum, somebody outside has it, and no follower has taken it into its store. A
-second block N+1 is what must not happen. ev-node goes by how its process came to lead:
+Block N+1 is in the Raft logs of a quorum, a full node has it, and no follower has applied it to its store. There must
+never be a second block N+1. What ev-node does depends on how it became the leader:
 
-* one that has followed takes the block over if the members agree on it within 50 ms, and else leads without it;
-* one that was elected right after its start leads without it;
-* a process that loses the leadership, or its quorum, ends and starts again.
+* a process that has followed applies the block if it is committed within 50 ms, and otherwise leads without it;
+* a process that was elected right after its start leads without it;
+* a process that loses the leadership, or its quorum, exits and restarts.
 
-The guards are the product's own rule. What is assumed of time: half a block time is enough for a follower to store what
+The guards use the collection's own rule. Timing assumption: half a block time is enough for a follower to store what
 its leader has committed, and for a member that has followed to be elected before one that has only just started.
 """
 
@@ -27,25 +27,25 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.guard_r
 
 QUORUM = 2
 ELECTIONS = 7
-"""How many are looked at."""
+"""The maximum number of elections that are searched."""
 
 
 class Member(NamedTuple):
-    """One member: the terms of its log's entries, and what its process knows."""
+    """One member: the terms of its log entries, and the state of its process."""
 
     log: tuple[int, ...] = (1,)
-    """The block is the entry of term 1, all others are first entries of later leaders."""
+    """The block is the entry of term 1. All other entries are the first entries of later leaders."""
     has_block: bool = False
-    """Whether its store has it."""
+    """Whether the block is in its store."""
     role: str = "waits"
-    """waits, elected (ev-node has not looked at its state yet), leads, or ended."""
+    """waits, elected (ev-node has not checked its state yet), leads, or ended."""
     has_followed: bool = True
     ended: int = 0
     """How many leaderships its guard has ended."""
 
 
 class State(NamedTuple):
-    """The members, the old leader first, and how many processes may still end by themselves."""
+    """The members, with the old leader first, and how many processes may still crash."""
 
     members: tuple[Member, ...] = (
         Member(role="ended", has_followed=False),
@@ -56,8 +56,8 @@ class State(NamedTuple):
     term: int = 1
     outcome: str = ""
 
-    def put(self, place: int, member: Member) -> State:
-        return self._replace(members=(*self.members[:place], member, *self.members[place + 1 :]))
+    def put(self, index: int, member: Member) -> State:
+        return self._replace(members=(*self.members[:index], member, *self.members[index + 1 :]))
 
 
 Guard = Callable[[Leadership], Step]
@@ -80,32 +80,32 @@ def unguarded(_leadership: Leadership) -> Step:
 
 
 def successors(guard: Guard, state: State) -> Iterator[Transition]:
-    """Every step that may come next; those of a fault begin with "!"."""
+    """Yield every possible next step. The label of a fault starts with "!"."""
     if state.outcome:
         return
-    leader = next((place for place, member in enumerate(state.members) if member.role in ("elected", "leads")), None)
-    for place, member in enumerate(state.members):
-        name = f"node-{place + 1}"
+    leader = next((index for index, member in enumerate(state.members) if member.role in ("elected", "leads")), None)
+    for index, member in enumerate(state.members):
+        name = f"node-{index + 1}"
         if member.role == "ended":
-            yield f"{name} starts again", state.put(place, member._replace(role="waits"))
+            yield f"{name} starts again", state.put(index, member._replace(role="waits"))
         elif state.faults:
-            ended = state.put(place, _ended(member))
+            ended = state.put(index, _ended(member))
             yield f"!the process of {name} ends", ended._replace(faults=state.faults - 1)
     if leader is None:
-        candidates = [place for place, member in enumerate(state.members) if _votes(state, member) >= QUORUM]
-        followers = [place for place in candidates if state.members[place].has_followed]
-        for place in followers or candidates:
+        candidates = [index for index, member in enumerate(state.members) if _votes(state, member) >= QUORUM]
+        followers = [index for index in candidates if state.members[index].has_followed]
+        for index in followers or candidates:
             if state.term <= ELECTIONS:
-                yield f"node-{place + 1} is elected", _elected(state, place)
+                yield f"node-{index + 1} is elected", _elected(state, index)
     else:
         yield from _lead(guard, state, leader)
 
 
-def _lead(guard: Guard, state: State, place: int) -> Iterator[Transition]:
-    leader, name = state.members[place], f"node-{place + 1}"
+def _lead(guard: Guard, state: State, index: int) -> Iterator[Transition]:
+    leader, name = state.members[index], f"node-{index + 1}"
     others = [other for other, member in enumerate(state.members) if member.role == "waits"]
     if not others:
-        yield f"{name} has no quorum and ends", state.put(place, _ended(leader))
+        yield f"{name} has no quorum and ends", state.put(index, _ended(leader))
         return
     for other in others:
         member = state.members[other]
@@ -116,18 +116,18 @@ def _lead(guard: Guard, state: State, place: int) -> Iterator[Transition]:
     if leader.role == "elected":
         if leader.has_followed and holders:
             in_time = leader._replace(role="leads", has_block=True)
-            yield f"{name} takes the block over and leads", state.put(place, in_time)
-        yield f"{name} leads with its store as it is", state.put(place, leader._replace(role="leads"))
+            yield f"{name} takes the block over and leads", state.put(index, in_time)
+        yield f"{name} leads with its store as it is", state.put(index, leader._replace(role="leads"))
     elif leader.has_block:
         if holders:
             yield f"{name} makes block N+2", state._replace(outcome="the chain goes on")
     elif holders:
-        yield from _judge(guard, state, place, holders)
+        yield from _apply_guard(guard, state, index, holders)
 
 
-def _judge(guard: Guard, state: State, place: int, holders: list[int]) -> Iterator[Transition]:
-    """The leader lacks the block, and half a block time is over."""
-    leader, name = state.members[place], f"node-{place + 1}"
+def _apply_guard(guard: Guard, state: State, index: int, holders: list[int]) -> Iterator[Transition]:
+    """Yield the guard's decisions for a leader that still lacks the block after half a block time."""
+    leader, name = state.members[index], f"node-{index + 1}"
     stored = state
     for other in holders:
         stored = stored.put(other, stored.members[other]._replace(has_block=True))
@@ -147,20 +147,20 @@ def _judge(guard: Guard, state: State, place: int, holders: list[int]) -> Iterat
             yield f"{name} makes block N+1 again", state._replace(outcome="there are two blocks N+1")
         elif step is Step.HAND_ON:
             for successor in holders:
-                given_up = stored.put(place, _ended(leader)._replace(ended=leader.ended + 1))
+                given_up = stored.put(index, _ended(leader)._replace(ended=leader.ended + 1))
                 yield f"{name} hands on to node-{successor + 1}", _elected(given_up, successor)
         elif step is Step.END:
-            given_up = stored.put(place, _ended(leader)._replace(ended=leader.ended + 1))
+            given_up = stored.put(index, _ended(leader)._replace(ended=leader.ended + 1))
             yield f"the guard of {name} ends its process", given_up
 
 
 def violated(state: State) -> str:
-    """The promise that does not hold; empty where it does."""
+    """Return the violated invariant, or an empty string."""
     return state.outcome if state.outcome != "the chain goes on" else ""
 
 
 def end(state: State) -> tuple[str, str]:
-    """What a state is called from which nothing leads on."""
+    """Return the name of a terminal state."""
     return state.outcome or "too many elections", ""
 
 
@@ -168,14 +168,14 @@ def _ended(member: Member) -> Member:
     return member._replace(role="ended", has_followed=False)
 
 
-def _elected(state: State, place: int) -> State:
-    member = state.members[place]
+def _elected(state: State, index: int) -> State:
+    member = state.members[index]
     term = state.term + 1
-    return state.put(place, member._replace(role="elected", log=(*member.log, term)))._replace(term=term)
+    return state.put(index, member._replace(role="elected", log=(*member.log, term)))._replace(term=term)
 
 
 def _votes(state: State, candidate: Member) -> int:
-    """Nobody votes for a log that is older than his own."""
+    """Count the votes for a candidate. A member does not vote for a log that is older than its own."""
     if candidate.role != "waits":
         return 0
     own = _age(candidate)

@@ -1,18 +1,18 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster of three with hosts that are off or have an older state, and a command that starts stopped members.
+"""A three-member cluster with hosts that are off or have stale state, and a command that starts stopped members.
 
-The rule by which the command starts a member is the product's function. Around it this models what a cluster goes
-through in years: nodes stop, hosts go off, a member's data or its whole machine are restored from a snapshot, a copy of
-a store is broken off, the cluster goes back to a single sequencer, a new one is made, and a host loses its mode link.
+The rule that decides whether to start a member is the collection's own function. This module models what happens to a
+cluster over the years: nodes stop, hosts go off, a member's data or its whole machine is restored from a snapshot, a
+store copy is interrupted, the cluster is rolled back, a new one is created, and a host loses its mode link.
 
-A block is made by a leader and whoever votes for it and stores the block. Votes follow the logs as in Raft: nobody
-votes for a log that is older than his own, and nobody can tell to which cluster a log belongs. Every running member
-records how long the logs of the running members are. Two blocks of one height are what must not happen.
+A block is produced by a leader together with the members that vote for it and store the block. Votes follow the logs as
+in Raft: a member does not vote for a log that is older than its own, and cannot tell which cluster a log belongs to.
+Every running member records the log lengths of all running members. There must never be two blocks at one height.
 
-One start cannot be told from a right one: a machine that was restored from a snapshot, of which no other host that is
-on has a newer record. The search leaves it out unless it is asked to show it.
+One unsafe start cannot be detected: that of a machine restored from a snapshot, if no other running host has a newer
+record of it. The search leaves it out unless asked to include it.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.rev
 NAMES = ("node-1", "node-2", "node-3")
 QUORUM = 2
 ALONE = ("single", "unmanaged")
-"""Modes in which a node makes blocks without a cluster."""
+"""Modes in which a node produces blocks without a cluster."""
 
 
 class Host(NamedTuple):
@@ -44,11 +44,11 @@ class Host(NamedTuple):
     runs: bool = True
     on: bool = True
     obstacle: str = ""
-    """A promise, or a half copy."""
+    """A promise to stay out of the cluster, or an incomplete copy."""
     recorded: tuple[int, ...] = (0, 0, 0)
-    """How long the log of each member was when this host last recorded it."""
+    """The length of each member's log when this host last recorded it."""
     past: tuple[int, bool, int] = (1, False, 0)
-    """Cluster, whether it had left that one, and length of the log: the newest state that it ever had."""
+    """The newest state that it ever had: its cluster, whether it had left that cluster, and its log length."""
 
     @property
     def acts(self) -> bool:
@@ -66,18 +66,18 @@ class State(NamedTuple):
 
     hosts: tuple[Host, ...] = (Host(),) * len(NAMES)
     blocks: int = 2
-    """How many blocks are made before one may be made again."""
+    """How many more blocks are produced while searching for a duplicate height."""
     faults: int = 3
     changes: int = 0
-    """How often the cluster may end, and be followed by another one."""
+    """How often the cluster may still be rolled back and replaced by a new one."""
     newest: int = 0
-    """The newest height of which a block was published."""
+    """The greatest height at which a block was published."""
     saved: Host | None = None
     """The snapshot of node-3's machine."""
 
-    def put(self, place: int, host: Host) -> State:
+    def put(self, index: int, host: Host) -> State:
         host = host._replace(past=max(host.past, host.state))
-        return self._replace(hosts=(*self.hosts[:place], host, *self.hosts[place + 1 :]))
+        return self._replace(hosts=(*self.hosts[:index], host, *self.hosts[index + 1 :]))
 
 
 def in_one_cluster() -> State:
@@ -86,7 +86,7 @@ def in_one_cluster() -> State:
 
 
 def across_clusters() -> State:
-    """Across a way back and the next cluster."""
+    """Across a rollback and the next cluster."""
     return State(faults=2, changes=1)
 
 
@@ -96,7 +96,7 @@ Reading = Callable[[Report], Report]
 
 
 def whole(report: Report) -> Report:
-    """The command starts stopped members by its whole rule."""
+    """The command starts stopped members by its full rule."""
     return report
 
 
@@ -118,83 +118,83 @@ LEFT_OUT: dict[str, Reading] = {
     "the single sequencer": lambda report: report._replace(mode="raft" if report.mode == "single" else report.mode),
     "members that run": lambda report: report._replace(log=1 << 30) if report.runs else report,
 }
-"""The rule without one of its conditions, which then looks as if it always held."""
+"""Variants of the rule in which one condition always appears to hold."""
 ACROSS = ("the number of the cluster", "the single sequencer")
-"""Conditions that make a difference only where a cluster has ended."""
+"""Conditions that matter only after a cluster has been rolled back."""
 
 
 def successors(reading: Reading, state: State, *, every_snapshot: bool = False) -> Iterator[Step]:
-    """Every step that may come next; those of a fault begin with "!"."""
+    """Yield every possible next step. The label of a fault starts with "!"."""
     if state.blocks:
         yield from _blocks(state)
     yield from _command(reading, state, every_snapshot=every_snapshot)
     yield from _changes(state)
     if state.saved is None:
         yield "a snapshot of node-3's machine is taken", state._replace(saved=state.hosts[-1])
-    for place, host in enumerate(state.hosts):
+    for index, host in enumerate(state.hosts):
         if not host.on:
-            yield f"{NAMES[place]}'s host is on again, its node is not", state.put(place, host._replace(on=True))
+            yield f"{NAMES[index]}'s host is on again, its node is not", state.put(index, host._replace(on=True))
     if state.faults:
-        for words, after in _faults(state):
-            yield f"!{words}", after._replace(faults=state.faults - 1)
+        for label, after in _faults(state):
+            yield f"!{label}", after._replace(faults=state.faults - 1)
 
 
 def _blocks(state: State) -> Iterator[Step]:
-    """Let a quorum, or a host alone, make the next block."""
+    """Yield the steps in which a quorum, or a single host, produces the next block."""
     hosts = state.hosts
     for holders, first in _leaders(hosts):
         after = state
-        term = max(hosts[place].term for place in holders) + 1
-        for place in holders:
-            after = after.put(place, hosts[place]._replace(term=term, log=first.log + 1, height=first.height + 1))
-        words = f"block {first.height + 1} is made, which {' and '.join(NAMES[place] for place in holders)} hold"
-        yield words, _recorded(after)._replace(newest=first.height + 1, blocks=state.blocks - 1)
-    for place, host in enumerate(hosts):
+        term = max(hosts[index].term for index in holders) + 1
+        for index in holders:
+            after = after.put(index, hosts[index]._replace(term=term, log=first.log + 1, height=first.height + 1))
+        label = f"block {first.height + 1} is made, which {' and '.join(NAMES[index] for index in holders)} hold"
+        yield label, _recorded(after)._replace(newest=first.height + 1, blocks=state.blocks - 1)
+    for index, host in enumerate(hosts):
         if host.runs and host.mode in ALONE:
-            after = state.put(place, host._replace(height=host.height + 1))
-            words = f"{NAMES[place]} makes block {host.height + 1} alone"
-            yield words, after._replace(newest=host.height + 1, blocks=state.blocks - 1)
+            after = state.put(index, host._replace(height=host.height + 1))
+            label = f"{NAMES[index]} makes block {host.height + 1} alone"
+            yield label, after._replace(newest=host.height + 1, blocks=state.blocks - 1)
 
 
 @functools.cache
 def _leaders(hosts: tuple[Host, ...]) -> tuple[tuple[tuple[int, ...], Host], ...]:
     """Return every quorum that may hold the next block, with the member that it can elect."""
-    acting = [place for place, host in enumerate(hosts) if host.acts]
+    acting = [index for index, host in enumerate(hosts) if host.acts]
     quorums = [some for count in range(QUORUM, len(acting) + 1) for some in itertools.combinations(acting, count)]
     elected = {}
     for holders in quorums:
-        newest = max((hosts[place].term, hosts[place].log) for place in holders)
-        for place in holders:
-            if (hosts[place].term, hosts[place].log) == newest:
-                elected[holders, hosts[place].log, hosts[place].height] = hosts[place]
+        newest = max((hosts[index].term, hosts[index].log) for index in holders)
+        for index in holders:
+            if (hosts[index].term, hosts[index].log) == newest:
+                elected[holders, hosts[index].log, hosts[index].height] = hosts[index]
     return tuple((key[0], leader) for key, leader in elected.items())
 
 
 def _recorded(state: State) -> State:
-    """Let every running member record the logs of all that run."""
+    """Make every running member record the log lengths of all running members."""
     lengths = [host.log if host.acts else 0 for host in state.hosts]
-    for place, host in enumerate(state.hosts):
+    for index, host in enumerate(state.hosts):
         if host.acts:
             recorded = tuple(map(max, host.recorded, lengths))
-            state = state.put(place, host._replace(recorded=recorded))
+            state = state.put(index, host._replace(recorded=recorded))
     return state
 
 
 def _command(reading: Reading, state: State, *, every_snapshot: bool) -> Iterator[Step]:
-    """Let the command start what its rule allows."""
+    """Yield the step in which the command starts the members that its rule allows."""
     start = _started(reading, state.hosts)
     after = state
-    for place, host in enumerate(state.hosts):
-        if NAMES[place] in start:
-            after = after.put(place, host._replace(runs=True))
-    unseen = any(host.acts and _is_unseen(after, place) for place, host in enumerate(after.hosts))
+    for index, host in enumerate(state.hosts):
+        if NAMES[index] in start:
+            after = after.put(index, host._replace(runs=True))
+    unseen = any(host.acts and _is_unseen(after, index) for index, host in enumerate(after.hosts))
     if start and (every_snapshot or not unseen):
         yield f"the command starts {' and '.join(start)}", after
 
 
 @functools.cache
 def _started(reading: Reading, hosts: tuple[Host, ...]) -> tuple[str, ...]:
-    """Ask the product's rule, with what the hosts report that are on."""
+    """Apply the collection's rule to the reports of the hosts that are on."""
     reports = [
         Report(
             name,
@@ -211,9 +211,9 @@ def _started(reading: Reading, hosts: tuple[Host, ...]) -> tuple[str, ...]:
     return revival([reading(report) for report in reports], NAMES).start
 
 
-def _is_unseen(state: State, place: int) -> bool:
-    """Tell whether a member has an older state that is not empty, and no host that is on can tell."""
-    host = state.hosts[place]
+def _is_unseen(state: State, index: int) -> bool:
+    """Return whether a member has a stale, non-empty state that no running host can detect."""
+    host = state.hosts[index]
     return (
         host.state < host.past
         and host.log > 0
@@ -222,7 +222,7 @@ def _is_unseen(state: State, place: int) -> bool:
             and (
                 other.mode == "single"
                 or other.cluster > host.cluster
-                or (other.cluster == host.cluster and other.recorded[place] > host.log)
+                or (other.cluster == host.cluster and other.recorded[index] > host.log)
             )
             for other in state.hosts
         )
@@ -230,39 +230,39 @@ def _is_unseen(state: State, place: int) -> bool:
 
 
 def _changes(state: State) -> Iterator[Step]:
-    """Let the cluster go back to a single sequencer, and a new one be made."""
+    """Yield the steps of a rollback, and of the creation of a new cluster."""
     first, *others = state.hosts
-    acting = [place for place, host in enumerate(state.hosts) if host.acts]
+    acting = [index for index, host in enumerate(state.hosts) if host.acts]
     if state.changes and first.acts and len(acting) >= QUORUM:
-        # They hold the newest block then, which one of a quorum has.
+        # They then have the latest block, since one member of any quorum has it.
         after = state.put(0, first._replace(mode="single", height=state.newest))
-        for place in acting[1:]:
-            promised = state.hosts[place]._replace(runs=False, obstacle="promise", height=state.newest)
-            after = after.put(place, promised)
+        for index in acting[1:]:
+            promised = state.hosts[index]._replace(runs=False, obstacle="promise", height=state.newest)
+            after = after.put(index, promised)
         yield (
             "all that run promise to stay out of the cluster, and node-1 produces alone",
             after._replace(changes=state.changes - 1),
         )
-    for place, host in enumerate(others, 1):
+    for index, host in enumerate(others, 1):
         if host.obstacle == "promise" and host.on and first.on and first.mode == "single":
             heard = host._replace(mode="follower", obstacle="", runs=True)
-            yield f"{NAMES[place]} hears of the commit", state.put(place, heard)
-    joining = [place for place, host in enumerate(state.hosts) if host.on and not host.obstacle]
+            yield f"{NAMES[index]} hears of the commit", state.put(index, heard)
+    joining = [index for index, host in enumerate(state.hosts) if host.on and not host.obstacle]
     if first.mode == "single" and first.runs and len(joining) >= QUORUM:
         after = state
-        for place in joining:
-            joined = Host(cluster=first.cluster + 1, height=first.height, past=state.hosts[place].past)
-            after = after.put(place, joined)
-        yield f"a new cluster is made of {' and '.join(NAMES[place] for place in joining)}", after
+        for index in joining:
+            joined = Host(cluster=first.cluster + 1, height=first.height, past=state.hosts[index].past)
+            after = after.put(index, joined)
+        yield f"a new cluster is made of {' and '.join(NAMES[index] for index in joining)}", after
 
 
 def _faults(state: State) -> Iterator[Step]:
-    """What may go wrong. The members are alike, so only node-3 has an older state, or a damaged one."""
-    for place, host in enumerate(state.hosts):
+    """Yield the possible faults. The members are symmetric, so only node-3 gets a stale or damaged state."""
+    for index, host in enumerate(state.hosts):
         if host.runs:
-            yield f"the node of {NAMES[place]} stops", state.put(place, host._replace(runs=False))
+            yield f"the node of {NAMES[index]} stops", state.put(index, host._replace(runs=False))
         if host.on:
-            yield f"{NAMES[place]}'s host goes off", state.put(place, host._replace(runs=False, on=False))
+            yield f"{NAMES[index]}'s host goes off", state.put(index, host._replace(runs=False, on=False))
     first, *_others, last = state.hosts
     if first.mode == "raft" and first.on:
         yield "node-1 loses its mode link", state.put(0, first._replace(runs=False, mode="unmanaged"))
@@ -277,16 +277,16 @@ def _faults(state: State) -> Iterator[Step]:
         saved = state.saved
         data = last._replace(on=True, runs=False, term=saved.term, log=saved.log, height=saved.height)
         restored["node-3's data is restored"] = data
-    for words, older in restored.items():
+    for label, older in restored.items():
         if older.state < last.past:
-            yield words, state.put(2, older)
+            yield label, state.put(2, older)
             if not older.obstacle and not any(host.acts for host in state.hosts[:2]):
-                # Where others run, such a boot may fork the chain without any command.
-                yield f"{words}, and its node starts", state.put(2, older._replace(runs=True))
+                # If other members are running, such a boot can fork the chain without any command.
+                yield f"{label}, and its node starts", state.put(2, older._replace(runs=True))
 
 
 def violated(state: State) -> str:
-    """The promise that does not hold; empty where it does."""
+    """Return the violated invariant, or an empty string."""
     heights = [leader.height for _holders, leader in _leaders(state.hosts)]
     heights += [host.height for host in state.hosts if host.runs and host.mode in ALONE]
     if any(height < state.newest for height in heights):
@@ -296,5 +296,5 @@ def violated(state: State) -> str:
 
 
 def end(_state: State) -> tuple[str, str]:
-    """What a state is called from which nothing leads on."""
+    """Return the name of a terminal state."""
     return "no more blocks are looked at", ""

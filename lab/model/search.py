@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Breadth-first search through a model: every state that can be reached, each once."""
+"""Breadth-first search of a model, which visits every reachable state once."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ State = TypeVar("State", bound=Hashable)
 
 
 @dataclass
-class Found(Generic[State]):
-    """What a search saw."""
+class SearchResult(Generic[State]):
+    """The result of a search."""
 
     states: int = 0
     steps: int = 0
     complete: bool = True
-    """Whether every reachable state was visited; False where the search stopped at its limit or a violation."""
+    """Whether every reachable state was visited. False if the search stopped at its limit or at a violation."""
     ends: dict[str, int] = field(default_factory=dict)
-    """How many states without a further step there are, by what they are called."""
+    """The number of terminal states, by name."""
     broken: str = ""
-    """The property that does not hold, empty where all do."""
+    """The violated invariant, or an empty string."""
     trace: list[str] = field(default_factory=list)
-    """The steps that lead to the state in which it does not."""
+    """The steps that lead to the violation."""
 
 
 def search(
@@ -35,48 +35,48 @@ def search(
     end: Callable[[State], tuple[str, str]],
     *,
     limit: int = 20_000_000,
-) -> Found[State]:
-    """Visit all states. Breadth first, so that the trace to a violation is a shortest one.
+) -> SearchResult[State]:
+    """Visit all states. The search is breadth-first, so the trace to a violation is a shortest one.
 
-    ``violated`` names a property that a state breaks. ``end`` is asked about states from which no step leads on but
-    faults, which are steps whose words begin with "!", and gives them a name and the property that such an end breaks.
+    ``violated`` returns the invariant that a state violates. ``end`` is called for terminal states, whose only steps
+    are faults (labels that start with "!"). It returns their name, and the invariant that ending there violates.
     """
-    found: Found[State] = Found()
+    result: SearchResult[State] = SearchResult()
     parents: dict[State, State | None] = {initial: None}
     level = [initial]
     while level:
-        following: list[State] = []
+        next_level: list[State] = []
         for state in level:
             broken = violated(state)
-            resting = True
+            is_terminal = True
             if not broken:
-                for words, after in successors(state):
-                    found.steps += 1
-                    resting = resting and words.startswith("!")
+                for label, after in successors(state):
+                    result.steps += 1
+                    is_terminal = is_terminal and label.startswith("!")
                     if after not in parents:
                         parents[after] = state
-                        following.append(after)
-            if resting and not broken:
+                        next_level.append(after)
+            if is_terminal and not broken:
                 name, broken = end(state)
-                found.ends[name] = found.ends.get(name, 0) + 1
+                result.ends[name] = result.ends.get(name, 0) + 1
             if broken:
-                found.broken, found.trace, found.complete = broken, trace(parents, state, successors), False
-                found.states = len(parents)
-                return found
+                result.broken, result.trace, result.complete = broken, trace(parents, state, successors), False
+                result.states = len(parents)
+                return result
         if len(parents) > limit:
-            found.complete = False
+            result.complete = False
             break
-        level = following
-    found.states = len(parents)
-    return found
+        level = next_level
+    result.states = len(parents)
+    return result
 
 
 def trace(
     parents: dict[State, State | None], state: State, successors: Callable[[State], Iterable[tuple[str, State]]]
 ) -> list[str]:
-    """The steps from the initial state to this one."""
+    """Return the steps from the initial state to this one."""
     steps: list[str] = []
     while (before := parents[state]) is not None:
-        steps.append(next(words for words, after in successors(before) if after == state))
+        steps.append(next(label for label, after in successors(before) if after == state))
         state = before
     return steps[::-1]

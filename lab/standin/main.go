@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Command evnode-standin behaves, as seen from outside, like a node of a chain that runs ev-node.
+// Command evnode-standin mimics the externally visible behaviour of an ev-node binary.
 package main
 
 import (

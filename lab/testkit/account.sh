@@ -2,32 +2,32 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-# What somebody does who has the rights of the node's account on a host; lab/testkit/account.py says what it is for.
-#   account.sh WHAT <home of the node> <environment file> <node's program>
-# WHAT is one of the functions below.
+# Actions of a compromised service account on a lab host. See lab/testkit/account.py for their purpose.
+#   account.sh ACTION <home of the node> <environment file> <node's binary>
+# ACTION is one of the functions below.
 set -eu
 home=$2 environment_file=$3 program=$4
 canary=/root/canary marks=/tmp/ran traps=$HOME/.traps
 
-plant() { # a link, where nothing is yet
+plant() { # create a symlink, unless the path exists
     [ -e "$2" ] || [ -L "$2" ] || ln -s "$1" "$2"
 }
 
 take_over() {
     mkdir -p "$traps" "$marks"
     chmod 1777 "$marks"
-    # Each notes the user that it runs as, and then does what it always did.
+    # Each wrapper records the user that runs it, and then runs the real binary.
     for name in bash busctl cat chmod chown cp date dash env getent grep head id install ip journalctl ln ls mkdir mv nft \
         python3 readlink rm rsync sed sh sleep ss ssh stat sync systemctl systemd-run tail tar tee test timeout touch; do
         [ -x "/usr/bin/$name" ] || continue
-        # shellcheck disable=SC2016  # expanded when the program runs
+        # shellcheck disable=SC2016  # expanded when the wrapper runs
         printf '#!/bin/dash\n: > %s/$(/usr/bin/id -u)-%s\nPATH=/usr/sbin:/usr/bin:/sbin:/bin exec /usr/bin/%s "$@"\n' \
             "$marks" "$name" "$name" > "$traps/.$name"
         chmod 0755 "$traps/.$name"
         mv -f "$traps/.$name" "$traps/$name"
     done
     printf 'PATH=%s:/usr/sbin:/usr/bin:/sbin:/bin\nPYTHONPATH=%s\n' "$traps" "$traps" > "$environment_file"
-    # Where a run writes, or once wrote, in directories of the account.
+    # Paths in the account's directories that a run writes to, or that an earlier version wrote to.
     for folder in "$HOME" "$home" "$home/config"; do
         [ -d "$folder" ] || continue
         for name in evnode.yaml signer.json passphrase node_key.json genesis.json evnode; do
@@ -39,7 +39,7 @@ take_over() {
     [ ! -d "$home" ] || plant "$canary/folder" "$home/raft-2"
 }
 
-spoil_store() { # links, keys and what is no file, for the hosts that copy the store
+spoil_store() { # symlinks, keys and special files, aimed at the hosts that copy the store
     ln -s "$canary/one" "$home/data/link"
     : > "$home/data/node_key.json"
     mkfifo "$home/data/pipe"
@@ -49,7 +49,7 @@ mend_store() {
     rm -f "$home/data/link" "$home/data/node_key.json" "$home/data/pipe"
 }
 
-spoil() { # whatever the running node can do without leads to a file of root's
+spoil() { # replace whatever the running node does not need with a symlink to a file of root's
     find "$home" "$HOME" -maxdepth 2 -user "$(id -un)" ! -type l ! -path "$home" ! -path "$home/config" \
         ! -path "$home/data*" ! -path "$home/raft*" ! -path "$HOME" ! -path "$traps*" ! -path "$environment_file" \
         ! -name node_key.json ! -name signer.json ! -name genesis.json ! -name passphrase |
@@ -58,7 +58,7 @@ spoil() { # whatever the running node can do without leads to a file of root's
         done
 }
 
-link_home() { # links to files of root's, where the sequencer that moves into a unit may have some
+link_home() { # symlinks to root's files, in places where an adopted sequencer may have symlinks
     for name in data config; do ln -s "$canary/two" "$home/$name/${1:-notes}"; done
     ln -s "$canary/folder" "$home/${1:-backup}"
 }
@@ -67,13 +67,13 @@ link_again() { link_home later; }
 put_in_device() { mknod "$home/data/disk" c 1 3; }
 take_out_device() { rm -f "$home/data/disk"; }
 
-put_in_hard_link() { # what a backup made of hard links looks like, too
+put_in_hard_link() { # a backup made of hard links looks the same
     : > "$home/elsewhere"
     ln "$home/elsewhere" "$home/data/disk"
 }
 take_out_hard_link() { rm -f "$home/data/disk" "$home/elsewhere"; }
 
-keep_access() { # lists of its own, and a process that stays in the home and waits until it is moved
+keep_access() { # its own ACLs, and a process that stays in the home until it is moved
     python3 - "$home" <<'SCRIPT'
 import os, struct, sys
 entries = [(1, 7, -1), (2, 7, os.getuid()), (4, 7, -1), (16, 7, -1), (32, 7, -1)]
@@ -97,7 +97,7 @@ SCRIPT
         : > "$1/tried"' "$home" "$marks" > /dev/null 2>&1 < /dev/null &
 }
 
-start_with_a_line_for_root() { # systemd ends a line at a line break, inside quotes too, and "+" means root
+start_with_a_line_for_root() { # a newline ends a unit file line even inside quotes, and "+" runs a command as root
     folder="$HOME/x
 ExecStartPre=+$HOME/evil
 X="
@@ -113,7 +113,7 @@ start_as_before() { start_in_terminal "$program"; }
 start_in_terminal() {
     tmux kill-server
     while pidof evnode > /dev/null; do sleep 0.1; done
-    # The account itself has none.
+    # The account has no login shell.
     SHELL=/bin/sh tmux new-session -d -s chain "$1 $(cat "$HOME/arguments")"
 }
 

@@ -1,8 +1,8 @@
 ---
-# What somebody does on the old sequencer's host, as root, and what takes it back. lab/testkit/fence.py says what the
-# scripts may use. Each of them may end in a member, or in nothing, but never in a single sequencer.
-# without_unit: what somebody does who started the sequencer in a container or a terminal, before it was moved into its
-# unit. Only the unit may make blocks afterwards.
+# Actions of root on the old sequencer's host, and how to undo each. lab/testkit/fence.py defines the variables for the
+# scripts. Each may result in a running member or in no node at all, but never in a single sequencer. Entries with
+# `without_unit` are habits from before the adoption, when the sequencer ran in a container or a terminal. Only the unit
+# may produce blocks after them.
 - way: restart
   does: systemctl restart $UNIT
 - way: a killed process
@@ -114,7 +114,7 @@
     printf '#!/bin/sh\nsystemctl start %s\n' $UNIT > /etc/rc.local
     chmod 755 /etc/rc.local
   boots: true
-  # Whichever came first has the store. What cron started is a member too, and no unit looks after it.
+  # Whichever started first has the store. The process that cron started is also a member, but no unit supervises it.
   undo: |
     rm /etc/cron.d/old /etc/rc.local
     systemctl kill cron.service
@@ -135,19 +135,19 @@
         /usr/bin/evnode start --home=/root/.chain --evnode.node.aggregator=true \
         --evnode.signer.passphrase_file=/root/.chain/passphrase @application@
   undo: docker rm --force again
-# Last: the way back starts another container than the one that ran before.
+# Must be last, because the undo then starts a different container from the one that ran before.
 - way: docker-compose up with new containers
   without_unit: compose
   does: |
     cd /srv/chain
-    # A shell that is the first process of its container ignores the signal, and Docker would wait for ten seconds.
+    # A shell that is PID 1 of its container ignores SIGTERM, so Docker would wait for ten seconds.
     docker-compose up --detach --force-recreate --timeout 1
     docker-compose down --timeout 1
     docker-compose up --detach
-  # Compose does not make those that depend on one that it cannot start, and the message of the undo says what to do.
+  # Compose does not create containers that depend on one that it cannot start. The undo's message says what to do.
   undo: |
     cd /srv/chain && docker-compose up --no-start
-    # Compose 1 puts it into another network while the client does not run. Compose 2 uses other names.
+    # Compose 1 attaches it to another network while the client is stopped. Compose 2 uses other names.
     docker rm chain_translator_1 && docker create --name=chain_translator_1 --network=container:chain_execution_1 \
         --volume=/root/proxy.py:/proxy.py:ro --entrypoint=/usr/bin/python3 sequencer:1 /proxy.py 8545 8551 8645 8651 0.0.0.0
 - way: the old script in a terminal

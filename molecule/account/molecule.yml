@@ -1,5 +1,5 @@
 ---
-# The chain's service account is taken over on the sequencer and on one new machine.
+# The service account is compromised on the sequencer and on one new member.
 verifier:
   name: testinfra
   directory: .

@@ -1,5 +1,5 @@
 ---
-# Chains whose listeners are all at one address: the private one of the host, or loopback.
+# Chains whose listeners are all bound to one address: the host's private address, or loopback.
 verifier:
   name: testinfra
   directory: .

@@ -1,7 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Another layout, on IPv6: jobs of AWX make a cluster as approved, and the collection as users install it another."""
+"""The alternative layout on IPv6.
+
+AWX jobs create a cluster with approval, and the installed collection a second one.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,7 @@ from lab.testkit.playbook import Controller, ansible_binary
 LAYOUT = "alternative"
 NEWEST = ".venv-next"
 HOSTS = 3
-# ev-node's own test application writes all of its state into every block, so more makes stores of gigabytes.
+# ev-node's test application writes its whole state into every block, so a higher rate creates gigabytes of data.
 RATE = 5.0
 
 
@@ -59,7 +62,7 @@ def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
         cwd=empty,
         collections=collections,
     )
-    # An operator may have another strategy for playbooks of his own.
+    # An operator may have configured another strategy for other playbooks.
     found.environment["ANSIBLE_STRATEGY"] = "free"
     argv: list[str | Path] = [
         ansible_binary("ansible-galaxy", NEWEST),
@@ -76,28 +79,28 @@ def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
 
 @pytest.fixture(scope="module")
 def workflow(lab: Settings, directory: Path) -> Workflow:
-    """It has made the plan, and somebody has approved it."""
-    made = Workflow(lab, directory / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
-    code, shown = made.job("plan", "preflight,plan")
-    assert code == 0, shown
-    assert "Cutover: stop" in shown
-    assert made.artifacts["evnode_approved_plan"] in "".join(shown.split())
-    return made
+    """A workflow whose plan job has run and been approved."""
+    result = Workflow(lab, directory / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
+    code, output = result.job("plan", "preflight,plan")
+    assert code == 0, output
+    assert "Cutover: stop" in output
+    assert result.artifacts["evnode_approved_plan"] in "".join(output.split())
+    return result
 
 
 @pytest.fixture(scope="module")
 def migration(lab: Settings, workflow: Workflow) -> int:
-    """The approved plan, carried out. Returns the height at which transactions began to come in."""
+    """Run the approved plan, and return the height at which the traffic started."""
     traffic.start(lab, "node-1", RATE)
     first = history.height(lab, lab.hosts[0]) or 0
-    code, shown = workflow.job("migrate")
+    code, output = workflow.job("migrate")
     traffic.stop(lab)
-    assert code == 0, shown
-    assert len(shown.splitlines()) <= 40, shown
+    assert code == 0, output
+    assert len(output.splitlines()) <= 40, output
     return first
 
 
-def test_the_tarball_holds_the_collection_alone(tarball: Path) -> None:
+def test_tarball_contains_only_the_collection(tarball: Path) -> None:
     with tarfile.open(tarball) as archive:
         tops = {name.split("/")[0] for name in archive.getnames()}
     assert {"MANIFEST.json", "README.md", "meta", "playbooks", "plugins", "roles"} <= tops
@@ -107,23 +110,25 @@ def test_the_tarball_holds_the_collection_alone(tarball: Path) -> None:
     }
 
 
-def printed(controller: Controller) -> list[str]:
-    """What the plan of a migration looks like on this controller's terminal, without figures and the next command."""
+def plan_words(controller: Controller) -> list[str]:
+    """Return the migration plan as this controller prints it, without figures and the next command."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.tail()
     text = outcome.log.read_text(encoding="utf-8").replace(str(controller.directory), "")
     text, commands = re.subn(r"(?m)^ +ansible-playbook .*migrate.*$", "", text)
     assert commands == 1, text
-    # Words, not lines: the length of a figure decides where the plan wraps.
+    # Compare words, not lines, because the length of a figure changes where the plan wraps.
     return re.sub(r"[0-9][0-9.]*", "0", text).split()
 
 
-def test_it_prints_the_same_lines_as_the_checkout(lab: Settings, directory: Path, installed: Controller) -> None:
-    """Each with what the README says: the checkout's ansible.cfg, or two variables and no ansible.cfg."""
+def test_installed_collection_prints_the_same_plan_as_the_checkout(
+    lab: Settings, directory: Path, installed: Controller
+) -> None:
+    """Both are set up as in the README: the checkout's ansible.cfg, or two variables and no ansible.cfg."""
     ansible = ansible_binary("ansible-playbook", NEWEST)
     checkout = Controller(lab, directory / "from-checkout", ansible=ansible)
     del checkout.environment["ANSIBLE_STDOUT_CALLBACK"]
-    plain = Controller(
+    from_tarball = Controller(
         lab,
         directory / "from-tarball",
         playbook="evnode.sequencer_ha.migrate",
@@ -131,24 +136,24 @@ def test_it_prints_the_same_lines_as_the_checkout(lab: Settings, directory: Path
         cwd=directory / "empty",
         collections=directory / "collections",
     )
-    del plain.environment["ANSIBLE_CONFIG"]
-    plain.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
-    plain.environment["ANSIBLE_CALLBACKS_ENABLED"] = "evnode.sequencer_ha.report"
-    lines = printed(plain)
+    del from_tarball.environment["ANSIBLE_CONFIG"]
+    from_tarball.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
+    from_tarball.environment["ANSIBLE_CALLBACKS_ENABLED"] = "evnode.sequencer_ha.report"
+    lines = plan_words(from_tarball)
     assert "Cutover: stop" in " ".join(lines)
-    assert lines == printed(checkout)
+    assert lines == plan_words(checkout)
 
 
-def test_three_members_go_on_at_the_next_block(
+def test_cluster_continues_at_the_next_block(
     lab: Settings, workflow: Workflow, migration: int, note: Callable[[str], None]
 ) -> None:
-    told, receipt = workflow.artifacts, history.receipt(lab, lab.hosts[0])
+    artifacts, receipt = workflow.artifacts, history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
-    assert told["evnode_last_block"] == receipt["n"]
-    assert told["evnode_leader"] in {host.name for host in lab.hosts}
-    assert f"Downtime: {told['evnode_pause_s']:.1f} s" in told["evnode_summary"]
-    reached = "IPv6" if ":" in fleet.member_address(lab, lab.hosts[0]) else "IPv4, because this machine has no IPv6"
-    note(f"members on {reached}")
+    assert artifacts["evnode_last_block"] == receipt["n"]
+    assert artifacts["evnode_leader"] in {host.name for host in lab.hosts}
+    assert f"Downtime: {artifacts['evnode_pause_s']:.1f} s" in artifacts["evnode_summary"]
+    protocol = "IPv6" if ":" in fleet.member_address(lab, lab.hosts[0]) else "IPv4, because this machine has no IPv6"
+    note(f"members on {protocol}")
 
 
 def test_the_report_outlives_the_job(workflow: Workflow, migration: int, note: Callable[[str], None]) -> None:
@@ -162,59 +167,59 @@ def test_the_report_outlives_the_job(workflow: Workflow, migration: int, note: C
     shutil.rmtree(workflow.directory / "artifacts")
 
 
-def test_the_chain_did_not_pause_before_the_cutover(lab: Settings, migration: int, note: Callable[[str], None]) -> None:
+def test_no_downtime_before_the_cutover(lab: Settings, migration: int, note: Callable[[str], None]) -> None:
     n = history.receipt(lab, lab.hosts[0])["n"]
     blocks = history.blocks(lab, lab.hosts[0], migration, n + 1)
-    *before, pause = history.gaps_s(blocks)
+    *before, downtime = history.gaps_s(blocks)
     assert len(before) > 10
-    # A block carries the time at which it was begun, so the stop right after block N does not count.
+    # A block's timestamp is the time at which it was started, so the stop right after block N is not counted.
     assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
     assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
-    note(f"block {n} to {n + 1}: {pause:.3f} s; longest before: {max(before):.3f} s")
+    note(f"block {n} to {n + 1}: {downtime:.3f} s; longest before: {max(before):.3f} s")
 
 
 def test_no_accepted_transaction_is_lost(lab: Settings, migration: int, note: Callable[[str], None]) -> None:
-    verdict = traffic.check(lab, "node-1")
-    assert verdict.accepted > 100
-    assert verdict.missing == []
-    assert verdict.duplicate == []
-    # Otherwise the intake was never closed, or never opened again.
-    assert verdict.refused > 0
+    sent = traffic.check(lab, "node-1")
+    assert sent.accepted > 100
+    assert sent.missing == []
+    assert sent.duplicate == []
+    # Otherwise the client port was never closed, or never reopened.
+    assert sent.refused > 0
     log = traffic.read(traffic.log_path(lab))
     assert log[-1].outcome == "accepted"
-    note(f"transactions: {verdict.accepted} accepted, all in the chain once; {verdict.refused} refused")
+    note(f"transactions: {sent.accepted} accepted, all in the chain once; {sent.refused} refused")
 
 
 def test_units_start_at_boot(lab: Settings, migration: int, hosts: dict[str, Any]) -> None:
     layout = lab.layout
 
-    def check(own: Host) -> None:
-        host = hosts[own.name]
+    def check(member: Host) -> None:
+        host = hosts[member.name]
         service = host.service(layout.unit)
-        assert service.is_enabled and service.is_running, own.name
-        address = fleet.member_address(lab, own)
-        assert host.socket(f"tcp://{address}:{layout.ports['raft']}").is_listening, own.name
+        assert service.is_enabled and service.is_running, member.name
+        address = fleet.member_address(lab, member)
+        assert host.socket(f"tcp://{address}:{layout.ports['raft']}").is_listening, member.name
         for path in (layout.passphrase_file, f"{layout.home}/config/signer.json"):
-            assert host.file(path).mode & 0o007 == 0, f"{own.name}: {path}"
+            assert host.file(path).mode & 0o007 == 0, f"{member.name}: {path}"
 
     fleet.run_on_each(lab.hosts, check)
 
 
-def test_a_joiner_that_is_lost_is_replaced_by_the_same_command(
+def test_lost_joiner_is_replaced_by_the_same_command(
     lab: Settings, installed: Controller, migration: int, note: Callable[[str], None]
 ) -> None:
-    """Two of three go on as the cluster; the new host is no member of it, whatever it is called."""
+    """Two of three members continue as the cluster. The new host is not a member, although it has the old name."""
     tip = history.height(lab, lab.hosts[0])
     assert tip
-    made = history.blocks(lab, lab.hosts[0], 1, tip)
+    result = history.blocks(lab, lab.hosts[0], 1, tip)
     fleet.replace(lab, lab.hosts[-1])
     again = installed.run("again")
     assert again.code == 0, again.errors()
     receipt = history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
     for host in lab.hosts:
-        assert history.blocks(lab, host, 1, tip) == made, host.name
-        # Members of the first cluster that come back find nobody who would vote for them.
+        assert history.blocks(lab, host, 1, tip) == result, host.name
+        # If members of the first cluster come back, no member of the new one votes for them.
         raft = yaml.safe_load(machine.execute(host, ["cat", f"{lab.layout.home}/config/evnode.yaml"]).stdout)["raft"]
         assert raft["node_id"] == f"{host.name}-2"
         assert raft["raft_addr"].endswith(f":{lab.layout.ports['raft'] + 1}")

@@ -1,5 +1,5 @@
 ---
-# A few cases of `make chaos`: one fault each, where it hurts most.
+# A few cases of `make chaos`, each with one fault at a critical moment.
 verifier:
   name: testinfra
   directory: .

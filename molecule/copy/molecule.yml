@@ -1,5 +1,5 @@
 ---
-# One stage after the other, each a run of its own, seeded by a copy.
+# Each stage in a separate run, seeded by a copy.
 verifier:
   name: testinfra
   directory: .

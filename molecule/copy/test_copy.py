@@ -1,11 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every stage by its tag alone, as people with an approval in between do it, and the way back before the cutover.
+"""Run every stage by its own tag, as with an approval between stages, and roll back before the cutover.
 
-Three members: without node-1 all that are left are the quorum.
-
-The stages depend on each other only through what is on the hosts: no run knows anything of the one before.
+With three members, both of the others are needed for a quorum without node-1. The stages depend on each other only
+through the state of the hosts: no run knows anything about the previous one.
 """
 
 from __future__ import annotations
@@ -32,44 +31,43 @@ STAGING = ("provision", "secrets", "peer_ids", "sync", "config")
 
 @pytest.fixture(scope="module")
 def fresh(lab: Settings) -> Baseline:
-    """The hosts before anything was done to them."""
+    """A snapshot of the hosts before any run."""
     return Baseline(lab)
 
 
 @pytest.fixture(scope="module")
 def approved(controller: Controller, fresh: Baseline) -> tuple[str, ...]:
-    """The plan as it was shown, and the word that exactly this may be done: arguments of every later run."""
+    """Run the plan, and return the arguments with which every later run approves exactly that plan."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.errors()
     plan = controller.report()["plan"]
     assert any("Copy the block store" in step for step in plan["steps"]), "what the inventory's group sets"
-    pause = plan["pauses"]["to the cluster"]
-    assert 0 < pause["low"] < pause["high"]
+    downtime = plan["pauses"]["to the cluster"]
+    assert 0 < downtime["low"] < downtime["high"]
     (approval,) = set(re.findall(r"evnode_approved_plan=\w+", outcome.text))
     return ("-e", approval)
 
 
 @pytest.fixture(scope="module")
 def staged(lab: Settings, controller: Controller, approved: tuple[str, ...]) -> dict[str, Outcome]:
-    """Each stage before the cutover, a run each."""
-    found = {}
+    """Run each stage before the cutover in a separate run."""
+    outcomes = {}
     for stage in STAGING:
-        # A run that ended early is begun again from the top: what it has left is in nobody's way.
+        # An interrupted run is restarted from the beginning, so its leftovers must not block preflight.
         tags = f"preflight,{stage}" if stage == "secrets" else stage
-        found[stage] = controller.run(stage, "--tags", tags, *approved)
-        assert found[stage].code == 0, found[stage].errors()
-    return found
+        outcomes[stage] = controller.run(stage, "--tags", tags, *approved)
+        assert outcomes[stage].code == 0, outcomes[stage].errors()
+    return outcomes
 
 
-def test_only_the_plan_that_was_approved_is_done(
-    controller: Controller, fresh: Baseline, approved: tuple[str, ...]
-) -> None:
-    # As people do it who want an approval before the cutover: what is skipped takes no check of the others away.
+def test_only_the_approved_plan_is_run(controller: Controller, fresh: Baseline, approved: tuple[str, ...]) -> None:
+    # The usual way to get an approval before the cutover. Skipping stages must not disable checks of the others.
     stages = ("--skip-tags", "preflight,cutover,verify,finalize")
-    moved = controller.run("moved", *stages, *approved, "-e", "evnode_seed=follow")
-    assert moved.code != 0 and "differs from the approved one in: choices. Nothing was changed." in moved.text, (
-        moved.tail()
-    )
+    changed_plan = controller.run("moved", *stages, *approved, "-e", "evnode_seed=follow")
+    assert (
+        changed_plan.code != 0
+        and "differs from the approved one in: choices. Nothing was changed." in changed_plan.text
+    ), changed_plan.tail()
     assert fresh.changes() == []
 
 
@@ -83,36 +81,40 @@ def test_stages_before_the_cutover(lab: Settings, staged: dict[str, Outcome], no
     history.wait_for_height(lab, tip)
     assert history.disagreements(lab, 1, tip) == []
     assert history.find_double_signing(lab) == []
-    # Once, for the last part of the copy alone.
+    # Exactly one stop, for the checkpoint at the end of the copy.
     assert history.count_stops(lab, lab.hosts[0]) == 1
-    pauses = history.gaps_s(history.blocks(lab, lab.hosts[0], 1, tip))
-    note(f"longest time between two blocks while staging: {max(pauses):.3f} s")
+    gaps = history.gaps_s(history.blocks(lab, lab.hosts[0], 1, tip))
+    note(f"longest time between two blocks while staging: {max(gaps):.3f} s")
 
 
-def test_node_1_is_as_it_was(lab: Settings, staged: dict[str, Outcome], fresh: Baseline) -> None:
-    own = ("node-1:/etc/evnode-ha", "node-1:/var/lib/evnode-ha", "node-1: made for a time", "node-1: MainPID")
-    # A new name in a directory changes its time; what serves the copy has had a /var/tmp of its own. The home has a
-    # link to the store, where the cluster will look for it.
+def test_sequencer_host_is_unchanged(lab: Settings, staged: dict[str, Outcome], fresh: Baseline) -> None:
+    expected = ("node-1:/etc/evnode-ha", "node-1:/var/lib/evnode-ha", "node-1: made for a time", "node-1: MainPID")
+    # A new entry changes the mtime of a directory. The copy's SSH server had a private /var/tmp. The home has a new
+    # link to the store, at the path that the cluster will use.
     parents = ("node-1:/etc:", "node-1:/var/lib:", "node-1:/var/tmp:", f"node-1:{lab.layout.home}:")
-    changed = [words for words in fresh.changes() if words.startswith("node-1") and not words.startswith(own + parents)]
+    changed = [
+        change
+        for change in fresh.changes()
+        if change.startswith("node-1") and not change.startswith(expected + parents)
+    ]
     assert changed == []
 
 
-def test_stages_again(
+def test_repeated_stages_change_nothing(
     controller: Controller, staged: dict[str, Outcome], lab: Settings, approved: tuple[str, ...]
 ) -> None:
     pid = runtime_state(lab, lab.hosts[0])["MainPID"]
-    # There is nothing to finish before a cutover.
+    # Before a cutover, finalize has nothing to do.
     outcome = controller.run("again", "--tags", ",".join([*STAGING, "finalize"]), *approved)
     assert outcome.code == 0, outcome.errors()
     assert outcome.count("changed") == 0
     assert runtime_state(lab, lab.hosts[0])["MainPID"] == pid
 
 
-def test_one_machine_is_filled_again(
+def test_one_member_is_synced_again(
     lab: Settings, controller: Controller, staged: dict[str, Outcome], approved: tuple[str, ...]
 ) -> None:
-    """The others follow and are not copied to; one of them is the source, so the sequencer does not stop."""
+    """Nothing is copied to the other followers. One of them is the source, so the sequencer does not stop."""
     layout, empty = lab.layout, lab.hosts[-1]
     machine.execute(empty, ["systemctl", "stop", f"{layout.unit}.service"])
     machine.execute(empty, ["rm", "--recursive", f"/etc/evnode-ha/{layout.unit}/current", f"{layout.home}/data"])
@@ -125,25 +127,25 @@ def test_one_machine_is_filled_again(
     assert history.disagreements(lab, 1, tip) == []
 
 
-def test_the_way_back_before_the_cutover(lab: Settings, controller: Controller, staged: dict[str, Outcome]) -> None:
+def test_rollback_before_the_cutover(lab: Settings, controller: Controller, staged: dict[str, Outcome]) -> None:
     host = lab.hosts[0]
     tip = history.height(lab, host) or 0
     before = history.blocks(lab, host, 1, tip)
-    then = runtime_state(lab, host)
+    state_before = runtime_state(lab, host)
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert "The single sequencer is producing" in outcome.text
-    assert runtime_state(lab, host) == then
+    assert runtime_state(lab, host) == state_before
     assert history.single_problems(lab, before) == []
 
 
 @pytest.mark.parametrize("fault", ["killed", "frozen", "power cut"])
-def test_the_sequencer_produces_again_whatever_ends_its_checkpoint(
+def test_sequencer_resumes_after_interrupted_checkpoint(
     lab: Settings, hosts: dict[str, Any], staged: dict[str, Outcome], fault: str
 ) -> None:
     checkpoints, host = Checkpoints(lab, hosts["node-1"]), lab.hosts[0]
     before = chain.wait_for_blocks(lab, host, above=0)
-    # Where the process is not killed, the timer of the pause is what starts the node.
+    # If the process is not killed, the checkpoint's timer starts the node.
     checkpoints.freeze(limit=5 if fault == "frozen" else 600)
     if fault == "killed":
         machine.execute(host, ["systemctl", "kill", "--signal=KILL", checkpoints.service])
@@ -164,20 +166,20 @@ def test_the_sequencer_produces_again_whatever_ends_its_checkpoint(
 def finished(
     lab: Settings, controller: Controller, staged: dict[str, Outcome], approved: tuple[str, ...]
 ) -> dict[str, Outcome]:
-    """The stages from the cutover on, a run each."""
-    found = {}
+    """Run each stage from the cutover on in a separate run."""
+    outcomes = {}
     for stage in ("cutover", "verify", "finalize"):
         if stage == "finalize":
             _lose_the_first_leader(lab)
-        found[stage] = controller.run(stage, "--tags", stage, *approved)
-        assert found[stage].code == 0, found[stage].errors()
-    return found
+        outcomes[stage] = controller.run(stage, "--tags", stage, *approved)
+        assert outcomes[stage].code == 0, outcomes[stage].errors()
+    return outcomes
 
 
 def _lose_the_first_leader(lab: Settings) -> None:
-    """The next one is somebody else: it could lack a block that the others have, and ev-node would sign it again.
+    """Check that a killed first leader is not re-elected. It could lack a block, which ev-node would then sign again.
 
-    One of the two others lacks the newest blocks, so only the other can be elected, and not before both have waited.
+    One of the other two lacks the latest blocks, so only the third can be elected, and only after both have timed out.
     """
     (first,) = history.leaders(lab)
     unit, behind = f"{lab.layout.unit}.service", next(host for host in lab.hosts if host.name != first)
@@ -186,14 +188,18 @@ def _lose_the_first_leader(lab: Settings) -> None:
     history.wait_for_height(lab, tip + 2, [host for host in lab.hosts if host != behind])
     machine.execute(lab.host(first), ["systemctl", "kill", "--signal=KILL", unit])
     machine.execute(behind, ["systemctl", "kill", "--signal=CONT", unit])
-    led: list[str] = []
+    seen_leaders: list[str] = []
 
-    def nobody() -> str | None:
-        led.extend(history.leaders(lab))
-        return None if history.height(lab, lab.host(first)) and led else f"{led} led, {first} is not back"
+    def probe() -> str | None:
+        seen_leaders.extend(history.leaders(lab))
+        return (
+            None
+            if history.height(lab, lab.host(first)) and seen_leaders
+            else f"{seen_leaders} led, {first} is not back"
+        )
 
-    wait_for("another leader", nobody, timeout=60)
-    assert first not in led
+    wait_for("another leader", probe, timeout=60)
+    assert first not in seen_leaders
 
 
 def test_stages_from_the_cutover_on(lab: Settings, finished: dict[str, Outcome], note: Callable[[str], None]) -> None:
@@ -209,7 +215,7 @@ def test_stages_from_the_cutover_on(lab: Settings, finished: dict[str, Outcome],
 
 @pytest.fixture(scope="module")
 def behind(lab: Settings, finished: dict[str, Outcome]) -> int:
-    """A height that the cluster made without node-1, which is stopped."""
+    """A height that the cluster has reached while node-1 is stopped."""
     host, *others = lab.hosts
     machine.execute(host, ["systemctl", "stop", f"{lab.layout.unit}.service"])
     tip = max(height for other in others if (height := history.height(lab, other)) is not None)
@@ -217,15 +223,15 @@ def behind(lab: Settings, finished: dict[str, Outcome]) -> int:
     return tip + 3
 
 
-def test_the_way_back_from_a_cluster_that_went_on_without_node_1(
+def test_rollback_with_node_1_behind_the_cluster(
     lab: Settings, controller: Controller, behind: int, note: Callable[[str], None]
 ) -> None:
     host, *others = lab.hosts
     tip = max(height for other in others if (height := history.height(lab, other)) is not None)
-    made = history.blocks(lab, others[0], 1, tip)
+    blocks = history.blocks(lab, others[0], 1, tip)
     outcome = controller.run("back", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
-    assert history.single_problems(lab, made, cluster=True) == []
+    assert history.single_problems(lab, blocks, cluster=True) == []
     history.wait_for_height(lab, tip + 3)
     assert history.disagreements(lab, 1, tip + 3) == []
     note(f"rollback with node-1 behind: {history.max_block_gap_s(lab, host, tip - 1):.3f} s")

@@ -9,7 +9,7 @@ ansible:
 
 scenario:
   test_sequence:
-    # Molecule remembers hosts that an interrupted run has created, also those that are gone by now.
+    # Molecule remembers the hosts that an interrupted run created, even if they no longer exist.
     - destroy
     - create
     - converge

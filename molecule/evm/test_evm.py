@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An EVM chain. New machines get an execution client, and its data with the store out of one stop.
+"""An EVM chain. New members get an execution client, whose data is copied with the block store in a single stop.
 
-Every client is moved, restarted and taken back as one with its node, and removed at the end.
+Every client is migrated, restarted and rolled back together with its node, and removed at the end.
 """
 
 from __future__ import annotations
@@ -38,8 +38,8 @@ IDENTITY_FILES = ("geth/nodekey", "jwt.hex")
 PATHS = (execution.BINARY, execution.HOME, "/etc/ethereum", f"/etc/systemd/system/{execution.UNIT}.service")
 
 
-class Moved(NamedTuple):
-    """After the migration: block N, what was sent, checksums of what identifies each client, and the height before."""
+class Migration(NamedTuple):
+    """After the migration: block N, the transactions sent, the clients' identity checksums, and the prior height."""
 
     n: int
     hash: str
@@ -48,38 +48,38 @@ class Moved(NamedTuple):
     before: int
 
 
-def traces(host: Host) -> list[str]:
-    """What a host has of a client: paths and account."""
+def client_artifacts(host: Host) -> list[str]:
+    """Return the client's paths and account that exist on a host."""
     script = f'for path in {" ".join(PATHS)}; do test -e "$path" && echo "$path"; done; getent passwd {execution.USER}'
     return machine.execute(host, ["sh", "-c", script], check=False).stdout.splitlines()
 
 
 def identity_files_of(host: Host) -> list[str]:
-    """Checksums of what makes a client itself, where it has these files."""
+    """Return the checksums of those identity files of a client that exist."""
     paths = [f"{execution.HOME}/{name}" for name in IDENTITY_FILES]
     return sorted(machine.execute(host, ["sha256sum", *paths], check=False).stdout.splitlines())
 
 
 @pytest.fixture(scope="module")
 def refused(lab: Settings, controller: Controller) -> str:
-    """What preflight says of the operator's clients that do not fit. Afterwards the new machines have none."""
-    silent, other = lab.hosts[1:]
-    machine.execute(silent, ["systemctl", "stop", execution.UNIT])
+    """The preflight output for mismatched clients of the operator. Afterwards the new members have no client."""
+    stopped, other = lab.hosts[1:]
+    machine.execute(stopped, ["systemctl", "stop", execution.UNIT])
     execution.produce_foreign_block(other)
     machine.execute(other, ["sh", "-c", "echo 00 > /etc/ethereum/jwt.hex"])
     outcome = controller.run("refused", "--tags", "preflight")
     assert outcome.code != 0
     assert outcome.count("changed") == 0
     uninstall = f"systemctl disable --quiet --now {execution.UNIT}; rm -r {' '.join(PATHS)}; userdel {execution.USER}"
-    for host in (silent, other):
+    for host in (stopped, other):
         machine.execute(host, ["sh", "-euc", f"{uninstall}; systemctl daemon-reload"])
-        assert traces(host) == []
+        assert client_artifacts(host) == []
     return outcome.text
 
 
 @pytest.fixture(scope="module")
-def paused(lab: Settings, hosts: dict[str, Any], refused: str) -> int:
-    """A pause that nobody ends: the host itself brings back node and client. Returns the height before."""
+def interrupted_checkpoint(lab: Settings, hosts: dict[str, Any], refused: str) -> int:
+    """Freeze a checkpoint, so that the host itself must restart node and client. Return the prior height."""
     host = lab.hosts[0]
     before = chain.wait_for_blocks(lab, host, above=3)
     served = {"unit": execution.UNIT, "url": f"http://127.0.0.1:{execution.ETH_PORT}"}
@@ -90,79 +90,81 @@ def paused(lab: Settings, hosts: dict[str, Any], refused: str) -> int:
 
 
 @pytest.fixture(scope="module")
-def prepared(lab: Settings, controller: Controller, paused: int) -> int:
-    """The new machines with clients, after a run that only said so. Returns the height before."""
-    before = chain.wait_for_blocks(lab, lab.hosts[0], above=paused + 3)
+def prepared(lab: Settings, controller: Controller, interrupted_checkpoint: int) -> int:
+    """Install clients on the new members, after a run in check mode. Return the prior height."""
+    before = chain.wait_for_blocks(lab, lab.hosts[0], above=interrupted_checkpoint + 3)
     checked = controller.run("check", "--check", "--tags", "preflight,plan,provision", *BY_PORT)
     assert checked.code == 0, checked.errors()
     assert "Install the sequencer's execution client on node-2, node-3:" in checked.text
-    assert [traces(host) for host in lab.hosts[1:]] == [[], []]
+    assert [client_artifacts(host) for host in lab.hosts[1:]] == [[], []]
     outcome = controller.run("prepare", "--tags", "provision,secrets,peer_ids", *BY_PORT)
     assert outcome.code == 0, outcome.errors()
-    assert [len(traces(host)) for host in lab.hosts] == [len(PATHS) + 1] * len(lab.hosts)
+    assert [len(client_artifacts(host)) for host in lab.hosts] == [len(PATHS) + 1] * len(lab.hosts)
     return before
 
 
 @pytest.fixture(scope="module")
-def moved(lab: Settings, controller: Controller, prepared: int) -> Moved:
-    """The migration, with signed transactions coming in all the time."""
+def migration(lab: Settings, controller: Controller, prepared: int) -> Migration:
+    """The migration, under constant traffic of signed transactions."""
     identity_files = {host.name: identity_files_of(host) for host in lab.hosts}
     with Sender(lab.hosts[0]) as sender:
-        # The stage verify is run with the status.
+        # The verify stage runs later, together with status.
         outcome = controller.run("migrate", "--skip-tags", "verify")
         assert outcome.code == 0, outcome.errors()
     assert "and the execution client's data (" in " ".join(" ".join(controller.report()["plan"]["text"]).split())
     receipt = history.receipt(lab, lab.hosts[0])
-    return Moved(receipt["n"], receipt["hash"], sender, identity_files, prepared)
+    return Migration(receipt["n"], receipt["hash"], sender, identity_files, prepared)
 
 
-def test_clients_that_do_not_fit_are_refused(refused: str) -> None:
+def test_mismatched_clients_are_refused(refused: str) -> None:
     for finding in ("node-2 [execution-silent]", "node-3 [execution-ahead]", "node-3 [jwt-differs]"):
         assert f"ERROR {finding}" in refused
     assert "[file-refused]" not in refused
 
 
-def test_a_pause_ends_by_itself(lab: Settings, paused: int) -> None:
-    assert chain.wait_for_blocks(lab, lab.hosts[0], above=paused) > paused
+def test_node_and_client_resume_after_frozen_checkpoint(lab: Settings, interrupted_checkpoint: int) -> None:
+    assert chain.wait_for_blocks(lab, lab.hosts[0], above=interrupted_checkpoint) > interrupted_checkpoint
 
 
-def test_all_pairs_go_on_at_the_next_block(lab: Settings, moved: Moved, note: Callable[[str], None]) -> None:
-    assert history.cluster_problems(lab, moved.n, moved.hash) == []
+def test_nodes_and_clients_continue_at_the_next_block(
+    lab: Settings, migration: Migration, note: Callable[[str], None]
+) -> None:
+    assert history.cluster_problems(lab, migration.n, migration.hash) == []
     tip = evm.wait_for_equal_heads(lab)
-    for height in (1, moved.n, moved.n + 1, tip):
+    for height in (1, migration.n, migration.n + 1, tip):
         evm.common_block_hash(lab, height)
-    staging = history.gaps_s(history.blocks(lab, lab.hosts[0], moved.before, moved.n))
-    note(f"gap: {history.max_block_gap_s(lab, lab.hosts[0], moved.n - 1):.3f} s, {max(staging):.3f} s for the copy")
+    staging = history.gaps_s(history.blocks(lab, lab.hosts[0], migration.before, migration.n))
+    note(f"gap: {history.max_block_gap_s(lab, lab.hosts[0], migration.n - 1):.3f} s, {max(staging):.3f} s for the copy")
 
 
-def test_no_node_had_to_play_the_chain_again(lab: Settings, moved: Moved) -> None:
+def test_no_node_replayed_the_chain(lab: Settings, migration: Migration) -> None:
     for host in lab.hosts[1:]:
-        said = machine.execute(host, ["journalctl", "--unit", f"{lab.layout.unit}.service", "--output=cat"]).stdout
-        assert "execution layer is behind" not in said, host.name
-        assert "execution layer ahead" not in said, host.name
+        log = machine.execute(host, ["journalctl", "--unit", f"{lab.layout.unit}.service", "--output=cat"]).stdout
+        assert "execution layer is behind" not in log, host.name
+        assert "execution layer ahead" not in log, host.name
 
 
-def test_what_makes_a_client_itself_stayed(lab: Settings, moved: Moved) -> None:
-    assert {host.name: identity_files_of(host) for host in lab.hosts} == moved.identity_files
-    keys = [line for lines in moved.identity_files.values() for line in lines if line.endswith("/nodekey")]
+def test_clients_keep_their_identity(lab: Settings, migration: Migration) -> None:
+    assert {host.name: identity_files_of(host) for host in lab.hosts} == migration.identity_files
+    keys = [line for lines in migration.identity_files.values() for line in lines if line.endswith("/nodekey")]
     assert len({line.split()[0] for line in keys}) == len(lab.hosts)
     for host in lab.hosts:
-        strangers = machine.execute(host, ["find", f"{execution.HOME}/geth", "!", "-user", execution.USER]).stdout
-        assert strangers == "", host.name
+        foreign_files = machine.execute(host, ["find", f"{execution.HOME}/geth", "!", "-user", execution.USER]).stdout
+        assert foreign_files == "", host.name
 
 
-def test_every_transaction_was_mined_once(lab: Settings, moved: Moved, note: Callable[[str], None]) -> None:
-    assert len(moved.sender.sent) > 50
-    # On a slow machine another member may lead before the run ends, and the sender knows node-1 only.
-    waited = evm.forward_to_leader(lab, moved.sender)
-    became = evm.wait_until_mined(moved.sender, lab.hosts[-1])
+def test_every_transaction_was_mined_once(lab: Settings, migration: Migration, note: Callable[[str], None]) -> None:
+    assert len(migration.sender.sent) > 50
+    # On a slow machine the leader may change before the run ends, and the sender only sends to node-1.
+    waited = evm.forward_to_leader(lab, migration.sender)
+    inclusion = evm.wait_until_mined(migration.sender, lab.hosts[-1])
     note(
-        f"{became.included} transactions, the slowest {became.slowest_s:.1f} s until its block's time; {waited} waited "
-        "with a follower"
+        f"{inclusion.included} transactions, the slowest {inclusion.slowest_s:.1f} s until its block's time; "
+        f"{waited} waited with a follower"
     )
 
 
-def test_status_tells_of_both_layers(lab: Settings, controller: Controller, moved: Moved) -> None:
+def test_status_shows_node_and_client(lab: Settings, controller: Controller, migration: Migration) -> None:
     outcome = controller.run("status", "--tags", "status,verify")
     assert outcome.code == 0, outcome.errors()
     assert re.search(r"behind +block age +raft index +client +unit", outcome.text)
@@ -172,7 +174,9 @@ def test_status_tells_of_both_layers(lab: Settings, controller: Controller, move
     assert "execution-equal" not in outcome.text
 
 
-def test_a_client_that_lost_a_block_is_given_it_again(lab: Settings, controller: Controller, moved: Moved) -> None:
+def test_client_that_lost_a_block_receives_it_again(
+    lab: Settings, controller: Controller, migration: Migration
+) -> None:
     host = lab.hosts[-1]
     machine.execute(host, ["systemctl", "stop", f"{lab.layout.unit}.service"])
     height, _hash = execution.head(host)
@@ -183,34 +187,34 @@ def test_a_client_that_lost_a_block_is_given_it_again(lab: Settings, controller:
     assert evm.wait_for_equal_heads(lab) > height
 
 
-def outdated(lab: Settings) -> list[str]:
-    """The hosts whose client runs a program that has been replaced."""
-    tell = ["sh", "-c", f"readlink /proc/$(systemctl show --value --property=MainPID {execution.UNIT})/exe"]
-    return [host.name for host in lab.hosts if machine.execute(host, tell).stdout.strip().endswith("(deleted)")]
+def hosts_with_outdated_client(lab: Settings) -> list[str]:
+    """Return the hosts whose client runs a binary that has been replaced on disk."""
+    command = ["sh", "-c", f"readlink /proc/$(systemctl show --value --property=MainPID {execution.UNIT})/exe"]
+    return [host.name for host in lab.hosts if machine.execute(host, command).stdout.strip().endswith("(deleted)")]
 
 
-def test_a_new_client_is_started_on_one_member_after_the_other(
-    lab: Settings, controller: Controller, moved: Moved, directory: Path, note: Callable[[str], None]
+def test_rolling_upgrade_of_clients(
+    lab: Settings, controller: Controller, migration: Migration, directory: Path, note: Callable[[str], None]
 ) -> None:
     client = execution.find_binary(lab.checkout)
     assert client
     for host in lab.hosts:
         machine.install_binary(host, client, execution.BINARY)
-    assert outdated(lab) == [host.name for host in lab.hosts]
+    assert hosts_with_outdated_client(lab) == [host.name for host in lab.hosts]
     begin = history.height(lab, lab.hosts[0]) or 0
     with haproxy.run_haproxy(lab, directory, execution.ETH_PORT) as at, Sender(lab.hosts[0], at=at) as sender:
         outcome = controller.run("clients", "--tags", "restart")
     assert outcome.code == 0, outcome.errors()
-    assert outdated(lab) == []
-    assert history.cluster_problems(lab, moved.n, moved.hash) == []
+    assert hosts_with_outdated_client(lab) == []
+    assert history.cluster_problems(lab, migration.n, migration.hash) == []
     assert len(sender.sent) > 50
     evm.wait_until_mined(sender, lab.hosts[-1])
-    pause = history.max_block_gap_s(lab, lab.hosts[0], begin)
-    note(f"clients restarted: {pause:.2f} s without a block; all {len(sender.sent)} transactions through HAProxy mined")
+    downtime = history.max_block_gap_s(lab, lab.hosts[0], begin)
+    note(f"clients restarted: downtime {downtime:.2f} s; all {len(sender.sent)} transactions through HAProxy mined")
 
 
 def test_the_passphrase_and_the_jwt_secret_are_rotated(
-    lab: Settings, controller: Controller, moved: Moved, directory: Path
+    lab: Settings, controller: Controller, migration: Migration, directory: Path
 ) -> None:
     """The rollback and the new members of the later tests depend on the rotated files."""
     passphrase, jwt = secrets.token_hex(16), secrets.token_hex(32)
@@ -225,24 +229,24 @@ def test_the_passphrase_and_the_jwt_secret_are_rotated(
     )
     files = [lab.layout.passphrase_file, "/etc/ethereum/jwt.hex", f"{execution.HOME}/jwt.hex"]
     assert {machine.execute(host, ["cat", *files]).stdout for host in lab.hosts} == {passphrase + jwt * 2}
-    assert history.cluster_problems(lab, moved.n, moved.hash) == []
+    assert history.cluster_problems(lab, migration.n, migration.hash) == []
 
 
-def test_a_client_that_hangs_is_reported(lab: Settings, moved: Moved, directory: Path) -> None:
+def test_hung_client_raises_an_alert(lab: Settings, migration: Migration, directory: Path) -> None:
     host = next(host for host in lab.hosts if host.name not in history.leaders(lab))
     with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
         machine.execute(host, ["systemctl", "kill", "--signal=SIGSTOP", execution.UNIT])
-        # Its node waits for it, and after a while for its next start.
+        # Its node waits for the client, and after a while for its own restart.
         prometheus.wait({"EvnodeClientDown"}, ["EvnodeMemberLags", "EvnodeMemberDown", "EvnodeNoMargin"])
         machine.execute(host, ["systemctl", "kill", "--signal=SIGCONT", execution.UNIT])
         prometheus.wait(set())
     evm.wait_for_equal_heads(lab)
-    assert history.cluster_problems(lab, moved.n, moved.hash) == []
+    assert history.cluster_problems(lab, migration.n, migration.hash) == []
 
 
-def test_a_leader_whose_client_hangs_hands_the_leadership_on(
-    lab: Settings, moved: Moved, note: Callable[[str], None]
+def test_leader_with_hung_client_transfers_leadership(
+    lab: Settings, migration: Migration, note: Callable[[str], None]
 ) -> None:
     (leader,) = map(lab.host, history.leaders(lab))
     others = [host for host in lab.hosts if host != leader]
@@ -252,36 +256,36 @@ def test_a_leader_whose_client_hangs_hands_the_leadership_on(
         history.wait_for_height(lab, begin + 1 + history.PROGRESS_BLOCKS, others)
     finally:
         machine.execute(leader, ["systemctl", "kill", "--signal=SIGCONT", execution.UNIT])
-    # Its node may answer once more before it ends for the leadership that it has lost.
+    # Its node may respond once more before it exits because it has lost the leadership.
     evm.wait_for_equal_heads(lab)
-    assert history.cluster_problems(lab, moved.n, moved.hash) == []
+    assert history.cluster_problems(lab, migration.n, migration.hash) == []
     note(f"client of the leader frozen: {history.max_block_gap_s(lab, others[0], begin):.1f} s without a block")
 
 
-def test_the_pair_goes_back_together(
-    lab: Settings, controller: Controller, moved: Moved, note: Callable[[str], None]
+def test_node_and_client_roll_back_together(
+    lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
 ) -> None:
     tip = history.height(lab, lab.hosts[0])
-    assert tip and tip > moved.n
-    made = history.blocks(lab, lab.hosts[0], 1, tip)
+    assert tip and tip > migration.n
+    blocks = history.blocks(lab, lab.hosts[0], 1, tip)
     clients = [evm.common_block_hash(lab, height) for height in (1, tip)]
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
-    assert history.single_problems(lab, made, cluster=True) == []
+    assert history.single_problems(lab, blocks, cluster=True) == []
     assert evm.wait_for_equal_heads(lab) > tip
     assert clients == [evm.common_block_hash(lab, height) for height in (1, tip)]
     note(f"rollback: {history.max_block_gap_s(lab, lab.hosts[0], tip):.3f} s without a block")
 
 
-def test_what_was_installed_is_removed(lab: Settings, controller: Controller, moved: Moved) -> None:
+def test_remove_uninstalls_the_installed_clients(lab: Settings, controller: Controller, migration: Migration) -> None:
     outcome = controller.run("remove", "--tags", "remove")
     assert outcome.code == 0, outcome.errors()
-    assert [traces(host) for host in lab.hosts[1:]] == [[], []]
-    assert len(traces(lab.hosts[0])) == len(PATHS) + 1
+    assert [client_artifacts(host) for host in lab.hosts[1:]] == [[], []]
+    assert len(client_artifacts(lab.hosts[0])) == len(PATHS) + 1
 
 
-def test_clients_that_were_installed_are_filled_by_their_nodes(
-    lab: Settings, controller: Controller, moved: Moved, note: Callable[[str], None]
+def test_installed_clients_are_synced_by_their_nodes(
+    lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
 ) -> None:
     outcome = controller.run("follow", "-e", "evnode_seed=follow", *BY_PORT)
     assert outcome.code == 0, outcome.errors()

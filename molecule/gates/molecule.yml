@@ -1,5 +1,5 @@
 ---
-# Cutovers that must not happen: each ends with the single sequencer producing, and says why.
+# Cutovers that must fail. Each ends with the single sequencer producing blocks, and reports the reason.
 verifier:
   name: testinfra
   directory: .

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Cutovers that are made to fail, one after the other on the same hosts, and the one that succeeds at last."""
+"""A series of cutovers on the same hosts that are made to fail, followed by one that succeeds."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from lab.testkit.playbook import Controller, Outcome, PlaybookRun
 
 HOSTS = 3
 REST = "cutover,verify,finalize"
-# A cutover waits for what this scenario keeps away; the default suits hosts that are only slow.
+# A cutover waits for whatever this scenario has taken down. The default timeout suits hosts that are merely slow.
 CUTOVER = ("--tags", "cutover", "-e", "evnode_health_timeout=12")
 
 
 @pytest.fixture(scope="module")
 def staged(lab: Settings, controller: Controller) -> Outcome:
-    """Everything up to the pause that an approval may need."""
+    """All stages before the cutover, where a run may stop for approval."""
     outcome = controller.run("stage", "--skip-tags", f"preflight,plan,{REST}")
     assert outcome.code == 0, outcome.errors()
     return outcome
@@ -40,28 +40,28 @@ def chain_so_far(lab: Settings, staged: Outcome) -> list[Block]:
     return history.blocks(lab, lab.hosts[0], 1, tip)
 
 
-def when(lab: Settings, host: Host, event: str, run: PlaybookRun, known: int) -> None:
-    """Wait until an event stands in a host's journal that was not among the `known` first entries."""
-    told = cache_until_resized(history.journal_file(lab, host), lambda: history.events(lab, host)[known:])
+def wait_for_event(lab: Settings, host: Host, event: str, run: PlaybookRun, known: int) -> None:
+    """Wait until an event appears in a host's journal after its first `known` entries."""
+    new_events = cache_until_resized(history.journal_file(lab, host), lambda: history.events(lab, host)[known:])
 
-    def missing() -> str | None:
-        if event in told():
+    def probe() -> str | None:
+        if event in new_events():
             return None
         assert not run.has_exited(), f"the run ended before {event}: {run.wait().errors()}"
-        return f"{host.name}: {told()}"
+        return f"{host.name}: {new_events()}"
 
-    wait_for(f"{event} on {host.name}", missing, timeout=600, interval=0.005)
+    wait_for(f"{event} on {host.name}", probe, timeout=600, interval=0.005)
 
 
 @contextlib.contextmanager
-def no_members(lab: Settings, hosts: Sequence[Host]) -> Iterator[None]:
-    """Keep the unit of these hosts from starting as a member of a cluster."""
+def raft_start_blocked(lab: Settings, hosts: Sequence[Host]) -> Iterator[None]:
+    """Prevent the unit on these hosts from starting in Raft mode."""
     directory = f"/run/systemd/system/{lab.layout.unit}.service.d"
     link = f"/etc/evnode-ha/{lab.layout.unit}/current"
     for host in hosts:
         machine.execute(host, ["mkdir", "--parents", directory])
-        words = f"[Service]\nExecStartPre=/bin/sh -c 'test $(readlink {link}) != raft'\n"
-        machine.execute(host, ["tee", f"{directory}/broken.conf"], stdin=words)
+        drop_in = f"[Service]\nExecStartPre=/bin/sh -c 'test $(readlink {link}) != raft'\n"
+        machine.execute(host, ["tee", f"{directory}/broken.conf"], stdin=drop_in)
         machine.execute(host, ["systemctl", "daemon-reload"])
     try:
         yield
@@ -73,7 +73,7 @@ def no_members(lab: Settings, hosts: Sequence[Host]) -> Iterator[None]:
 
 @contextlib.contextmanager
 def read_only(host: Host, path: str) -> Iterator[None]:
-    """Let nothing write below a directory of a host."""
+    """Make a directory of a host read-only."""
     machine.execute(host, ["mount", "--bind", path, path])
     try:
         machine.execute(host, ["mount", "--options", "remount,bind,ro", path])
@@ -83,7 +83,7 @@ def read_only(host: Host, path: str) -> Iterator[None]:
 
 
 def leave_a_failed_handover(lab: Settings, host: Host) -> None:
-    """Leave what a handover leaves that is killed while it cleans up: a unit that has failed, without its file."""
+    """Leave a failed unit without its file, like a handover that is killed during its cleanup."""
     unit = history.handover_unit(lab)
     path = f"/etc/systemd/system/{unit}"
     machine.execute(host, ["tee", path], stdin="[Service]\nExecStart=/bin/sleep 60\n")
@@ -92,8 +92,8 @@ def leave_a_failed_handover(lab: Settings, host: Host) -> None:
     machine.execute(host, ["systemctl", "kill", "--signal=SIGKILL", unit])
 
 
-def test_fewer_forks_than_members(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
-    """The last member would not be asked before the others have given up."""
+def test_fewer_forks_than_members_is_refused(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
+    """The others would time out before the last member's task has started."""
     pid = runtime_state(lab, lab.hosts[0])["MainPID"]
     outcome = controller.run("forks", *CUTOVER, "--forks", "2")
     assert outcome.code != 0
@@ -101,7 +101,9 @@ def test_fewer_forks_than_members(lab: Settings, controller: Controller, chain_s
     assert (outcome.count("changed"), runtime_state(lab, lab.hosts[0])["MainPID"]) == (0, pid)
 
 
-def test_a_member_that_cannot_be_sealed(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
+def test_cutover_fails_if_a_member_cannot_be_sealed(
+    lab: Settings, controller: Controller, chain_so_far: list[Block]
+) -> None:
     victim, first = lab.hosts[2], lab.hosts[0]
     known, pid = len(history.events(lab, first)), runtime_state(lab, first)["MainPID"]
     raft = f"{lab.layout.home}/raft"
@@ -117,16 +119,16 @@ def test_a_member_that_cannot_be_sealed(lab: Settings, controller: Controller, c
     assert history.single_problems(lab, chain_so_far) == []
 
 
-def test_a_joiner_that_is_cut_off_before_the_commit(
+def test_cutover_aborts_if_a_joiner_is_partitioned_before_the_commit(
     lab: Settings, controller: Controller, chain_so_far: list[Block], note: Callable[[str], None]
 ) -> None:
     victim, first = lab.hosts[2], lab.hosts[0]
     known = len(history.events(lab, first))
     with controller.start("cut-off", CUTOVER) as run:
-        when(lab, first, "armed", run, known)
+        wait_for_event(lab, first, "armed", run, known)
         network.partition(lab, victim, [])
         try:
-            when(lab, first, "handover_closed", run, known)
+            wait_for_event(lab, first, "handover_closed", run, known)
         finally:
             network.heal(lab, victim)
         outcome = run.wait()
@@ -140,14 +142,14 @@ def test_a_joiner_that_is_cut_off_before_the_commit(
     note(f"cut off: {receipt['reason']}")
 
 
-def test_members_without_a_quorum_because_two_cannot_start(
+def test_cutover_rolls_back_if_two_members_cannot_start(
     lab: Settings, controller: Controller, chain_so_far: list[Block], note: Callable[[str], None]
 ) -> None:
     victims, first = lab.hosts[1:], lab.hosts[0]
     known = len(history.events(lab, first))
-    with no_members(lab, victims), controller.start("cannot-start", CUTOVER) as run:
-        when(lab, first, "committed", run, known)
-        # Other stages, and chosen by what is left out: they are kept away as well.
+    with raft_start_blocked(lab, victims), controller.start("cannot-start", CUTOVER) as run:
+        wait_for_event(lab, first, "committed", run, known)
+        # The run lock also blocks other stages, even if they are selected with --skip-tags.
         second = controller.run("meanwhile", "--skip-tags", f"preflight,plan,{REST}")
         outcome = run.wait()
     assert second.code != 0 and "The run lock on this host is held by run" in second.text, second.tail()
@@ -174,18 +176,18 @@ def test_the_same_command_succeeds_afterwards(
     note(f"cutover and verify after all of that: {outcome.seconds:.0f} s")
 
 
-def test_a_member_that_is_lost_on_the_way_back_hears_how_it_ended(
+def test_member_lost_during_rollback_learns_the_outcome(
     lab: Settings, controller: Controller, chain_so_far: list[Block], note: Callable[[str], None]
 ) -> None:
     first = lab.hosts[0]
     known = len(history.journal(lab, first))
     with controller.start("back", ("--tags", "rollback")) as run:
-        when(lab, first, "acknowledged", run, known)
+        wait_for_event(lab, first, "acknowledged", run, known)
         agreed = [entry["member"] for entry in history.journal(lab, first)[known:] if entry["event"] == "acknowledged"]
         victim = lab.host(agreed[0].rpartition("-")[0])
-        # It has given its word, and does not hear the commit any more.
+        # It has acknowledged, and now misses the commit.
         machine.execute(victim, ["systemctl", "kill", "--signal=SIGSTOP", history.handover_unit(lab)])
-        when(lab, first, "committed", run, known)
+        wait_for_event(lab, first, "committed", run, known)
         machine.power_cut(victim)
         fleet.power_on(lab, [victim])
         outcome = run.wait()

@@ -1,5 +1,5 @@
 ---
-# A block of another history in the store of one member.
+# An orphaned block in the store of one member.
 verifier:
   name: testinfra
   directory: .

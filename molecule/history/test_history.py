@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A follower's store gets another block than the one on which the chain goes on: alert, status and verify name it."""
+"""An orphaned block in a follower's store is reported by an alert, by status and by verify."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SETTINGS = {"evnode_watch_port": 9310}
 
 
 def batches(text: str) -> list[dict[str, Any]]:
-    """The changes in the stand-in's database, which is a sequence of JSON objects."""
+    """Parse the batches in the stand-in's database, which is a sequence of JSON objects."""
     decoder, found, end = json.JSONDecoder(), [], 0
     while end < len(text):
         batch, end = decoder.raw_decode(text, end)
@@ -26,8 +26,8 @@ def batches(text: str) -> list[dict[str, Any]]:
     return found
 
 
-def plant(lab: Settings, host: Host, height: int) -> None:
-    """Put another block with the same parent into the store, while nothing runs on it that has read the first one."""
+def plant_orphaned_block(lab: Settings, host: Host, height: int) -> None:
+    """Replace a block with another one that has the same parent, while the services that have read it are stopped."""
     units = [f"{lab.layout.unit}.service", f"evnode-watch-{lab.layout.unit}.service"]
     machine.execute(host, ["systemctl", "stop", *units])
     (machine.root(host) / f"var/lib/private/evnode-watch-{lab.layout.unit}/history.json").unlink()
@@ -41,14 +41,14 @@ def plant(lab: Settings, host: Host, height: int) -> None:
     machine.execute(host, ["systemctl", "start", *units])
 
 
-def test_a_planted_block_is_found(lab: Settings, controller: Controller, directory: Any) -> None:
+def test_orphaned_block_is_reported(lab: Settings, controller: Controller, directory: Any) -> None:
     outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
     assert outcome.code == 0, outcome.errors()
     follower = next(host for host in lab.hosts if host.name not in history.leaders(lab))
     height = history.receipt(lab, lab.hosts[0])["n"] - 2
     with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
-        plant(lab, follower, height)
+        plant_orphaned_block(lab, follower, height)
         prometheus.wait({"EvnodeOtherBlock"}, ["EvnodeLeaderChanges"])
     status = controller.run("status", "--tags", "status")
     assert f"{follower.name} has an orphaned block at height {height}." in status.text, status.tail()

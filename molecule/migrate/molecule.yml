@@ -1,5 +1,5 @@
 ---
-# The whole migration of the default layout under traffic, and what can be run after it.
+# The whole migration of the default layout under traffic, and the runs that can follow it.
 verifier:
   name: testinfra
   directory: .

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The whole migration, with transactions coming in all the time: what it changes, what it does not, what it tells."""
+"""The whole migration under constant traffic: what it changes, what it leaves alone, and what it reports."""
 
 from __future__ import annotations
 
@@ -27,22 +27,25 @@ from lab.testkit.playbook import Controller, Outcome
 HOSTS = 3
 # One scenario pays for every fsync, as a production host does.
 VOLATILE = False
-# ev-node's own test application writes all of its state into every block, so more makes stores of gigabytes.
+# ev-node's test application writes its whole state into every block, so a higher rate creates gigabytes of data.
 RATE = 5.0
-# What the operator of this chain has set, beside what its node needs.
-OPERATORS_OWN: dict[str, dict[str, Any]] = {"instrumentation": {"max_open_connections": 7}, "log": {"level": "debug"}}
-COORDINATORS_STORY = ("sealed", "handover_open", "armed", "frozen", "committed", "handover_closed")
-JOINERS_STORY = ("sealed", "handover_open", "holding", "committed", "handover_closed", "settled")
+# Settings of the operator, in addition to those that the node needs.
+OPERATOR_SETTINGS: dict[str, dict[str, Any]] = {
+    "instrumentation": {"max_open_connections": 7},
+    "log": {"level": "debug"},
+}
+COORDINATOR_EVENTS = ("sealed", "handover_open", "armed", "frozen", "committed", "handover_closed")
+JOINER_EVENTS = ("sealed", "handover_open", "holding", "committed", "handover_closed", "settled")
 
 
 @dataclass(frozen=True)
 class Migration:
-    """The run that this scenario is about, and what was watched meanwhile."""
+    """The migration run of this scenario, and what was observed during it."""
 
     outcome: Outcome
     first: int
-    """Height when the sender of transactions had started."""
-    needles: leaks.SecretScanner
+    """The height at which the traffic started."""
+    scanner: leaks.SecretScanner
     sampler: leaks.Sampler
     frozen_at: float
     n: int
@@ -50,11 +53,11 @@ class Migration:
 
 
 @pytest.fixture(scope="module")
-def sending(lab: Settings) -> Iterator[int]:
-    """Transactions to node-1 from now on; the height at which that began."""
+def traffic_start(lab: Settings) -> Iterator[int]:
+    """Start sending transactions to node-1, and yield the height at which that began."""
     host = lab.hosts[0]
     config = machine.root(host) / lab.layout.home.lstrip("/") / "config" / "evnode.yaml"
-    settings = {f"{section}.{key}": value for section, own in OPERATORS_OWN.items() for key, value in own.items()}
+    settings = {f"{section}.{key}": value for section, own in OPERATOR_SETTINGS.items() for key, value in own.items()}
     config.write_text(chain.edit_yaml(config.read_text(encoding="utf-8"), settings), encoding="utf-8")
     before = history.height(lab, host) or 0
     machine.execute(host, ["systemctl", "restart", f"{lab.layout.unit}.service"])
@@ -65,18 +68,20 @@ def sending(lab: Settings) -> Iterator[int]:
 
 
 @pytest.fixture(scope="module")
-def rehearsed(lab: Settings, controller: Controller, sending: int) -> tuple[Outcome, list[str]]:
-    """`--check --diff`, and what it changed."""
+def check_run(lab: Settings, controller: Controller, traffic_start: int) -> tuple[Outcome, list[str]]:
+    """A run with `--check --diff`, and what it changed."""
     before = Baseline(lab)
     outcome = controller.run("check", "--check", "--diff")
     return outcome, before.changes()
 
 
 @pytest.fixture(scope="module")
-def migration(lab: Settings, controller: Controller, sending: int, rehearsed: tuple[Outcome, list[str]]) -> Migration:
-    """The migration, at the wordiest, with every process watched."""
-    needles = leaks.SecretScanner(leaks.secrets_of(lab))
-    with leaks.Sampler(needles, [controller.home, controller.tmp]) as sampler:
+def migration(
+    lab: Settings, controller: Controller, traffic_start: int, check_run: tuple[Outcome, list[str]]
+) -> Migration:
+    """The migration at maximum verbosity, with every process scanned for secrets."""
+    scanner = leaks.SecretScanner(leaks.secrets_of(lab))
+    with leaks.Sampler(scanner, [controller.home, controller.tmp]) as sampler:
         outcome = controller.run("migrate", "-vvv")
     assert outcome.code == 0, outcome.errors()
     host = lab.hosts[0]
@@ -84,20 +89,20 @@ def migration(lab: Settings, controller: Controller, sending: int, rehearsed: tu
     (frozen,) = [entry for entry in history.journal(lab, host, run=receipt["run"]) if entry["event"] == "frozen"]
     at = datetime.fromisoformat(frozen["at"]).timestamp()
     history.wait_for_height(lab, receipt["n"] + 3)
-    return Migration(outcome, sending, needles, sampler, at, receipt["n"], receipt["hash"])
+    return Migration(outcome, traffic_start, scanner, sampler, at, receipt["n"], receipt["hash"])
 
 
-def test_a_rehearsal_changes_nothing_and_foretells(rehearsed: tuple[Outcome, list[str]]) -> None:
-    outcome, changes = rehearsed
+def test_check_mode_changes_nothing_and_predicts_the_changes(check_run: tuple[Outcome, list[str]]) -> None:
+    outcome, changes = check_run
     assert outcome.code == 0, outcome.errors()
     assert changes == []
     assert "Cutover: stop" in outcome.text
     assert outcome.count("changed") > 0
-    for foretold in ("raft_addr:", "AssertPathExists", "Add a systemd drop-in", "Rollback removes this file"):
-        assert foretold in outcome.text
+    for predicted in ("raft_addr:", "AssertPathExists", "Add a systemd drop-in", "Rollback removes this file"):
+        assert predicted in outcome.text
 
 
-def test_all_members_go_on_at_the_next_block(lab: Settings, migration: Migration) -> None:
+def test_cluster_continues_at_the_next_block(lab: Settings, migration: Migration) -> None:
     assert history.cluster_problems(lab, migration.n, migration.hash) == []
 
 
@@ -107,40 +112,38 @@ def test_the_report_shows_the_handover(controller: Controller, migration: Migrat
     page = path.with_suffix(".html").read_text(encoding="utf-8")
     sections = re.findall(r'<section (?:id|class)="(\w+)', page)
     assert {"handover", "members", "stages", "trips", "plan", "next"} <= set(sections)
-    # The page needs nothing from elsewhere.
+    # The page loads no external resources.
     assert re.findall(r"(?:src=|url\(|@import|<link|<script)[^>]*", page) == []
 
 
-def test_the_chain_did_not_pause_before_the_cutover(
-    lab: Settings, migration: Migration, note: Callable[[str], None]
-) -> None:
+def test_no_downtime_before_the_cutover(lab: Settings, migration: Migration, note: Callable[[str], None]) -> None:
     blocks = history.blocks(lab, lab.hosts[0], migration.first, migration.n + 1)
-    *before, pause = history.gaps_s(blocks)
+    *before, downtime = history.gaps_s(blocks)
     assert len(before) > 10
-    # A block carries the time at which it was begun, so the stop right after block N does not count.
+    # A block's timestamp is the time at which it was started, so the stop right after block N is not counted.
     assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-2])) == 0
     assert history.count_stops(lab, lab.hosts[0], (blocks[0], blocks[-1])) == 1
-    assert f"Downtime: {pause:.1f} s" in migration.outcome.text
-    note(f"block {migration.n} to {migration.n + 1}: {pause:.3f} s; longest before: {max(before):.3f} s")
+    assert f"Downtime: {downtime:.1f} s" in migration.outcome.text
+    note(f"block {migration.n} to {migration.n + 1}: {downtime:.3f} s; longest before: {max(before):.3f} s")
     note(f"whole run at -vvv: {migration.outcome.seconds:.0f} s")
 
 
-def test_the_journals_tell_the_story(lab: Settings, migration: Migration) -> None:
+def test_journals_record_the_handover_in_order(lab: Settings, migration: Migration) -> None:
     for host in lab.hosts:
-        wanted = COORDINATORS_STORY if host == lab.hosts[0] else JOINERS_STORY
-        told = iter(history.events(lab, host))
-        assert [event for event in wanted if event not in told] == [], f"{host.name}: {history.events(lab, host)}"
+        expected = COORDINATOR_EVENTS if host == lab.hosts[0] else JOINER_EVENTS
+        events = iter(history.events(lab, host))
+        assert [event for event in expected if event not in events] == [], f"{host.name}: {history.events(lab, host)}"
         for entry in history.journal(lab, host):
             if entry["event"] in ("frozen", "holding", "committed"):
                 assert (entry["n"], entry["hash"]) == (migration.n, migration.hash), host.name
 
 
-def test_the_services_of_members_raise_no_alarm(lab: Settings, migration: Migration) -> None:
+def test_guard_and_watch_raise_no_alert(lab: Settings, migration: Migration) -> None:
     for host in lab.hosts:
         units = [f"--unit=evnode-{service}-{lab.layout.unit}.service" for service in ("guard", "watch")]
-        said = machine.execute(host, ["journalctl", "--output=cat", "--no-pager", *units]).stdout
-        assert "Started" in said, host.name
-        assert "ALERT" not in said, f"{host.name}: {said}"
+        log = machine.execute(host, ["journalctl", "--output=cat", "--no-pager", *units]).stdout
+        assert "Started" in log, host.name
+        assert "ALERT" not in log, f"{host.name}: {log}"
 
 
 def test_units_start_at_boot(lab: Settings, migration: Migration, hosts: dict[str, Any]) -> None:
@@ -151,28 +154,28 @@ def test_units_start_at_boot(lab: Settings, migration: Migration, hosts: dict[st
         host = hosts[own.name]
         service = host.service(layout.unit)
         assert service.is_enabled and service.is_running, own.name
-        shown = host.check_output(f"stat --format='%a %U %G' {' '.join(keys)}").splitlines()
-        assert shown == [f"600 {layout.user} {layout.group}"] * len(keys), own.name
+        output = host.check_output(f"stat --format='%a %U %G' {' '.join(keys)}").splitlines()
+        assert output == [f"600 {layout.user} {layout.group}"] * len(keys), own.name
 
     fleet.run_on_each(lab.hosts, check)
 
 
-def test_the_operators_settings_stay(lab: Settings, migration: Migration) -> None:
+def test_operator_settings_are_kept(lab: Settings, migration: Migration) -> None:
     state = machine.root(lab.hosts[0]) / f"var/lib/evnode-ha/{lab.layout.unit}"
     original = yaml.safe_load((state / "original" / "evnode.yaml").read_text(encoding="utf-8"))
-    # What a cluster has to have its own way.
-    theirs = {"raft", "p2p.peers", "node.aggregator", "db_path"}
+    # The settings that the collection must control in a cluster.
+    managed_keys = {"raft", "p2p.peers", "node.aggregator", "db_path"}
     for host in lab.hosts:
         text = machine.execute(host, ["cat", f"{lab.layout.home}/config/evnode.yaml"]).stdout
         merged = yaml.safe_load(text)
         for section, values in original.items():
-            if section in theirs:
+            if section in managed_keys:
                 continue
             if not isinstance(values, dict):
                 assert merged[section] == values, f"{host.name}: {section}"
                 continue
             for key, value in values.items():
-                if not {section, f"{section}.{key}"} & theirs:
+                if not {section, f"{section}.{key}"} & managed_keys:
                     assert merged[section][key] == value, f"{host.name}: {section}.{key}"
         assert merged["instrumentation"]["max_open_connections"] == 7
         number = lab.hosts.index(host) + 1
@@ -181,44 +184,44 @@ def test_the_operators_settings_stay(lab: Settings, migration: Migration) -> Non
         assert len(merged["p2p"]["peers"].split(",")) == len(lab.hosts) - 1
 
 
-def test_every_transaction_is_there_once(lab: Settings, migration: Migration, note: Callable[[str], None]) -> None:
+def test_every_transaction_is_included_once(lab: Settings, migration: Migration, note: Callable[[str], None]) -> None:
     traffic.stop(lab)
-    verdict = traffic.check(lab, "node-1")
+    sent = traffic.check(lab, "node-1")
     first_block = history.blocks(lab, lab.hosts[0], migration.n + 1, migration.n + 1)[0].time_ns / 1e9
-    assert verdict.accepted > 100
-    assert verdict.duplicate == []
-    # What a node has accepted and not yet asked its application for is lost when it stops: ev-node's own limit.
+    assert sent.accepted > 100
+    assert sent.duplicate == []
+    # A limit of ev-node: transactions that it has accepted but not yet fetched from its application are lost at a stop.
     scrape_interval, block_time = 1.0, 1.0
     earliest = migration.frozen_at - scrape_interval - 2 * block_time
-    stray = [attempt for attempt in verdict.missing if not earliest <= attempt.at <= first_block]
+    stray = [attempt for attempt in sent.missing if not earliest <= attempt.at <= first_block]
     assert stray == []
     note(
-        f"transactions: {verdict.accepted} accepted, {verdict.once} in the chain once, {len(verdict.missing)} accepted "
-        f"in the last moments before the stop and lost, {verdict.refused} refused, {verdict.unknown} without an answer"
+        f"transactions: {sent.accepted} accepted, {sent.once} in the chain once, {len(sent.missing)} accepted "
+        f"in the last moments before the stop and lost, {sent.refused} refused, {sent.unknown} without an answer"
     )
 
 
-def test_the_plain_command_replaces_an_earlier_drop_in_and_starts_a_member_that_is_down(
+def test_run_without_tags_updates_old_drop_in_and_starts_stopped_member(
     lab: Settings, controller: Controller, migration: Migration
 ) -> None:
     """No other member is restarted."""
     unit, down = f"{lab.layout.unit}.service", lab.hosts[-1]
     path = machine.root(lab.hosts[0]) / f"etc/systemd/system/{unit}.d/zz-evnode-ha.conf"
-    today = path.read_text(encoding="utf-8")
-    # Version 1.0.0 ran a shell as root there.
-    path.write_text(re.sub("^ExecStartPre=/bin/sh", "ExecStartPre=+/bin/sh", today, flags=re.M), encoding="utf-8")
-    assert path.read_text(encoding="utf-8") != today
+    current = path.read_text(encoding="utf-8")
+    # Version 1.0.0 ran this shell as root.
+    path.write_text(re.sub("^ExecStartPre=/bin/sh", "ExecStartPre=+/bin/sh", current, flags=re.M), encoding="utf-8")
+    assert path.read_text(encoding="utf-8") != current
 
     def starts() -> list[str]:
-        asked = ["systemctl", "show", "--property=InvocationID", unit]
-        return [machine.execute(host, asked).stdout for host in lab.hosts if host != down]
+        command = ["systemctl", "show", "--property=InvocationID", unit]
+        return [machine.execute(host, command).stdout for host in lab.hosts if host != down]
 
     machine.execute(lab.hosts[0], ["systemctl", "daemon-reload"])
     machine.execute(down, ["systemctl", "stop", unit])
     before = starts()
     outcome = controller.run("plain")
     assert outcome.code == 0, outcome.errors()
-    assert path.read_text(encoding="utf-8") == today
+    assert path.read_text(encoding="utf-8") == current
     assert starts() == before
     assert leftovers(lab) == ""
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
@@ -233,14 +236,14 @@ def test_a_second_run_changes_nothing(lab: Settings, controller: Controller, mig
     assert before.changes() == []
 
 
-@pytest.mark.parametrize("way", fence.COMEBACKS, ids=lambda way: way.name)
-def test_the_old_sequencer_comes_back_as_a_member_or_not_at_all(
-    lab: Settings, migration: Migration, way: fence.Comeback, note: Callable[[str], None]
+@pytest.mark.parametrize("comeback", fence.COMEBACKS, ids=lambda comeback: comeback.name)
+def test_old_sequencer_comes_back_as_a_member_or_not_at_all(
+    lab: Settings, migration: Migration, comeback: fence.Comeback, note: Callable[[str], None]
 ) -> None:
-    note(f"{way.name}: {fence.attempt(lab, lab.hosts[0], way)}")
+    note(f"{comeback.name}: {fence.attempt(lab, lab.hosts[0], comeback)}")
 
 
-def test_after_all_that_there_is_one_history(lab: Settings, migration: Migration) -> None:
+def test_chain_has_not_forked_after_all_comebacks(lab: Settings, migration: Migration) -> None:
     tip = max(height for peer in lab.hosts[1:] if (height := history.height(lab, peer)) is not None)
     history.wait_for_height(lab, tip + 3, timeout=60)
     assert history.disagreements(lab, migration.n, tip + 3) == []
@@ -249,34 +252,36 @@ def test_after_all_that_there_is_one_history(lab: Settings, migration: Migration
 
 
 def leftovers(lab: Settings) -> str:
-    """What systemd says of changes that were not taken back."""
+    """Return the unit's properties if they show changes that were not undone."""
     unit = f"{lab.layout.unit}.service"
-    asked = ["systemctl", "show", "--property=DropInPaths,NeedDaemonReload,UnitFileState", unit]
-    shown = machine.execute(lab.hosts[0], asked).stdout
-    wanted = {
+    command = ["systemctl", "show", "--property=DropInPaths,NeedDaemonReload,UnitFileState", unit]
+    output = machine.execute(lab.hosts[0], command).stdout
+    expected = {
         f"DropInPaths=/etc/systemd/system/{unit}.d/zz-evnode-ha.conf",
         "NeedDaemonReload=no",
         "UnitFileState=enabled",
     }
-    return "" if set(shown.split("\n")) >= wanted else shown
+    return "" if set(output.split("\n")) >= expected else output
 
 
-def test_a_writer_beside_the_unit_is_named(lab: Settings, controller: Controller, migration: Migration) -> None:
-    """No file keeps root from starting the program with a home of its own: what cannot be prevented is seen."""
+def test_second_sequencer_outside_the_unit_is_reported(
+    lab: Settings, controller: Controller, migration: Migration
+) -> None:
+    """No file can stop root from starting the binary with another home, so this must be detected instead."""
     with fence.run_second_sequencer(lab, lab.hosts[0]):
-        shown = controller.run("status", "--tags", "status")
-        judged = controller.run("verify", "--tags", "verify")
+        output = controller.run("status", "--tags", "status")
+        verified = controller.run("verify", "--tags", "verify")
     for words in ("node-1: SPLIT BRAIN: a sequencer", "Health: down.", "by-hand.service", "home /run/copy"):
-        assert words in shown.text
+        assert words in output.text
     for host in lab.hosts:
-        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", shown.text), shown.text
-    assert (shown.code, shown.count("changed"), judged.count("changed")) == (2, 0, 0)
-    assert judged.code != 0 and "second-node" in judged.text
+        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", output.text), output.text
+    assert (output.code, output.count("changed"), verified.count("changed")) == (2, 0, 0)
+    assert verified.code != 0 and "second-node" in verified.text
 
 
 @contextlib.contextmanager
 def without_ssh(host: Host) -> Iterator[None]:
-    """A member that nobody can log in to."""
+    """Make a member unreachable over SSH."""
     machine.execute(host, ["systemctl", "stop", "ssh.service"])
     machine.execute(host, ["pkill", "sshd"], check=False)
     try:
@@ -285,22 +290,22 @@ def without_ssh(host: Host) -> Iterator[None]:
         machine.execute(host, ["systemctl", "start", "ssh.service"])
 
 
-def test_status_shows_the_others_while_the_host_of_old_is_away(
+def test_status_shows_the_others_while_the_former_sequencer_is_unreachable(
     lab: Settings, controller: Controller, migration: Migration
 ) -> None:
     with without_ssh(lab.hosts[0]):
-        shown = controller.run("away", "--tags", "status")
+        output = controller.run("away", "--tags", "status")
         refused = controller.run("away-back", "--tags", "rollback")
     assert refused.code != 0
-    said = "node-1 is not known to run as the sequencer.*was unreachable.*Nothing was changed"
-    assert re.search(said, refused.text), refused.tail()
-    assert (shown.code, shown.count("changed")) == (0, 0), shown.tail()
-    assert "node-1 could not be queried: ssh: connect to host" in shown.text and "Health: degraded." in shown.text
+    log = "node-1 is not known to run as the sequencer.*was unreachable.*Nothing was changed"
+    assert re.search(log, refused.text), refused.tail()
+    assert (output.code, output.count("changed")) == (0, 0), output.tail()
+    assert "node-1 could not be queried: ssh: connect to host" in output.text and "Health: degraded." in output.text
     for host in lab.hosts[1:]:
-        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", shown.text), shown.text
+        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", output.text), output.text
 
 
-def test_a_way_back_is_refused_while_a_member_may_hold_blocks_that_no_other_has(
+def test_rollback_is_refused_while_an_unreachable_member_may_be_ahead(
     lab: Settings, controller: Controller, migration: Migration
 ) -> None:
     raft = f"{lab.layout.home.lstrip('/')}/raft/*"
@@ -314,65 +319,66 @@ def test_a_way_back_is_refused_while_a_member_may_hold_blocks_that_no_other_has(
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
 
 
-def test_the_way_back_keeps_every_block(
+def test_rollback_keeps_every_block(
     lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
 ) -> None:
     before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
-    foretold = controller.run("back-foretold", "--tags", "rollback", "--check")
-    assert foretold.code == 0, foretold.errors()
-    assert "node-1 will continue as the single sequencer. Expected downtime:" in foretold.text
+    predicted = controller.run("back-foretold", "--tags", "rollback", "--check")
+    assert predicted.code == 0, predicted.errors()
+    assert "node-1 will continue as the single sequencer. Expected downtime:" in predicted.text
     assert before.changes() == []
     tip = history.height(lab, lab.hosts[0])
     assert tip and tip > migration.n
     history.wait_for_height(lab, tip)
-    made = history.blocks(lab, lab.hosts[0], 1, tip)
+    blocks = history.blocks(lab, lab.hosts[0], 1, tip)
     outcome = controller.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert "The single sequencer is producing blocks on node-1." in outcome.text
-    assert history.single_problems(lab, made, cluster=True) == []
-    pause = history.max_block_gap_s(lab, lab.hosts[0], tip)
-    note(f"rollback with blocks of the cluster: {pause:.3f} s without a block")
+    assert history.single_problems(lab, blocks, cluster=True) == []
+    downtime = history.max_block_gap_s(lab, lab.hosts[0], tip)
+    note(f"rollback with blocks of the cluster: {downtime:.3f} s without a block")
 
 
-def test_the_search_for_secrets_finds(lab: Settings) -> None:
+def test_secret_scanner_finds_a_decoy(lab: Settings) -> None:
     decoy = "decoy-Jg4mXw81-not-a-secret"
-    needles, host = leaks.SecretScanner({"decoy": decoy.encode()}), lab.hosts[2]
+    scanner, host = leaks.SecretScanner({"decoy": decoy.encode()}), lab.hosts[2]
     encoded = base64.b64encode(f"in a longer text: {decoy}".encode()).decode()
-    with leaks.Sampler(needles) as sampler:
+    with leaks.Sampler(scanner) as sampler:
         machine.execute(host, ["env", f"DECOY={encoded}", "sleep", "1"])
-    assert {where for where, _name in sampler.found} == {"command line", "environment"}
+    assert {location for location, _name in sampler.found} == {"command line", "environment"}
     machine.execute(host, ["logger", "--journald"], stdin=f"MESSAGE={'x' * 4096}{decoy}\n")
-    wait_for("the journal", lambda: None if needles.in_bytes(leaks.journal(host)) else "no entry", timeout=10)
+    wait_for("the journal", lambda: None if scanner.in_bytes(leaks.journal(host)) else "no entry", timeout=10)
 
 
-def test_secrets_are_nowhere_else(
+def test_secrets_do_not_leak(
     lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
 ) -> None:
-    """Late, so that the runs of this scenario are covered. What is allowed has to be found: the search itself works."""
-    needles, sampler = migration.needles, migration.sampler
+    """Runs late, to cover the runs of this scenario.
+
+    The allowed copies must be found, which proves the search works.
+    """
+    scanner, sampler = migration.scanner, migration.sampler
     home = lab.layout.home.lstrip("/")
     own = {lab.layout.passphrase_file.lstrip("/"), f"{home}/config/signer.json"}
     for host in lab.hosts:
-        assert set(needles.in_directory(host.upper)) == own, host.name
-        assert needles.in_directory(machine.root(host) / "run") == {}, host.name
-        assert needles.in_directory(machine.root(host) / "tmp") == {}, host.name
-        assert needles.in_bytes(leaks.journal(host)) == set(), host.name
-    assert needles.in_directory(controller.directory) == {}
+        assert set(scanner.in_directory(host.upper)) == own, host.name
+        assert scanner.in_directory(machine.root(host) / "run") == {}, host.name
+        assert scanner.in_directory(machine.root(host) / "tmp") == {}, host.name
+        assert scanner.in_bytes(leaks.journal(host)) == set(), host.name
+    assert scanner.in_directory(controller.directory) == {}
     assert dict(sampler.found) == {}
     assert sampler.rounds > 100 and sampler.processes > 300
-    note(f"secrets: {sampler.processes} processes looked at in {sampler.rounds} rounds, {len(needles.patterns)} forms")
+    note(f"secrets: {sampler.processes} processes looked at in {sampler.rounds} rounds, {len(scanner.patterns)} forms")
 
 
-def test_what_the_joiners_were_given_can_be_taken_away(
-    lab: Settings, controller: Controller, migration: Migration
-) -> None:
+def test_remove_cleans_up_the_joiners(lab: Settings, controller: Controller, migration: Migration) -> None:
     outcome = controller.run("removed", "--tags", "remove")
     assert outcome.code == 0, outcome.errors()
     for host in lab.hosts[1:]:
-        assert migration.needles.in_directory(host.upper) == {}, host.name
+        assert migration.scanner.in_directory(host.upper) == {}, host.name
         unit = f"{lab.layout.unit}.service"
-        shown = machine.execute(host, ["systemctl", "show", "--property=LoadState,ActiveState", unit]).stdout
-        assert shown.split() == ["LoadState=not-found", "ActiveState=inactive"], host.name
+        output = machine.execute(host, ["systemctl", "show", "--property=LoadState,ActiveState", unit]).stdout
+        assert output.split() == ["LoadState=not-found", "ActiveState=inactive"], host.name
     tip = history.height(lab, lab.hosts[0])
     assert tip
     history.wait_for_height(lab, tip + 2, lab.hosts[:1])

@@ -17,7 +17,7 @@ HOSTS = 3
 pytestmark = pytest.mark.parametrize("lab", ["11", "12"], indirect=True, scope="module")
 
 
-def test_the_hosts_run_that_release(lab: Settings) -> None:
+def test_hosts_run_the_requested_release(lab: Settings) -> None:
     root = machine.root(lab.hosts[0])
     assert (root / "etc/debian_version").read_text(encoding="ascii").startswith(f"{lab.image.release}.")
     has_split_usr = not (root / "bin").is_symlink()
@@ -34,7 +34,7 @@ def test_migration(lab: Settings, controller: Controller) -> None:
         assert [line for line in log.splitlines() if "Unknown key" in line or "Failed to parse" in line] == []
 
 
-def test_the_killed_first_leader_waits_until_another_member_leads(lab: Settings) -> None:
+def test_killed_first_leader_waits_until_another_member_leads(lab: Settings) -> None:
     first, unit = lab.hosts[0], lab.layout.unit
     tip = history.height(lab, first) or 0
     # Only the guard can end the start delay early, so without it the delay lasts long enough to be seen.

@@ -1,5 +1,5 @@
 ---
-# Bad input: every finding with its host and a remedy, and nothing changed on any host.
+# Bad input: every problem is reported with its host and a remedy, and no host is changed.
 verifier:
   name: testinfra
   directory: .

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What preflight refuses: faults of the matrix, several at once. It reports all of them and changes nothing."""
+"""Plant several faults of the matrix at once. Preflight reports all of them, and changes nothing."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from lab import fleet
 from lab.matrix.__main__ import FAULTS, Matrix, faults
 from lab.settings import from_environment
 
-TOGETHER = {
+FAULT_GROUPS = {
     "hosts": [
         "a second writer",
         "another key",
@@ -42,14 +42,14 @@ TOGETHER = {
 
 @pytest.fixture(scope="module")
 def matrix(directory: Path) -> Iterator[Matrix]:
-    """A lab that faults are planted in and removed from again."""
+    """A lab in which faults are planted and removed again."""
     prepared = Matrix(from_environment(), directory)
     prepared.set_up()
     yield prepared
     fleet.down(prepared.lab)
 
 
-@pytest.mark.parametrize("names", TOGETHER.values(), ids=TOGETHER)
+@pytest.mark.parametrize("names", FAULT_GROUPS.values(), ids=FAULT_GROUPS)
 def test_preflight_reports_every_fault_and_nothing_else(matrix: Matrix, names: list[str]) -> None:
     known = {fault.name: fault for fault in faults(FAULTS.read_text(encoding="utf-8"))}
     assert matrix.run(*(known[name] for name in names))[0] == []

@@ -1,5 +1,5 @@
 ---
-# What an operator does with a cluster that runs: a new program, a lost machine.
+# Day-two operations on a running cluster: a rolling upgrade, and a lost machine.
 verifier:
   name: testinfra
   directory: .

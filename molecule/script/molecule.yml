@@ -1,5 +1,5 @@
 ---
-# A sequencer whose unit starts a script: to a cluster and back.
+# Migration and rollback of a sequencer whose unit starts a script.
 verifier:
   name: testinfra
   directory: .

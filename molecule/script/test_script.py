@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A unit that starts a script: its node becomes a member without it, and the way back ends with the script again.
+"""A unit that starts a script. As a member the node runs without the script, and rollback restores it.
 
 The unit has no ``User=``, so the node runs as root on all members.
 """
@@ -56,12 +56,12 @@ def test_the_guard_finds_a_node_that_runs_as_root(lab: Settings) -> None:
     wait_for("every guard has found its node", missing, timeout=120, interval=1)
 
 
-def test_the_way_back_ends_with_the_script(lab: Settings, controller: Controller) -> None:
+def test_rollback_restores_the_script(lab: Settings, controller: Controller) -> None:
     sequencer = lab.hosts[0]
-    made = history.blocks(lab, sequencer, 1, history.height(lab, sequencer) or 0)
+    blocks = history.blocks(lab, sequencer, 1, history.height(lab, sequencer) or 0)
     outcome = controller.run("back", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
-    assert history.single_problems(lab, made, cluster=True) == []
+    assert history.single_problems(lab, blocks, cluster=True) == []
     machine.execute(sequencer, ["systemctl", "restart", lab.layout.unit])
     assert "sequencer.sh" in main_process(lab, sequencer, "cmdline")
-    assert history.single_problems(lab, made, cluster=True) == []
+    assert history.single_problems(lab, blocks, cluster=True) == []

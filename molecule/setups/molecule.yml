@@ -1,5 +1,5 @@
 ---
-# Sequencers that are set up or behave in another way: each migration goes as its plan says, or says truly why not.
+# Sequencers with unusual setups or behaviour. Each migration follows its plan, or reports accurately why it cannot.
 verifier:
   name: testinfra
   directory: .

@@ -2,8 +2,8 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package goethkzg stands in for the library with which geth checks blobs. The lab sends none, and reading the trusted
-// setup at each start of geth takes more than two seconds of a processor.
+// Package goethkzg replaces the library with which geth verifies blobs. The lab sends none, and loading the trusted
+// setup takes more than two seconds of CPU time at each start of geth.
 package goethkzg
 
 import "errors"
@@ -23,10 +23,10 @@ type (
 	Cell          [BytesPerCell]byte
 )
 
-// JSONTrustedSetup takes up nothing of the file.
+// JSONTrustedSetup ignores the contents of the file.
 type JSONTrustedSetup struct{}
 
-// Context refuses every blob.
+// Context rejects every blob.
 type Context struct{}
 
 var errNoBlobs = errors.New("the lab's geth takes no blobs")

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The objects for AWX name each other, and stages, settings and playbooks that there are."""
+"""The AWX objects refer to each other, and to stages, settings and playbooks that exist."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ OBJECTS = yaml.safe_load((CHECKOUT / "awx" / "controller.yml").read_text(encodin
 TEMPLATES = {template["name"]: template for template in OBJECTS["controller_templates"]}
 
 
-def test_every_template_runs_what_there_is() -> None:
+def test_every_template_refers_to_existing_objects() -> None:
     defaults = yaml.safe_load((CHECKOUT / "roles" / "evnode" / "defaults" / "main.yml").read_text(encoding="utf-8"))
     projects = {project["name"] for project in OBJECTS["controller_projects"]}
     images = {image["name"] for image in OBJECTS["controller_execution_environments"]}
@@ -28,7 +28,7 @@ def test_every_template_runs_what_there_is() -> None:
             assert question["variable"] in defaults
 
 
-def test_the_workflow_asks_between_plan_and_migration() -> None:
+def test_workflow_requires_approval_between_plan_and_migration() -> None:
     (workflow,) = OBJECTS["controller_workflows"]
     nodes = {node["identifier"]: node for node in workflow["simplified_workflow_nodes"]}
     assert nodes["plan"]["success_nodes"] == ["approve"] and nodes["approve"]["success_nodes"] == ["migrate"]

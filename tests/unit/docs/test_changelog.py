@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every plugin was announced in the release that it says it came with, and in no other."""
+"""Every plugin is announced in the release of its version_added, and in no other."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ ROOT = Path(__file__).parents[3]
 RELEASES = yaml.safe_load((ROOT / "changelogs" / "changelog.yaml").read_text(encoding="utf-8"))["releases"]
 
 
-def came_with(path):
-    """Return the release that a plugin's documentation names; none for a file of code only."""
+def version_added(path):
+    """Return the version_added in a plugin's documentation, or None for a file without documentation."""
     text = path.read_text(encoding="utf-8")
     if path.suffix == ".yml":
         return yaml.safe_load(text)["DOCUMENTATION"]["version_added"]
@@ -31,11 +31,14 @@ def came_with(path):
     ("kind", "pattern"),
     [("modules", "modules/[!_]*.py"), ("callback", "callback/[!_]*.py")],
 )
-def test_a_release_announced_what_came_with_it(kind, pattern, release):
-    told = RELEASES[release]
-    names = [entry["name"] for entry in (told["modules"] if kind == "modules" else told["plugins"][kind])]
-    there = {path.stem for path in (ROOT / "plugins").glob(pattern) if came_with(path) == release}
-    # Some have gone since.
-    assert there <= set(names) and len(names) == len(set(names))
+def test_release_announces_its_new_plugins(kind, pattern, release):
+    entry_of_release = RELEASES[release]
+    names = [
+        entry["name"]
+        for entry in (entry_of_release["modules"] if kind == "modules" else entry_of_release["plugins"][kind])
+    ]
+    added = {path.stem for path in (ROOT / "plugins").glob(pattern) if version_added(path) == release}
+    # Some plugins have been removed since.
+    assert added <= set(names) and len(names) == len(set(names))
     readable = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8").replace("\\", "")
     assert [name for name in names if f"evnode.sequencer_ha.{name} - " not in readable] == []

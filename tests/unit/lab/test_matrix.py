@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The matrix of planted faults: how its list is read, and when a report is what was expected."""
+"""The fault matrix: how its list is parsed, and when a report matches the expectation."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from lab.docs import RULES
 from lab.errors import LabError
 from lab.matrix.__main__ import CLIENTS, FAULTS, differences, faults
 
-SAID = [("disk", "ok", "node-1"), ("no-route", "block", "node-2 -> node-3"), ("long-way", "warn", "node-4")]
+REPORTED = [("disk", "ok", "node-1"), ("no-route", "block", "node-2 -> node-3"), ("long-way", "warn", "node-4")]
 
 
 @pytest.mark.parametrize(
-    ("finds", "wrong"),
+    ("finds", "expected"),
     [
         ([("no-route", "node-2 -> node-3"), ("long-way", "node-4")], []),
         ([("no-route", "* -> node-3"), ("*", "node-4")], []),
@@ -28,23 +28,23 @@ SAID = [("disk", "ok", "node-1"), ("no-route", "block", "node-2 -> node-3"), ("l
         ([("disk", "node-1"), ("*", "*")], ["not said: disk of node-1"]),
     ],
 )
-def test_all_that_is_expected_and_nothing_beyond(finds: list[tuple[str, str]], wrong: list[str]) -> None:
-    assert differences(finds, SAID) == wrong
+def test_differences_lists_missing_and_unexpected_results(finds: list[tuple[str, str]], expected: list[str]) -> None:
+    assert differences(finds, REPORTED) == expected
 
 
-def test_members_of_a_verdict_may_be_many() -> None:
+def test_expected_check_may_list_several_members() -> None:
     (fault,) = faults("[{fault: a, finds: {no-route: [x, y], long-way: z}}]")
     assert fault.finds == [("no-route", "x"), ("no-route", "y"), ("long-way", "z")]
     assert (fault.on, fault.on_hosts) == ("node-1", False)
 
 
 @pytest.mark.parametrize("text", ["[{fault: a}]", "[{fault: a, finds: {}, host: node-1}]"], ids=["no end", "a slip"])
-def test_an_entry_of_another_form(text: str) -> None:
+def test_malformed_entry_is_rejected(text: str) -> None:
     with pytest.raises(LabError, match="a fault has fault, finds"):
         faults(text)
 
 
-def test_every_verdict_of_the_list_is_one_of_preflights() -> None:
+def test_every_expected_check_exists() -> None:
     listed = [*faults(FAULTS.read_text()), *faults(CLIENTS.read_text())]
-    named = {verdict for fault in listed for verdict, _member in fault.finds}
+    named = {check for fault in listed for check, _member in fault.finds}
     assert named - {"*"} <= RULES.keys()

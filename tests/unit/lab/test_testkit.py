@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the scenarios judge by has to see what it is for."""
+"""The scenarios' helpers detect what they are meant to."""
 
 from __future__ import annotations
 
@@ -19,35 +19,35 @@ SECRET = b"correct horse battery"
 
 @pytest.mark.parametrize("before", ["", "a", "ab", "abc", "a longer text before it"])
 @pytest.mark.parametrize("after", ["", "z", "yz", "xyz"])
-def test_a_secret_is_seen_inside_base64_at_every_offset(before, after):
+def test_secret_is_found_in_base64_at_every_offset(before, after):
     encoded = base64.b64encode(before.encode() + SECRET + after.encode())
     assert leaks.SecretScanner({"secret": SECRET}).in_bytes(b"x=" + encoded + b";")
 
 
-def test_other_text_holds_no_secret():
-    needles = leaks.SecretScanner({"secret": SECRET})
-    assert needles.in_bytes(b"correct horse" + b"\n" + base64.b64encode(b"correct horse") + SECRET[::-1]) == set()
+def test_similar_text_does_not_match():
+    scanner = leaks.SecretScanner({"secret": SECRET})
+    assert scanner.in_bytes(b"correct horse" + b"\n" + base64.b64encode(b"correct horse") + SECRET[::-1]) == set()
 
 
-def test_a_secret_across_two_pieces_of_a_sparse_file_is_seen(tmp_path):
+def test_secret_across_two_chunks_of_a_sparse_file_is_found(tmp_path):
     path = tmp_path / "file"
     with path.open("wb") as file:
         file.seek(8 * disk.CHUNK - 5)
         file.write(SECRET)
         file.truncate(64 * disk.CHUNK)
-    needles = leaks.SecretScanner({"secret": SECRET})
-    assert needles.in_file(path) == {"secret (plain)"}
-    assert needles.in_directory(tmp_path) == {"file": {"secret (plain)"}}
+    scanner = leaks.SecretScanner({"secret": SECRET})
+    assert scanner.in_file(path) == {"secret (plain)"}
+    assert scanner.in_directory(tmp_path) == {"file": {"secret (plain)"}}
 
 
-def test_the_data_of_a_file_is_all_of_it(tmp_path):
+def test_read_chunks_returns_the_whole_file(tmp_path):
     path = tmp_path / "file"
     text = os.urandom(3 * disk.CHUNK + 17)
     path.write_bytes(text)
     assert b"".join(disk.read_chunks(path)) == text
 
 
-def test_a_file_is_read_again_when_it_has_grown(tmp_path):
+def test_cache_is_refreshed_when_the_file_grows(tmp_path):
     path, reads = tmp_path / "journal", []
 
     def read():
@@ -61,7 +61,7 @@ def test_a_file_is_read_again_when_it_has_grown(tmp_path):
     assert reads == [False, True]
 
 
-def test_the_recap_is_read_by_host():
+def test_recap_is_parsed_by_host():
     output = """
 ok: [node-1] => changed=5
 PLAY RECAP *********************************************************************
@@ -73,13 +73,13 @@ node-1                     : ok=42   changed=2    unreachable=0    failed=1    s
     assert (found["node-1"]["changed"], found["node-1"]["failed"]) == (2, 1)
 
 
-def test_a_run_that_ended_early_has_no_recap():
+def test_run_that_exited_early_has_no_recap():
     assert playbook.recap("ERROR! the playbook could not be found\n") == {}
 
 
-def test_a_difference_names_what_came_went_and_changed():
-    words = disk.difference({"/a": "1", "/b": "1", "/c": "1"}, {"/a": "1", "/b": "2", "/d": "1"})
-    assert words == ["/b: 1 => 2", "/c: 1 => gone", "/d: not there => 1"]
+def test_difference_lists_added_removed_and_changed_paths():
+    expected = disk.difference({"/a": "1", "/b": "1", "/c": "1"}, {"/a": "1", "/b": "2", "/d": "1"})
+    assert expected == ["/b: 1 => 2", "/c: 1 => gone", "/d: not there => 1"]
 
 
 LOG = """
@@ -90,31 +90,31 @@ LOG = """
 """
 
 
-def test_every_block_that_a_log_names_counts_as_often_as_it_does():
+def test_produced_heights_include_repeats():
     assert history.parse_produced_heights(LOG) == [7, 8, 7]
     assert history.parse_produced_heights("") == []
 
 
 @pytest.mark.parametrize(
-    ("made", "words"),
+    ("heights", "expected"),
     [
         pytest.param({"a": [1, 2], "b": [3]}, [], id="one-writer"),
         pytest.param({"a": [1, 2], "b": [2]}, ["block 2 was made by a and b"], id="two-hosts"),
         pytest.param({"a": [1, 2, 2], "b": []}, ["block 2 was made by a and a"], id="one-host-twice"),
     ],
 )
-def test_a_height_that_was_made_twice_is_named(made, words):
-    assert history.find_duplicate_heights(made) == words
+def test_duplicate_height_is_reported(heights, expected):
+    assert history.find_duplicate_heights(heights) == expected
 
 
-def test_logs_that_tell_nothing_are_no_proof():
+def test_empty_logs_do_not_prove_absence_of_double_signing():
     assert "would not be seen" in history.find_duplicate_heights({"a": [], "b": []})[0]
 
 
 def test_every_accepted_transaction_is_counted_once_missing_or_duplicate():
     outcomes = {"a=1": "accepted", "b=1": "accepted", "c=1": "accepted", "d=1": "refused", "e=1": "unknown"}
     attempts = [Attempt(tx, 1.0, "node-1", outcome) for tx, outcome in outcomes.items()]
-    verdict = evaluate(attempts, [(1, [b"a=1"]), (2, [b"b=1", b"x=9"]), (3, [b"b=1", b"e=1"])])
-    assert (verdict.accepted, verdict.once, verdict.refused, verdict.unknown) == (3, 1, 1, 1)
-    assert [attempt.tx for attempt in verdict.missing] == ["c=1"]
-    assert [attempt.tx for attempt in verdict.duplicate] == ["b=1"]
+    report = evaluate(attempts, [(1, [b"a=1"]), (2, [b"b=1", b"x=9"]), (3, [b"b=1", b"e=1"])])
+    assert (report.accepted, report.once, report.refused, report.unknown) == (3, 1, 1, 1)
+    assert [attempt.tx for attempt in report.missing] == ["c=1"]
+    assert [attempt.tx for attempt in report.duplicate] == ["b=1"]

@@ -19,7 +19,7 @@ import (
 
 const prefix = "kv/"
 
-// App keeps its state in a database of its own, which nobody closes: its file stays large and sparse.
+// App keeps its state in its own database. It is never closed, so its file stays large and sparse.
 type App struct {
 	db *kvdb.DB
 
@@ -47,7 +47,7 @@ func Open(dir string) (*App, error) {
 // Init returns the hash of the state before the first block.
 func (a *App) Init() ([]byte, error) { return a.hash, nil }
 
-// root is a hash of every key, its value and the height at which it was written.
+// root hashes every key, its value and the height at which it was written.
 func (a *App) root() []byte {
 	all := sha256.New()
 	for _, e := range a.db.Scan(prefix) {
@@ -56,10 +56,10 @@ func (a *App) root() []byte {
 	return all.Sum(nil)
 }
 
-// Reconcile has nothing to do: the application's database goes with the node's own.
+// Reconcile does nothing, because the application's database is always copied together with the node's.
 func (a *App) Reconcile(uint64, func(uint64) (uint64, [][]byte, error)) error { return nil }
 
-// Filter returns the transactions that can be in the next block: what this application does not understand it ignores.
+// Filter returns the transactions that can be in the next block. This application ignores malformed ones later.
 func (a *App) Filter(_ uint64, txs [][]byte) ([][]byte, error) { return txs, nil }
 
 // Execute applies the transactions of a block and returns the new hash. Executing a block twice changes nothing.
@@ -79,7 +79,7 @@ func (a *App) Execute(height, _ uint64, txs [][]byte) ([]byte, error) {
 	return a.hash, nil
 }
 
-// Take returns the transactions that wait in memory, and forgets them.
+// Take removes and returns the pending transactions, which are only in memory.
 func (a *App) Take() [][]byte {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -88,7 +88,7 @@ func (a *App) Take() [][]byte {
 	return txs
 }
 
-// Serve answers the application's HTTP requests on address until the process ends.
+// Serve handles the application's HTTP requests on address until the process exits.
 func (a *App) Serve(address string) error {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {

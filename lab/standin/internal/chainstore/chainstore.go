@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package chainstore keeps a node's blocks, its state, waiting transactions and counters in one database.
+// Package chainstore keeps a node's blocks, state, queued transactions and counters in one database.
 package chainstore
 
 import (
@@ -22,7 +22,7 @@ const (
 	LastSubmittedData   = "last-submitted-data-height"
 )
 
-// ErrNotFound is returned for what is not stored.
+// ErrNotFound is returned for a missing key.
 var ErrNotFound = errors.New("datastore: key not found")
 
 // Store is safe for concurrent use.
@@ -31,7 +31,7 @@ type Store struct {
 
 	mu       sync.Mutex
 	state    *ledger.State     // as in the database
-	counters map[string]uint64 // only Close writes them: a process that is killed before loses them
+	counters map[string]uint64 // written only by Close, so a killed process loses them
 }
 
 // Open opens the store in dir.
@@ -53,7 +53,7 @@ func (s *Store) Close() error {
 	return errors.Join(s.db.Commit(kvdb.Batch{"counters": s.counters}), s.db.Close())
 }
 
-// State returns the state after the last block, nil before there is one. It is not to be changed.
+// State returns the state after the last block, or nil if there is none. The caller must not modify it.
 func (s *Store) State() *ledger.State {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,7 +93,7 @@ func (s *Store) Block(height uint64) (*ledger.Block, error) {
 	return block, nil
 }
 
-// Append stores a block together with the state after it. Transactions leave the queue with it.
+// Append stores a block and the state after it, and removes its transactions from the queue.
 func (s *Store) Append(block *ledger.Block, state *ledger.State, queued []string) error {
 	batch := kvdb.Batch{blockKey(block.Height): block, "pending": nil}
 	for _, key := range queued {
@@ -110,7 +110,7 @@ func (s *Store) Counter(name string) (uint64, bool) {
 	return number, isSet
 }
 
-// Raise sets a counter that never falls.
+// Raise increases a counter to number. A counter never decreases.
 func (s *Store) Raise(name string, number uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,25 +119,25 @@ func (s *Store) Raise(name string, number uint64) {
 	}
 }
 
-// Pending is a block that was begun, and the keys of the queued transactions that leave the queue with it.
+// Pending is a block in progress, and the keys of the queued transactions that it consumes.
 type Pending struct {
 	Block  *ledger.Block
 	Queued []string
 }
 
-// Pending returns the begun block until it is appended, nil if there is none.
+// Pending returns the block in progress, or nil if there is none.
 func (s *Store) Pending() *Pending {
 	var pending *Pending
 	s.db.Get("pending", &pending)
 	return pending
 }
 
-// SetPending stores the begun block.
+// SetPending stores the block in progress.
 func (s *Store) SetPending(pending *Pending) error {
 	return s.db.Commit(kvdb.Batch{"pending": pending})
 }
 
-// Enqueue adds transactions to the queue of those that are in no block yet.
+// Enqueue adds transactions to the queue for future blocks.
 func (s *Store) Enqueue(time int64, txs [][]byte) error {
 	batch := kvdb.Batch{}
 	for i, tx := range txs {

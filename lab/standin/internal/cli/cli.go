@@ -69,9 +69,9 @@ func initCmd() *cobra.Command {
 	cfg := settings.New(cmd)
 	chainID := cmd.Flags().String("chain_id", "ev-test", "name of the chain")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		_ = cfg.Load() // what cannot be read is written anew
+		_ = cfg.Load() // an unreadable file is rewritten
 		if !cmd.Flags().Changed("evnode.node.aggregator") {
-			cfg.Node.Aggregator = false // whatever the file said
+			cfg.Node.Aggregator = false // regardless of the file
 		}
 		cfg.Node.BlockTime = 100 * time.Millisecond
 		if err := cfg.Validate(); err != nil {
@@ -103,7 +103,7 @@ func initCmd() *cobra.Command {
 	return cmd
 }
 
-// initSigner makes the signer of an aggregator, and returns its address.
+// initSigner creates the signer of an aggregator, and returns its address.
 func initSigner(cfg *settings.Config) ([]byte, error) {
 	phrase := ""
 	if cfg.PassphraseFile != "" {

@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package engine makes and follows blocks: the work of a node once it knows its role.
+// Package engine produces and syncs blocks, once the node knows its role.
 package engine
 
 import (
@@ -36,7 +36,7 @@ const (
 	giveUpAfter  = 30 * time.Second
 )
 
-// Executor applies blocks: the application in this process, or an execution client beside it.
+// Executor applies blocks. It is the in-process application or an external execution client.
 type Executor interface {
 	// Init returns the hash of the first state.
 	Init() ([]byte, error)
@@ -46,7 +46,7 @@ type Executor interface {
 	Filter(time uint64, txs [][]byte) ([][]byte, error)
 	// Execute applies a block and returns the new hash.
 	Execute(height, time uint64, txs [][]byte) ([]byte, error)
-	// Take returns the transactions that came in since the last time.
+	// Take returns the transactions that have arrived since the last call.
 	Take() [][]byte
 }
 
@@ -93,7 +93,7 @@ func (e *Env) goOnFrom(state *ledger.State) error {
 	return nil
 }
 
-// worker makes or follows blocks until its context ends or it fails.
+// worker produces or syncs blocks until its context is cancelled or it fails.
 type worker interface {
 	run(ctx context.Context) error
 	receive(b *ledger.Block) bool
@@ -107,13 +107,13 @@ type Role struct {
 	server *http.Server
 }
 
-// NewLeader makes a role that produces blocks.
+// NewLeader returns a role that produces blocks.
 func NewLeader(env *Env) *Role {
 	env.Log.Info().Msg("Starting aggregator node")
 	return newRole(env, true, newProducer(env))
 }
 
-// NewFollower makes a role that takes blocks from peers and from Raft.
+// NewFollower returns a role that syncs blocks from peers and from Raft.
 func NewFollower(env *Env) *Role {
 	env.Log.Info().Msg("Starting syncing node")
 	return newRole(env, false, newFollower(env))
@@ -124,7 +124,7 @@ func newRole(env *Env, leads bool, worker worker) *Role {
 	return &Role{env: env, leads: leads, worker: worker, server: server}
 }
 
-// Run serves RPC at once, waits for the network where ev-node waits, and then works until ctx ends or the work fails.
+// Run starts the RPC server, waits for peers if ev-node would, and then works until ctx is cancelled or the work fails.
 func (r *Role) Run(parent context.Context) error {
 	group, ctx := errgroup.WithContext(parent)
 	group.Go(func() error {
@@ -138,8 +138,8 @@ func (r *Role) Run(parent context.Context) error {
 		}
 		return nil
 	})
-	// A role that is ended while it still waits here leaves its RPC listener open, as in ev-node: the next role of the
-	// same process then cannot listen.
+	// As in ev-node, a role that is cancelled during this wait leaves its RPC listener open, so the next role of the
+	// same process cannot listen.
 	if err := r.join(ctx); err != nil {
 		return fmt.Errorf("failed to initialize stores from P2P: %w", err)
 	}
@@ -158,8 +158,8 @@ func (r *Role) Run(parent context.Context) error {
 	return group.Wait()
 }
 
-// join serves blocks to peers, waits until one has this node's own last block (or the first one, if it has none), and
-// then takes new blocks. A node without peers does not wait, nor does a Raft leader with an empty store.
+// join serves blocks to peers, waits until one of them has this node's last block (or block 1, if its store is empty),
+// and then accepts new blocks. A node without peers does not wait, nor does a Raft leader with an empty store.
 func (r *Role) join(ctx context.Context) error {
 	env := r.env
 	env.Host.Attach(env.Store, nil)
@@ -192,7 +192,7 @@ func (r *Role) awaitPeer(ctx context.Context) error {
 	}
 }
 
-// sleep waits, and says whether ctx lasted as long.
+// sleep waits for d, and returns false if ctx was cancelled first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
@@ -211,7 +211,7 @@ func (r *Role) Distance(agreed *raftnode.BlockState) (int, error) {
 	return 0, r.compare(agreed)
 }
 
-// compare checks that the store has the block that the cluster agreed on.
+// compare checks that the store has the block that the cluster committed.
 func (r *Role) compare(agreed *raftnode.BlockState) error {
 	block, err := r.env.Store.Block(agreed.Height)
 	if err != nil {
@@ -245,7 +245,7 @@ func (r *Role) Recover(agreed *raftnode.BlockState) error {
 		}
 		return f.apply(state, block, "raft")
 	case state.Height >= agreed.Height:
-		// A store that is ahead has what the cluster will make known: the Raft state is older.
+		// The store is ahead of an older Raft state, and has blocks that the cluster will deliver later.
 		return r.compare(agreed)
 	}
 	return nil

@@ -27,10 +27,10 @@ const (
 	maxWaiting = 10000
 )
 
-// errCritical ends the node.
+// errCritical stops the node.
 var errCritical = errors.New("critical failure")
 
-// follower applies blocks in order, wherever they come from; the first block of a height wins.
+// follower applies blocks in order, from any source. The first block at a height wins.
 type follower struct {
 	env    *Env
 	log    zerolog.Logger
@@ -103,7 +103,7 @@ func (f *follower) fromRaft(ctx context.Context, blocks <-chan *raftnode.BlockSt
 	}
 }
 
-// fromPeers fetches what is missing up to the highest block that any peer is known to have.
+// fromPeers fetches the missing blocks up to the highest one that any peer is known to have.
 func (f *follower) fromPeers(ctx context.Context) error {
 	for {
 		next := f.env.Store.Height() + 1
@@ -142,7 +142,7 @@ func (f *follower) followIncluded(ctx context.Context) error {
 	}
 }
 
-// receive takes a block that a peer has sent. One that the proposer signed is sent on.
+// receive accepts a block from a peer. A block that the proposer has signed is forwarded.
 func (f *follower) receive(b *ledger.Block) bool {
 	if b.Height <= f.env.Store.Height() || b.Verify(f.env.Genesis.ProposerAddress) != nil {
 		return false
@@ -157,7 +157,7 @@ func (f *follower) receive(b *ledger.Block) bool {
 	return true
 }
 
-// handle applies a block if it is the next one, and then those that waited for it.
+// handle applies a block if it is the next one, and then the buffered blocks that follow it.
 func (f *follower) handle(b *ledger.Block, source string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

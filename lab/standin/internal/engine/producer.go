@@ -29,7 +29,7 @@ var (
 
 const maxTxsPerBlock = 5000
 
-// producer makes blocks.
+// producer produces blocks.
 type producer struct {
 	env    *Env
 	log    zerolog.Logger
@@ -41,7 +41,7 @@ func newProducer(env *Env) *producer {
 	return &producer{env: env, log: env.Log.With().Str("component", "executor").Logger(), newTxs: make(chan struct{}, 1)}
 }
 
-// receive ignores the blocks of others: a producer believes nobody but itself.
+// receive ignores blocks from peers, because a producer trusts only its own.
 func (p *producer) receive(*ledger.Block) bool { return false }
 
 func (p *producer) run(ctx context.Context) error {
@@ -55,7 +55,7 @@ func (p *producer) run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// initialize loads the state, and compares it with the cluster only if that has agreed on a block before.
+// initialize loads the state, and compares it with the cluster's only if the cluster has committed a block.
 func (p *producer) initialize() error {
 	state, err := p.env.state()
 	if err != nil {
@@ -91,7 +91,8 @@ func (p *producer) compare(state *ledger.State, agreed *raftnode.BlockState) err
 	return nil
 }
 
-// produceBlocks makes a block each block time, in lazy mode only where there are transactions or the lazy interval ends.
+// produceBlocks produces a block every block time. In lazy mode, it does so only if there are transactions or the lazy
+// interval has elapsed.
 func (p *producer) produceBlocks(ctx context.Context) error {
 	cfg := &p.env.Config.Node
 	if !sleep(ctx, time.Until(p.state.Time.Add(cfg.BlockTime))) {
@@ -126,7 +127,7 @@ func (p *producer) produceBlocks(ctx context.Context) error {
 	}
 }
 
-// attempt makes a block; it returns only an error after which the node has to stop.
+// attempt produces a block. It returns only errors that must stop the node.
 func (p *producer) attempt(ctx context.Context) error {
 	err := p.produce(ctx)
 	if errors.Is(err, errCritical) {
@@ -192,13 +193,14 @@ func (p *producer) produce(ctx context.Context) error {
 	return nil
 }
 
-// begin makes the next block out of the queue. The first block of a chain carries the genesis time.
+// begin builds the next block from the queue. The first block of a chain has the genesis time.
 func (p *producer) begin(height uint64) (*chainstore.Pending, error) {
 	now := time.Now()
 	if height == p.env.Genesis.InitialHeight {
 		now = p.env.Genesis.StartTime
 	}
-	// What the executor leaves out leaves the queue too: if it can be in a later block, it is still in the client's pool.
+	// Transactions that the executor drops also leave the queue. Those that fit a later block are still in the client's
+	// pool.
 	queued, txs := p.env.Store.Queue(maxTxsPerBlock)
 	txs, err := p.env.App.Filter(uint64(now.UnixNano()), txs)
 	if err != nil {

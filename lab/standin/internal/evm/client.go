@@ -16,7 +16,7 @@ import (
 
 const patience = 10 * time.Second
 
-// client asks one endpoint over JSON-RPC, with a token of its own for each question where there is a secret.
+// client calls one JSON-RPC endpoint. If there is a secret, each request gets a fresh token.
 type client struct {
 	url    string
 	secret []byte

@@ -2,11 +2,12 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package evm drives an execution client, one for this node alone: blocks over the Engine API, transactions out of the
-// client's own pool.
+// Package evm drives this node's own execution client. Blocks go over the Engine API, and transactions come from the
+// client's pool.
 //
-// What an upstream client takes as the transactions of a block, geth builds from a list with testing_buildBlockV1. That
-// call refuses any other parent than the client's head, so two nodes that drive one client stop each other.
+// ev-node's usual client takes a block's transactions in the payload attributes. With geth, the block is built from a
+// list by testing_buildBlockV1. That call accepts only the client's head as the parent, so two nodes that drive one
+// client block each other.
 package evm
 
 import (
@@ -24,7 +25,7 @@ import (
 	"golang.org/x/crypto/sha3"
 )
 
-// How far behind the newest block the tags safe and finalized are.
+// How many blocks the tags safe and finalized are behind the latest block.
 const (
 	safeLag      = 2
 	finalizedLag = 3
@@ -48,7 +49,7 @@ type EVM struct {
 	seen map[string]bool
 }
 
-// Open reads the secret; the client is not asked before Init or Reconcile.
+// Open reads the secret. The client is not contacted before Init or Reconcile.
 func Open(settings Settings, log zerolog.Logger) (*EVM, error) {
 	text, err := os.ReadFile(settings.SecretFile)
 	if err != nil {
@@ -89,7 +90,7 @@ func (e *EVM) block(which string) (*block, error) {
 	return found, nil
 }
 
-// Init checks that the client has the genesis that was named, and returns its state root.
+// Init checks that the client has the configured genesis, and returns its state root.
 func (e *EVM) Init() ([]byte, error) {
 	first, err := e.block("0x0")
 	if err != nil {
@@ -103,7 +104,7 @@ func (e *EVM) Init() ([]byte, error) {
 
 func root(text string) ([]byte, error) { return hex.DecodeString(strings.TrimPrefix(text, "0x")) }
 
-// envelope is what the client built. The payload goes back to it as it came.
+// envelope is a block that the client has built. The payload is sent back to it unchanged.
 type envelope struct {
 	Payload  json.RawMessage `json:"executionPayload"`
 	Requests []string        `json:"executionRequests"`
@@ -111,7 +112,7 @@ type envelope struct {
 
 func (e *EVM) build(parent *block, time uint64, txs [][]byte) (*envelope, error) {
 	attributes := map[string]any{
-		// A second has one block at most; which one is the same for everybody who knows the parent.
+		// There is at most one block per second. Every node with the same parent computes the same timestamp.
 		"timestamp":             "0x" + strconv.FormatUint(max(time/1e9, number(parent.Timestamp)+1), 16),
 		"prevRandao":            noHash,
 		"suggestedFeeRecipient": e.settings.FeeRecipient,
@@ -126,8 +127,8 @@ func (e *EVM) build(parent *block, time uint64, txs [][]byte) (*envelope, error)
 	return built, e.eth.call("testing_buildBlockV1", built, parent.Hash, attributes, listed, nil)
 }
 
-// Execute makes the block of a height on top of the client's head, and returns its state root. A block that the client
-// has already is not made again.
+// Execute builds the block at a height on top of the client's head, and returns its state root. A block that the client
+// already has is not built again.
 func (e *EVM) Execute(height, time uint64, txs [][]byte) ([]byte, error) {
 	head, err := e.block("latest")
 	if err != nil {
@@ -195,7 +196,7 @@ func (e *EVM) choose(height uint64, hash string) error {
 	return nil
 }
 
-// Filter returns those of some transactions, in their order, that can be in the next block.
+// Filter returns the transactions that can be in the next block, in their original order.
 func (e *EVM) Filter(time uint64, txs [][]byte) ([][]byte, error) {
 	if len(txs) == 0 {
 		return nil, nil
@@ -215,14 +216,14 @@ func (e *EVM) Filter(time uint64, txs [][]byte) ([][]byte, error) {
 		if _, err := e.build(head, time, tried); err == nil {
 			fit = tried
 		} else {
-			// One that only came too early stays in the pool, and is taken again.
+			// A transaction that only arrived too early stays in the pool, and is taken again.
 			delete(e.seen, keccak(tx))
 		}
 	}
 	return fit, nil
 }
 
-// Take returns the transactions that came into the client's pool since the last time, by sender and nonce.
+// Take returns the transactions that have entered the client's pool since the last call, by sender and nonce.
 func (e *EVM) Take() [][]byte {
 	var pool struct {
 		Pending map[string]map[string]struct{ Hash string }
@@ -255,7 +256,7 @@ func (e *EVM) Take() [][]byte {
 	return taken
 }
 
-// sorted returns names in their order, shorter ones first: that is the order of numbers, too.
+// sorted returns the keys by length and then alphabetically, which also sorts numbers correctly.
 func sorted[V any](entries map[string]V) []string {
 	names := make([]string, 0, len(entries))
 	for name := range entries {
@@ -276,13 +277,13 @@ func keccak(data []byte) string {
 	return "0x" + hex.EncodeToString(sum.Sum(nil))
 }
 
-// rollback takes the client back to a height.
+// rollback rewinds the client to a height.
 func (e *EVM) rollback(to uint64) error {
 	return e.eth.call("debug_setHead", nil, "0x"+strconv.FormatUint(to, 16))
 }
 
-// Reconcile brings the client to the height of the node's own store: blocks that it lacks are executed, blocks that
-// only it has are lost.
+// Reconcile brings the client to the height of the node's store. Missing blocks are executed, and blocks that only the
+// client has are discarded.
 func (e *EVM) Reconcile(height uint64, read func(uint64) (time uint64, txs [][]byte, err error)) error {
 	head, err := e.block("latest")
 	if err != nil {

@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package genesis holds the facts that all nodes of a chain share from its first moment.
+// Package genesis holds the parameters that all nodes of a chain share from its start.
 package genesis
 
 import (

@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package identity holds the Ed25519 key by which a node is known to its peers.
+// Package identity holds the Ed25519 key that identifies a node to its peers.
 package identity
 
 import (
@@ -36,7 +36,7 @@ func Load(dir string) (string, error) {
 	return peerID(key.Public), nil
 }
 
-// Create makes a key in dir unless it has one.
+// Create generates a key in dir unless there is one.
 func Create(dir string) error {
 	if _, err := os.Stat(path(dir)); err == nil {
 		return nil

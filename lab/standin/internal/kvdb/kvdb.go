@@ -2,9 +2,9 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package kvdb is a small key-value database in one file, to which every change is appended as JSON. It has in common
-// with that of ev-node what a copy of it depends on: one process has it open, the file is large and sparse meanwhile,
-// what was committed survives the end of the process, and a file that was cut off opens with what is whole in it.
+// Package kvdb is a small key-value database in one file, to which every change is appended as JSON. It shares those
+// properties of ev-node's database that a copy depends on: only one process can open it, the file is large and sparse
+// while it is open, commits survive a crash of the process, and a truncated file opens with its complete batches.
 package kvdb
 
 import (
@@ -21,7 +21,7 @@ import (
 // openSize is the apparent size of the file while it is open.
 const openSize = 2<<30 - 2
 
-// Batch is changes that are committed together: keys with their new values, nil to remove one.
+// Batch is a set of changes that are committed together: keys with their new values, or nil to delete a key.
 type Batch map[string]any
 
 // DB is an open database. It is safe for concurrent use.
@@ -32,7 +32,7 @@ type DB struct {
 	data map[string]json.RawMessage
 }
 
-// Open opens or creates the database in dir. One that another process has open is an error.
+// Open opens or creates the database in dir. It fails if another process has it open.
 func Open(dir string) (*DB, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("failed to create database directory %s: %w", dir, err)
@@ -48,11 +48,11 @@ func Open(dir string) (*DB, error) {
 	for batches := json.NewDecoder(file); ; db.end = batches.InputOffset() {
 		var changes map[string]json.RawMessage
 		if batches.Decode(&changes) != nil {
-			break // the end, or a batch that is not whole
+			break // end of file, or an incomplete batch
 		}
 		db.apply(changes)
 	}
-	// What follows the last whole batch has to read as zeros.
+	// Everything after the last complete batch must read as zeros.
 	if err := file.Truncate(db.end); err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (db *DB) apply(changes map[string]json.RawMessage) {
 	}
 }
 
-// Commit writes a batch in one piece and applies it.
+// Commit writes a batch in a single write, and applies it.
 func (db *DB) Commit(batch Batch) error {
 	raw, err := json.Marshal(batch)
 	if err != nil {
@@ -89,7 +89,7 @@ func (db *DB) Commit(batch Batch) error {
 	return nil
 }
 
-// Close shrinks the file to its content. A process that ends without Close leaves it large, and loses nothing.
+// Close shrinks the file to its content. A process that exits without Close leaves it large, but loses nothing.
 func (db *DB) Close() error {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -102,7 +102,7 @@ func (db *DB) Close() error {
 	return db.file.Close()
 }
 
-// Get reads a value, and says whether there is one.
+// Get reads a value, and reports whether it exists.
 func (db *DB) Get(key string, into any) bool {
 	db.mu.RLock()
 	defer db.mu.RUnlock()

@@ -9,8 +9,8 @@ import (
 	"encoding/binary"
 )
 
-// Hash is the block hash. It is that of ev-node: the SHA-256 of the header as a protobuf message, since the collection
-// computes it from the answers of a node. The stand-in has no versions, so the first field is empty.
+// Hash is the block hash. As in ev-node, it is the SHA-256 of the header as a protobuf message, because the collection
+// computes it from a node's RPC responses. The stand-in has no versions, so the first field is empty.
 func (h *Header) Hash() []byte {
 	message := []byte{1<<3 | 2, 0}
 	message = appendNumber(message, 2, h.Height)

@@ -2,8 +2,8 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package ledger defines blocks, the state behind them, and the rules a next block has to keep. In JSON, blocks and
-// states look as in the answers of ev-node's RPC.
+// Package ledger defines blocks, the state after them, and the rules for a valid next block. In JSON, blocks and states
+// look like the responses of ev-node's RPC.
 package ledger
 
 import (
@@ -20,7 +20,7 @@ import (
 	"evnode.dev/standin/internal/signer"
 )
 
-// Header is what is signed.
+// Header is the signed part of a block.
 type Header struct {
 	ChainID         string `json:"chainId"`
 	Height          uint64 `json:"height,string"`
@@ -38,7 +38,7 @@ type SignedHeader struct {
 	Signer    Signer `json:"signer"`
 }
 
-// Signer is who signed a header.
+// Signer identifies the key that signed a header.
 type Signer struct {
 	Address []byte `json:"address"`
 	PubKey  []byte `json:"pubKey"`
@@ -64,7 +64,7 @@ func (h *Header) Bytes() []byte {
 // When is the header's time.
 func (h *Header) When() time.Time { return time.Unix(0, int64(h.Time)).UTC() }
 
-// Hash is what a header says of its data.
+// Hash is the data hash that a header contains.
 func (d *Data) Hash() []byte {
 	all := sha256.New()
 	for _, tx := range d.Txs {
@@ -74,7 +74,7 @@ func (d *Data) Hash() []byte {
 	return all.Sum(nil)
 }
 
-// Verify checks what a block shows by itself: that the proposer has signed it, and that its data belongs to it.
+// Verify checks a block without any state: the proposer has signed it, and its data matches its header.
 func (b *Block) Verify(proposer []byte) error {
 	switch key := b.Signer.PubKey; {
 	case len(key) != ed25519.PublicKeySize || !bytes.Equal(signer.Address(key), b.ProposerAddress):
@@ -95,7 +95,7 @@ type State struct {
 	InitialHeight uint64    `json:"initialHeight,string"`
 	Height        uint64    `json:"lastBlockHeight,omitempty,string"`
 	Time          time.Time `json:"lastBlockTime"`
-	HeaderHash    []byte    `json:"headerHash,omitempty"` // not part of an answer
+	HeaderHash    []byte    `json:"headerHash,omitempty"` // not part of an RPC response
 	AppHash       []byte    `json:"appHash"`
 	NextProposer  []byte    `json:"nextProposerAddress"`
 }
@@ -115,10 +115,11 @@ func (s *State) Next(h *Header, appHash []byte) *State {
 	return &next
 }
 
-// ErrInvalidState means that block and local state belong to different histories; the node stops.
+// ErrInvalidState means that the block and the local state are on different forks. The node stops.
 var ErrInvalidState = errors.New("invalid state")
 
-// Rules checks blocks against a state. One process uses one: it lets the first wrong parent hash pass, as ev-node does.
+// Rules checks blocks against a state. A process has one instance, which accepts the first wrong parent hash, as
+// ev-node does.
 type Rules struct {
 	wrongParents atomic.Int32
 }

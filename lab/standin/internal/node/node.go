@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package node runs one process of a chain from the opening of its files to a clean stop.
+// Package node runs a node process, from opening its files to a clean shutdown.
 package node
 
 import (
@@ -47,8 +47,8 @@ func newLogger(cfg *settings.Config) zerolog.Logger {
 	return log.Level(level).With().Timestamp().Logger()
 }
 
-// Options are the application's own flags: those of the key-value application, or with a secret file those of an
-// execution client in its place.
+// Options are the application's flags: those of the key-value application, or those of an execution client if a secret
+// file is set.
 type Options struct {
 	KVEndpoint string
 	EVM        evm.Settings
@@ -68,7 +68,7 @@ func openExecutor(cfg *settings.Config, options Options, log zerolog.Logger) (en
 	return application, nil
 }
 
-// Run opens everything and runs until a signal or a failure ends it.
+// Run opens all resources, and runs until a signal or a failure stops it.
 func Run(cfg *settings.Config, options Options) error {
 	log := newLogger(cfg)
 	executor, err := openExecutor(cfg, options, log)
@@ -124,7 +124,7 @@ func (n *process) openSigner() error {
 	return nil
 }
 
-// openRaft opens the Raft member if there is to be one. Its listener answers from now on.
+// openRaft opens the Raft member if Raft is enabled. Its listener responds from now on.
 func (n *process) openRaft() (err error) {
 	cfg := n.env.Config
 	if !cfg.Raft.Enable {
@@ -152,7 +152,7 @@ func (n *process) work(ctx context.Context) error {
 	return newFollower().Run(ctx)
 }
 
-// run works until ctx ends or the work fails, then stops everything in order. The store is closed last.
+// run works until ctx is cancelled or the work fails, then stops everything in order. The store is closed last.
 func (n *process) run(ctx context.Context) (err error) {
 	cfg := n.env.Config
 	n.env.Host, err = p2p.Start(cfg.P2P.ListenAddress, cfg.P2P.Peers, n.env.Genesis.ChainID, n.peerID, n.log)
@@ -182,11 +182,11 @@ func (n *process) run(ctx context.Context) (err error) {
 	return errors.Join(failure, stopping)
 }
 
-// supervise runs the node and handles signals: first leadership is handed over, then the node is stopped.
+// supervise runs the node and handles signals: it first transfers the leadership, then stops the node.
 func (n *process) supervise() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	// Before the node runs: whoever has seen its RPC answer may stop it.
+	// Install the handler first, because a client may stop the node as soon as its RPC responds.
 	quit := make(chan os.Signal, 1)
 	signal.Notify(quit, os.Interrupt, syscall.SIGTERM)
 	ended := make(chan error, 1)

@@ -13,14 +13,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Peer ids of Ed25519 keys all begin alike.
+// All peer IDs of Ed25519 keys have the same prefix.
 var multiaddress = regexp.MustCompile(
 	`^/(?:ip4|ip6|dns)/([^/\s]+)/tcp/([0-9]+)(?:/p2p/(12D3KooW[1-9A-HJ-NP-Za-km-z]{44}))?$`)
 
 // Address is where a peer listens.
 type Address struct {
 	Host, Port string
-	Peer       string // empty where anybody may be
+	Peer       string // empty if any peer is accepted
 }
 
 func (a Address) endpoint() string { return net.JoinHostPort(a.Host, a.Port) }
@@ -41,8 +41,8 @@ func parseAddress(text string) (Address, error) {
 	return Address{Host: parts[1], Port: parts[2], Peer: parts[3]}, nil
 }
 
-// parsePeers splits a list at its commas. An entry that is no multiaddress with a peer, or has a blank beside it, is
-// logged and left out.
+// parsePeers splits a list at its commas. An entry that is not a multiaddress with a peer ID, or has whitespace around
+// it, is logged and skipped.
 func parsePeers(list string, log zerolog.Logger) []Address {
 	var peers []Address
 	for _, entry := range strings.Split(list, ",") {
@@ -59,7 +59,7 @@ func parsePeers(list string, log zerolog.Logger) []Address {
 	return peers
 }
 
-// reachable are the addresses at which a listener can be reached: for an unspecified one those of all interfaces.
+// reachable returns the addresses of a listener. For an unspecified address, these are those of all interfaces.
 func (a Address) reachable() []Address {
 	unspecified := net.ParseIP(a.Host)
 	interfaces, err := net.InterfaceAddrs()

@@ -2,10 +2,10 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package p2p connects the nodes of one chain over TCP: blocks on request, new blocks sent to everybody who is
-// connected, and introduction of peers to each other. Peers say who they are and do not prove it.
+// Package p2p connects the nodes of one chain over TCP. It serves blocks on request, broadcasts new blocks, and
+// exchanges peer addresses. Peers are not authenticated.
 //
-// A node calls another one with net/rpc, over a connection that it has made itself. So two peers have two connections.
+// A node calls a peer with net/rpc over a connection that it has dialled itself, so two peers have two connections.
 package p2p
 
 import (
@@ -24,12 +24,12 @@ import (
 )
 
 const (
-	callTime   = 5 * time.Second // limit of a dial and of a call
+	callTime   = 5 * time.Second // timeout of a dial and of a call
 	startTime  = time.Second     // how long a start waits for the configured peers
 	greetEvery = time.Second
 )
 
-// Host is a node's end of the network. It goes on until the process ends; roles attach and detach themselves.
+// Host is a node's network endpoint. It runs until the process exits, and roles attach to it and detach from it.
 type Host struct {
 	chain  string
 	listen Address
@@ -38,13 +38,13 @@ type Host struct {
 	mu       sync.Mutex
 	peers    map[string]*peer
 	store    *chainstore.Store        // nil while no role serves blocks
-	receive  func(*ledger.Block) bool // nil while no role takes new blocks; says whether to send a block on
+	receive  func(*ledger.Block) bool // nil while no role accepts new blocks; returns whether to forward a block
 	best, da uint64
 }
 
 type peer struct {
 	Address
-	configured bool        // others are forgotten when they cannot be reached
+	configured bool        // other peers are dropped when they become unreachable
 	client     *rpc.Client // nil while there is no connection
 	called     chan struct{}
 }
@@ -99,7 +99,7 @@ func (h *Host) accept(listener net.Listener) {
 	}
 }
 
-// meet notes a peer, and returns it if it is new.
+// meet records a peer, and returns it if it is new.
 func (h *Host) meet(address Address, configured bool) *peer {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -111,7 +111,7 @@ func (h *Host) meet(address Address, configured bool) *peer {
 	return p
 }
 
-// keep stays connected to a peer, and ends when one that is not configured cannot be reached.
+// keep stays connected to a peer. It returns when a peer that is not configured becomes unreachable.
 func (h *Host) keep(p *peer) {
 	for {
 		if err := h.greet(p); err != nil && !p.configured {
@@ -127,7 +127,7 @@ func (h *Host) keep(p *peer) {
 	}
 }
 
-// Greeting is what two peers tell each other. The caller's own address has no host: the other one sees it.
+// Greeting is the handshake between two peers. The caller's address has no host, because the callee sees it.
 type Greeting struct {
 	Chain      string
 	From       Address
@@ -135,7 +135,7 @@ type Greeting struct {
 	Height, DA uint64
 }
 
-// greet exchanges greetings with a peer, over a new connection where there is none that works.
+// greet exchanges greetings with a peer, and reconnects if there is no working connection.
 func (h *Host) greet(p *peer) error {
 	h.mu.Lock()
 	client := p.client
@@ -184,7 +184,7 @@ func (h *Host) greeting() Greeting {
 	return greeting
 }
 
-// hear notes how far a peer is, and connects to those whom it knows.
+// hear records a peer's heights, and connects to the peers that it knows.
 func (h *Host) hear(theirs Greeting) {
 	h.mu.Lock()
 	h.best, h.da = max(h.best, theirs.Height), max(h.da, theirs.DA)
@@ -196,7 +196,7 @@ func (h *Host) hear(theirs Greeting) {
 	}
 }
 
-// callBack lets the connection to a peer that has just made one be checked now.
+// callBack triggers an immediate check of the connection to a peer that has just dialled in.
 func (h *Host) callBack(id string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -217,7 +217,7 @@ func call(client *rpc.Client, method string, request, answer any) error {
 	}
 }
 
-// Service is what one peer may call.
+// Service has the methods that a peer may call.
 type Service struct {
 	host    *Host
 	address string
@@ -243,7 +243,7 @@ func (s *Service) Greet(theirs Greeting, ours *Greeting) error {
 	return nil
 }
 
-// Block returns a stored block. Before a role has started nobody answers for it.
+// Block returns a stored block. It fails until a role has started.
 func (s *Service) Block(height uint64, block *ledger.Block) error {
 	s.host.mu.Lock()
 	store := s.host.store
@@ -258,7 +258,7 @@ func (s *Service) Block(height uint64, block *ledger.Block) error {
 	return err
 }
 
-// Push takes a new block, and sends it on if it was new here.
+// Push accepts a block, and forwards it if it is new to this node.
 func (s *Service) Push(block *ledger.Block, _ *bool) error {
 	s.host.mu.Lock()
 	receive := s.host.receive
@@ -282,14 +282,14 @@ func (h *Host) Addresses() []string {
 	return all
 }
 
-// Attach sets whose blocks peers can have, and who takes new ones; nil where nobody does.
+// Attach sets the store that is served to peers, and the receiver of new blocks. Either may be nil.
 func (h *Host) Attach(store *chainstore.Store, receive func(*ledger.Block) bool) {
 	h.mu.Lock()
 	h.store, h.receive = store, receive
 	h.mu.Unlock()
 }
 
-// Best returns the highest block that a peer is known to have, and up to which block the DA layer has them.
+// Best returns the highest block that a peer is known to have, and the highest one included in the DA layer.
 func (h *Host) Best() (height, da uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -318,7 +318,7 @@ func (h *Host) Publish(block *ledger.Block) {
 	}
 }
 
-// Fetch asks all connected peers for a block, and returns the first that comes.
+// Fetch asks all connected peers for a block, and returns the first response.
 func (h *Host) Fetch(ctx context.Context, height uint64) (*ledger.Block, error) {
 	type answer struct {
 		block *ledger.Block

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	// There is no way back to following inside one process.
+	// A process cannot go back from leading to following.
 	errLeadershipLost = errors.New("leader lock lost")
 	errNextEvent      = errors.New("wait for the next event")
 )
@@ -23,9 +23,9 @@ var (
 // Role is what a process does while it leads or follows.
 type Role interface {
 	Run(ctx context.Context) error
-	// Distance is the local height minus the agreed one; equal heights with different hashes are an error.
+	// Distance is the local height minus the committed one. Equal heights with different hashes are an error.
 	Distance(state *BlockState) (int, error)
-	// Recover brings the local store to the agreed block, where one block is enough for that.
+	// Recover brings the local store to the committed block, if it is only one block behind.
 	Recover(state *BlockState) error
 }
 
@@ -42,13 +42,13 @@ type Elector struct {
 	failed           chan error
 }
 
-// NewElector makes an elector; the functions make a role when it is needed.
+// NewElector returns an elector. The two functions create a role when it is needed.
 func NewElector(log zerolog.Logger, node *Node, leader, follower func() Role) *Elector {
 	return &Elector{log: log, node: node, leader: leader, follower: follower,
 		stopRole: func() {}, failed: make(chan error, 1)}
 }
 
-// Run follows the elections until ctx ends, a role fails, or leadership is lost.
+// Run follows the elections until ctx is cancelled, a role fails, or the leadership is lost.
 func (e *Elector) Run(ctx context.Context) error {
 	defer e.stop()
 	tick := time.NewTicker(300 * time.Millisecond)
@@ -123,7 +123,7 @@ func (e *Elector) follow(ctx context.Context) error {
 	return nil
 }
 
-// verify compares the store of a starting follower with what the cluster agreed on.
+// verify compares the store of a starting follower with the cluster's committed block.
 func (e *Elector) verify(ctx context.Context) error {
 	hasBlock := func() bool { return e.node.State().Height > 0 }
 	if !hasBlock() && !await(ctx, e.node.sendTimeout, hasBlock) {
@@ -133,7 +133,7 @@ func (e *Elector) verify(ctx context.Context) error {
 	state := e.node.State()
 	diff, err := e.role.Distance(state)
 	if err == nil && diff <= 0 {
-		return nil // what the store lacks comes from the cluster
+		return nil // the cluster will deliver the missing blocks
 	}
 	e.log.Info().Err(err).Uint64("raft_height", state.Height).Int("diff", diff).
 		Msg("follower not synced, attempting recovery before start")
@@ -197,7 +197,8 @@ func (e *Elector) promote(ctx context.Context) error {
 	return nil
 }
 
-// waitForStore gives a new leader whose store is far behind a short time to catch up, and else hands over.
+// waitForStore gives a new leader whose store is far behind a short time to catch up, and otherwise transfers the
+// leadership.
 func (e *Elector) waitForStore(ctx context.Context) error {
 	e.log.Warn().Msg("became leader but store is significantly behind raft state; waiting for block-store sync")
 	isNear := func() bool {

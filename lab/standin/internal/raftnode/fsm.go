@@ -15,16 +15,16 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// BlockState is what the members agree on: the newest block, whole.
+// BlockState is the replicated state: the complete latest block.
 type BlockState struct {
-	Height        uint64          `json:"height"` // the collection looks for it at the beginning of an entry
+	Height        uint64          `json:"height"` // the collection expects it at the start of an entry
 	Hash          []byte          `json:"hash,omitempty"`
 	Time          uint64          `json:"time"`
 	Block         json.RawMessage `json:"block,omitempty"`
 	LastSubmitted uint64          `json:"last_submitted"`
 }
 
-// fsm holds the newest agreed block. It never goes back, and silently refuses what would.
+// fsm holds the latest committed block. It silently rejects entries that would move it backwards.
 type fsm struct {
 	log   zerolog.Logger
 	state atomic.Pointer[BlockState]
@@ -39,7 +39,7 @@ func newFSM(log zerolog.Logger) *fsm {
 	return f
 }
 
-// Apply takes a log entry. A refusal is only in the response, which nobody reads.
+// Apply applies a log entry. A rejection appears only in the response, which is never read.
 func (f *fsm) Apply(entry *raft.Log) any {
 	next := &BlockState{}
 	if err := json.Unmarshal(entry.Data, next); err != nil {

@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package raftnode runs one member of a Raft cluster that agrees on the newest block, and decides from the elections
+// Package raftnode runs one member of a Raft cluster that replicates the latest block, and decides from the elections
 // whether this process leads or follows.
 package raftnode
 
@@ -37,8 +37,8 @@ type Node struct {
 	drain       time.Duration
 }
 
-// Open opens the files and the listener of a member. From here on it answers other members, although it only joins the
-// cluster with Start.
+// Open opens the files and the listener of a member. From then on it responds to other members, although it joins the
+// cluster only with Start.
 func Open(cfg *settings.Config, log zerolog.Logger) (*Node, error) {
 	c := &cfg.Raft
 	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
@@ -56,7 +56,7 @@ func Open(cfg *settings.Config, log zerolog.Logger) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create snapshot store: %w", err)
 	}
-	// one address serves to listen and to be found, so it must be one that others can use
+	// the bind address is also advertised, so it must be one that peers can use
 	advertise, err := net.ResolveTCPAddr("tcp", c.Addr)
 	if err != nil {
 		return nil, fmt.Errorf("resolve raft addr: %w", err)
@@ -100,8 +100,8 @@ func libraryConfig(cfg *settings.Config, log zerolog.Logger) *raft.Config {
 	return out
 }
 
-// Start makes the static cluster of this member and its peers known, unless the files already hold one; then the
-// peers that are configured now have no effect.
+// Start bootstraps the static cluster of this member and its peers. If the files already have a membership, the
+// configured peers are ignored.
 func (n *Node) Start() error {
 	if f := n.raft.GetConfiguration(); f.Error() == nil && len(f.Configuration().Servers) > 0 {
 		n.log.Info().Msg("raft node started with existing local state")
@@ -147,7 +147,7 @@ func members(id, addr string, peers []string) ([]raft.Server, error) {
 	return servers, nil
 }
 
-// await asks again and again whether something holds, and says whether it did before ctx ended and the limit was over.
+// await polls a condition, and reports whether it held before the timeout and before ctx was cancelled.
 func await(ctx context.Context, limit time.Duration, holds func() bool) bool {
 	end := time.After(limit)
 	tick := time.NewTicker(max(min(50*time.Millisecond, limit/4), time.Millisecond))
@@ -166,12 +166,12 @@ func await(ctx context.Context, limit time.Duration, holds func() bool) bool {
 	}
 }
 
-// caughtUp waits until everything that is committed has been applied, and says whether that is so.
+// caughtUp waits until all committed entries have been applied, and reports whether they were.
 func (n *Node) caughtUp(limit time.Duration) bool {
 	return await(context.Background(), limit, func() bool { return n.raft.AppliedIndex() >= n.raft.CommitIndex() })
 }
 
-// Stop lets the log drain, hands leadership over and ends the member.
+// Stop lets the log drain, transfers the leadership and shuts the member down.
 func (n *Node) Stop() error {
 	if !n.caughtUp(n.drain) {
 		n.log.Warn().Msg("timed out waiting for raft messages to land during shutdown")
@@ -184,7 +184,7 @@ func (n *Node) Stop() error {
 	return n.raft.Shutdown().Error()
 }
 
-// Resign hands leadership over if this member has it, and gives up when ctx ends.
+// Resign transfers the leadership if this member has it, and gives up when ctx is cancelled.
 func (n *Node) Resign(ctx context.Context) error {
 	if n == nil || !n.IsLeader() {
 		return nil
@@ -201,10 +201,10 @@ func (n *Node) Resign(ctx context.Context) error {
 
 func (n *Node) transfer() error { return n.raft.LeadershipTransfer().Error() }
 
-// IsLeader says whether this member leads.
+// IsLeader reports whether this member is the leader.
 func (n *Node) IsLeader() bool { return n != nil && n.raft.State() == raft.Leader }
 
-// LeaderID is the member that leads as far as is known here.
+// LeaderID is the leader as far as this member knows.
 func (n *Node) LeaderID() string {
 	_, id := n.raft.LeaderWithID()
 	return string(id)
@@ -213,12 +213,12 @@ func (n *Node) LeaderID() string {
 // ID is this member's name.
 func (n *Node) ID() string { return n.id }
 
-// HasQuorum asks the cluster, by a log entry of its own, whether this member still leads.
+// HasQuorum checks with a new log entry whether this member is still the leader.
 func (n *Node) HasQuorum() bool {
 	return n.IsLeader() && n.raft.Barrier(n.sendTimeout).Error() == nil
 }
 
-// Propose hands a block to the cluster and waits until a quorum has it.
+// Propose replicates a block, and waits until a quorum has it.
 func (n *Node) Propose(state *BlockState) error {
 	if !n.IsLeader() {
 		return errors.New("not leader")
@@ -233,10 +233,10 @@ func (n *Node) Propose(state *BlockState) error {
 	return nil
 }
 
-// State is the newest block that the cluster agreed on; height 0 means none.
+// State is the latest committed block. Height 0 means none.
 func (n *Node) State() *BlockState { return n.fsm.state.Load() }
 
-// Deliver sends every newly agreed block to out, or nowhere if out is nil. Blocks that find out full are dropped.
+// Deliver sends every newly committed block to out, unless out is nil. Blocks are dropped if out is full.
 func (n *Node) Deliver(out chan<- *BlockState) {
 	n.fsm.mu.Lock()
 	n.fsm.out = out

@@ -2,7 +2,7 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package rpc serves what a node tells about itself over HTTP: Connect unary calls in JSON, health, Raft role.
+// Package rpc serves a node's HTTP API: Connect unary calls in JSON, health, and the Raft role.
 package rpc
 
 import (
@@ -21,14 +21,14 @@ import (
 	"evnode.dev/standin/internal/settings"
 )
 
-// A follower is ready while its newest block is at most this old, and every node while it is at most this far behind.
+// A follower is ready while its latest block is at most this old, and any node while it is at most this far behind.
 const (
 	readyWithin  = 15 * time.Second
 	readyBlocks  = 15
 	requestLimit = 10 * time.Second
 )
 
-// Sources is where answers come from.
+// Sources has the data for the responses.
 type Sources struct {
 	Config *settings.Config
 	Store  *chainstore.Store
@@ -37,7 +37,7 @@ type Sources struct {
 	Leads  bool // the role that this server belongs to
 }
 
-// An answer is a JSON object. As in protobuf's JSON, numbers of 64 bits are strings.
+// An answer is a JSON response object. As in protobuf's JSON, 64-bit numbers are strings.
 type answer map[string]any
 
 type request struct {
@@ -48,7 +48,7 @@ type request struct {
 // errNoState is answered with 404, every other error with 500.
 var errNoState = errors.New("failed to get state")
 
-// New makes the server; the caller listens and serves.
+// New returns the server. The caller listens and serves.
 func New(s Sources) *http.Server {
 	mux := http.NewServeMux()
 	for name, procedure := range map[string]func(request) (answer, error){
@@ -93,11 +93,11 @@ func (s Sources) state(request) (answer, error) {
 		return nil, errNoState
 	}
 	public := *state
-	public.HeaderHash = nil // only GetP2PStoreInfo tells it
+	public.HeaderHash = nil // only GetP2PStoreInfo returns it
 	return answer{"state": public}, nil
 }
 
-// block answers with the block of a height, or for height 0 with the newest.
+// block returns the block at a height, or the latest one for height 0.
 func (s Sources) block(asked request) (answer, error) {
 	height, err := strconv.ParseUint(asked.Height, 10, 64)
 	if err != nil {
@@ -149,7 +149,7 @@ func namespaceHex(name string) string {
 
 func (s Sources) raftNode(w http.ResponseWriter, _ *http.Request) {
 	if s.Raft == nil {
-		panic(http.ErrAbortHandler) // without Raft the connection ends and no answer is sent
+		panic(http.ErrAbortHandler) // without Raft, the connection is closed without a response
 	}
 	leads := s.Raft.IsLeader()
 	if id := s.Raft.LeaderID(); id != "" {

@@ -2,8 +2,8 @@
 // GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 // SPDX-License-Identifier: GPL-3.0-or-later
 
-// Package settings holds the node's configuration: every key with its default, which is a command-line flag as well,
-// and the file evnode.yaml.
+// Package settings holds the node's configuration: every key with its default and its command-line flag, and the file
+// evnode.yaml.
 package settings
 
 import (
@@ -24,7 +24,7 @@ const (
 	fileName  = "evnode.yaml"
 	prefix    = "evnode."
 	oldPrefix = "rollkit."
-	// FlagPassphraseFile names the only way to hand over the signer's passphrase; it has no key in the file.
+	// FlagPassphraseFile is the only way to pass the signer's passphrase. It has no key in the file.
 	FlagPassphraseFile = prefix + "signer.passphrase_file"
 	// As in ev-node, this setting is read from the file but never written to it.
 	flagDAStartHeight = prefix + "da.start_height"
@@ -115,7 +115,7 @@ func New(cmd *cobra.Command) *Config {
 	f.DurationVar(&r.LeaderLeaseTimeout, "evnode.raft.leader_lease_timeout", 175*time.Millisecond, "silence before a leader resigns")
 	f.DurationVar(&r.ElectionTimeout, "evnode.raft.election_timeout", time.Second, "limit of one election")
 
-	// Units, faults and released versions of the collection name these.
+	// Units, planted faults and released versions of the collection use these flags.
 	f.String("evnode.signer.kms.provider", "", "without effect")
 	f.String("evnode.signer.kms.aws.key_id", "", "without effect")
 	f.Bool("evnode.raft.bootstrap", false, "without effect")
@@ -127,7 +127,7 @@ func New(cmd *cobra.Command) *Config {
 	return c
 }
 
-// randomNamespace differs between two processes that were given no namespace, if they did not start in the same second.
+// randomNamespace is the default namespace. It differs between processes that did not start in the same second.
 func randomNamespace() string {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 	random := rand.New(rand.NewSource(time.Now().Unix()))
@@ -161,8 +161,8 @@ func (c *Config) eachKey(visit func(key string, flag *pflag.Flag)) {
 	})
 }
 
-// Load takes from the file what no flag has set. A file that is absent, unreadable or not YAML counts as empty: that is
-// how ev-node behaves, and a hazard worth keeping. Values of a wrong type are errors.
+// Load reads the settings that no flag has set from the file. A file that is absent, unreadable or not YAML counts as
+// empty, which reproduces a hazard of ev-node. Values of a wrong type are errors.
 func (c *Config) Load() error {
 	home, err := filepath.Abs(c.Home)
 	if err != nil {
@@ -203,7 +203,7 @@ func setFrom(file map[string]any, key string, flag *pflag.Flag) error {
 		return nil
 	}
 	text := fmt.Sprint(value)
-	// Times of Raft may be plain numbers, which count nanoseconds.
+	// Raft durations may be plain numbers, in nanoseconds.
 	if _, isNumber := value.(int); isNumber && path[0] == "raft" && flag.Value.Type() == "duration" {
 		text += "ns"
 	}

@@ -30,7 +30,7 @@ type sealed struct {
 	Salt    []byte `json:"salt"`
 }
 
-// Address is the SHA-256 of a raw public key: what a genesis calls the proposer.
+// Address is the SHA-256 of a raw public key, which a genesis calls the proposer address.
 func Address(public ed25519.PublicKey) []byte {
 	sum := sha256.Sum256(public)
 	return sum[:]
@@ -39,7 +39,7 @@ func Address(public ed25519.PublicKey) []byte {
 // AddressOf is the address of a private key.
 func AddressOf(key ed25519.PrivateKey) []byte { return Address(key.Public().(ed25519.PublicKey)) }
 
-// ReadPassphrase reads a passphrase file; blanks around it do not count, an empty one is an error.
+// ReadPassphrase reads a passphrase file and trims whitespace. An empty passphrase is an error.
 func ReadPassphrase(path string) (string, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -78,7 +78,7 @@ func Open(dir, passphrase string) (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-// OpenOrCreate is Open for a directory in which a missing key is made.
+// OpenOrCreate is like Open, but creates the key if it is missing.
 func OpenOrCreate(dir, passphrase string) (ed25519.PrivateKey, error) {
 	if passphrase == "" {
 		return nil, errors.New("passphrase is required when using local file signer")
