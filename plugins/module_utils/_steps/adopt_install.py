@@ -31,7 +31,7 @@ from . import adopt_files, adopt_home, adopt_old
 from .adopt_data import require_own_data
 from .adopt_read import old_file, rights_of
 from .adopt_record import AdoptError, Home, OldProcess, ProcessId, load
-from .member import create_account
+from .._system.accounts import create_account
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence

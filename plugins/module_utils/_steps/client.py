@@ -46,7 +46,7 @@ from .._system.process import run as _run
 from .._system.procfs import listening_at, listening_sockets
 from .._system.trusted_path import TrustedPath, join, require_trusted, with_suffix
 from .client_source import SETTINGS, Helper, Source, at, exposed_to_root
-from .member import create_account
+from .._system.accounts import create_account
 from .pause import is_outdated, start_client
 
 if t.TYPE_CHECKING:

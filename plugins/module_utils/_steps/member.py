@@ -37,6 +37,7 @@ class Done(t.NamedTuple):
 def prepared(member: Member, check: bool) -> Done:
     """Create the account and the directories of the node."""
     from .._member.new_member import directories, directory_refusals, file_refusals
+    from .._system.accounts import create_account
     from .._system.as_account import make_dir, with_rights_for
     from .._system.files import make_dirs
     from .._system.service_account import service_account
@@ -428,35 +429,3 @@ def _checksum(program: str, account: Account) -> str | None:
     from .._system.files import sha256_file
 
     return with_rights_for(program, account, lambda path: sha256_file(path) if os.path.isfile(path) else None)
-
-
-def create_account(user: str, group: str, home: str, *, check: bool) -> dict[str, str]:
-    """Create a missing group or user, as a system account that cannot log in; return which were missing."""
-    import grp
-    import pwd
-
-    missing = {}
-    try:
-        grp.getgrnam(group)
-    except KeyError:
-        missing[f"group {group}"] = "absent"
-        if not check:
-            _made(["groupadd", "--system", "--", group])
-    try:
-        pwd.getpwnam(user)
-    except KeyError:
-        missing[f"user {user}"] = "absent"
-        if not check:
-            options = ["--system", "--no-create-home", "--shell", "/usr/sbin/nologin"]
-            _made(["useradd", *options, "--home-dir", home, "--gid", group, "--", user])
-    return missing
-
-
-def _made(argv: list[str]) -> None:
-    from .._system.process import run
-
-    done = run(argv)
-    if done.rc != 0:
-        raise HaError(
-            f"{argv[0]} {argv[-1]} failed: {done.stderr.strip() or f'exit code {done.rc}'}; create it by hand"
-        )

@@ -32,7 +32,7 @@ SHELL_BUILTINS = {
 # Functions that put a binary of their own before the argument list: the node, its execution client, a container engine.
 _TAKES_SUBCOMMAND = {"_call", "_engine", "_told"}
 _NAME = r"(?:/[\w/]*bin/)?([a-z][a-z0-9-]*)"
-_RUNNER = re.compile(r"_?run|run_bounded|Popen|Command|_made")
+_RUNNER = re.compile(r"_?run|run_bounded|Popen|Command|_run_or_raise")
 _LOOKS_LIKE_SHELL = re.compile(
     r"\|\||&&|\$\(|; (?:do|then|exec)\b|2>|^[a-z-]+ (?:-\S+ )*-- |\A[a-z-]+ -\w \S+ -", re.MULTILINE
 )

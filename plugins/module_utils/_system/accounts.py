@@ -1,0 +1,40 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Create the system accounts of a node and its execution client."""
+
+from __future__ import annotations
+
+import grp
+import pwd
+
+from .errors import HaError
+from .process import run
+
+
+def create_account(user: str, group: str, home: str, *, check: bool) -> dict[str, str]:
+    """Create a missing group or user, as a system account that cannot log in; return which were missing."""
+    missing = {}
+    try:
+        grp.getgrnam(group)
+    except KeyError:
+        missing[f"group {group}"] = "absent"
+        if not check:
+            _run_or_raise(["groupadd", "--system", "--", group])
+    try:
+        pwd.getpwnam(user)
+    except KeyError:
+        missing[f"user {user}"] = "absent"
+        if not check:
+            options = ["--system", "--no-create-home", "--shell", "/usr/sbin/nologin"]
+            _run_or_raise(["useradd", *options, "--home-dir", home, "--gid", group, "--", user])
+    return missing
+
+
+def _run_or_raise(argv: list[str]) -> None:
+    done = run(argv)
+    if done.rc != 0:
+        raise HaError(
+            f"{argv[0]} {argv[-1]} failed: {done.stderr.strip() or f'exit code {done.rc}'}; create it by hand"
+        )
