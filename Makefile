@@ -193,7 +193,7 @@ sanity: $(VENV)/.ready ## run ansible-test sanity on a copy of the tree
 UNITS := unit-systemd unit-target unit-controller unit-oldest unit-next model unit-integration
 PYTEST := -m pytest -q -p no:cacheprovider
 # These tests boot containers and mostly wait, which leaves the CPU to other targets.
-IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*_in_systemd.py)
+IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*/*_in_systemd.py)
 
 .PHONY: unit
 unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## run the unit tests with every available Python and ansible-core, and the model check

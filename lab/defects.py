@@ -61,33 +61,33 @@ CONCERNED: dict[str, list[str]] = {
     **{
         f"plugins/module_utils/{name}.py": [f"{_UNIT}/module_utils/{test}.py" for test in tests.split()]
         for name, tests in {
-            "_member/apart": "test_seal",
-            "_member/seal": "test_raft_dir test_seal",
-            "_member/fence": "test_fence",
-            "_member/store": "test_store test_raft_dir test_member_unit",
-            "_member/mode": "test_mode",
-            "_node/raft_store": "test_raft_store",
-            "_system/trust": "test_trust_readers test_trust test_tree",
-            "_system/open_files": "test_open_files handover/test_node",
-            "_system/as_account": "test_account_rights test_as_account test_new_member",
+            "_member/apart": "member/test_seal",
+            "_member/seal": "member/test_raft_dir member/test_seal",
+            "_member/fence": "member/test_fence",
+            "_member/store": "member/test_store member/test_raft_dir member/test_member_unit",
+            "_member/mode": "member/test_mode",
+            "_node/raft_store": "node/test_raft_store",
+            "_system/trust": "system/test_trust_readers system/test_trust system/test_tree",
+            "_system/open_files": "system/test_open_files handover/test_node",
+            "_system/as_account": "system/test_account_rights system/test_as_account member/test_new_member",
         }.items()
     },
     "plugins/plugin_utils/_model/members.py": [
-        f"{_UNIT}/plugin_utils/test_members.py",
+        f"{_UNIT}/plugin_utils/model/test_members.py",
         f"{_UNIT}/action/test_decide.py",
         f"{_UNIT}/action/test_old_states.py",
     ],
     "plugins/plugin_utils/_decisions/decide.py": [
         f"{_UNIT}/{test}.py"
         for test in (
-            "plugin_utils/test_decisions",
+            "plugin_utils/decisions/test_decisions",
             "action/test_decide_back",
             "action/test_decide",
             "action/test_old_states",
-            "plugin_utils/test_plan",
+            "plugin_utils/decisions/test_plan",
         )
     ],
-    "plugins/plugin_utils/_decisions/revival.py": [f"{_UNIT}/plugin_utils/test_revival.py"],
+    "plugins/plugin_utils/_decisions/revival.py": [f"{_UNIT}/plugin_utils/decisions/test_revival.py"],
 }
 """The files from which defects are derived, and the tests that have to notice them."""
 _TURNED: dict[type[ast.cmpop], type[ast.cmpop]] = {

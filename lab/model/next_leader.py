@@ -19,11 +19,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.guard_rule import (
-    Leadership,
-    Step,
-    next_step,
-)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard.rule import Leadership, Step, next_step
 
 QUORUM = 2
 ELECTIONS = 7

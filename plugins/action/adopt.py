@@ -12,9 +12,9 @@ from datetime import datetime, timezone
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import adopt as _adopt
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt import plan as _adopt
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import call, secrets_hidden
 
 
 class ActionModule(ActionBase):

@@ -11,14 +11,14 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import CONFIG, SECRETS
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.backup_files import CONFIG, SECRETS
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, MODE_FILES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import backup_config, node_yaml
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.secret_files import sources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import call, secrets_hidden
 
 if t.TYPE_CHECKING:
     from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.backup import Manifest

@@ -10,12 +10,12 @@ from ansible import context
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import secrets_hidden
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import DECISIONS, decide
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.status_file import write_status_file
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.visible import visible_data
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import secrets_hidden
 
 # Keys of a decision that are shown to people, so secrets in them are masked. Later tasks use the other keys.
 _SHOWN = {

@@ -12,8 +12,8 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import at_member, profile_of
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import execute
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import execute
 
 
 class ActionModule(ActionBase):

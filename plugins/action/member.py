@@ -12,10 +12,10 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import mask_environment
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import for_host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import execute
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import has_own_unit
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import execute
 
 
 class ActionModule(ActionBase):

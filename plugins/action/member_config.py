@@ -26,6 +26,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_w
     arguments_file,
     environment_file,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.compare import (
@@ -61,7 +62,6 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.t
     lasting_trip_ms,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import call, secrets_hidden
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
 
 if t.TYPE_CHECKING:

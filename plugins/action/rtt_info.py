@@ -12,7 +12,7 @@ from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.port import connect, targets
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import send
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import send
 
 # Short, because a port that is filtered, as it should be, must not delay the run.
 _TIMEOUT = 1.0

@@ -11,13 +11,13 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.remote import (
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import (
     call,
     pipelining_problem,
     secrets_hidden,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 
 if t.TYPE_CHECKING:
     from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import Probed

@@ -90,58 +90,58 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._adopt import move, prepare, read, record, unit_files
 from ..module_utils._member.mode import ABSENT, current
-from ..module_utils._steps import adopt_files, adopt_move, adopt_prepare, adopt_read, adopt_record
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
 
-_UNFINISHED = (adopt_record.ADOPTING, adopt_record.RETURNING)
+_UNFINISHED = (record.ADOPTING, record.RETURNING)
 
 
 def _move(params: dict[str, t.Any]) -> dict[str, t.Any]:
     """Start the move, or the one that an earlier run has begun, and return how it has ended."""
-    folder = adopt_record.folder(STATE_DIR, params["unit"])
-    adoption = adopt_record.load(folder)
+    folder = record.folder(STATE_DIR, params["unit"])
+    adoption = record.load(folder)
     if adoption and adoption.phase in _UNFINISHED:
-        adopt_move.resume(adoption)
+        move.resume(adoption)
     elif params["state"] == "adopted":
         plan = _plan(params)
-        with adopt_files.claim(folder, adopt_prepare.written_paths(plan)):
-            adoption = adopt_prepare.prepare(plan, folder)
-            adopt_move.record(folder, adoption)
-        adopt_move.resume(adoption)
+        with unit_files.claim(folder, prepare.written_paths(plan)):
+            adoption = prepare.prepare(plan, folder)
+            move.record(folder, adoption)
+        move.resume(adoption)
     else:
         adoption = _reversed(params["unit"], adoption, params["plan"]["run"])
-        adopt_move.begin(folder, adoption)
-    ended = adopt_move.follow(folder, adopt_move.longest_s(adoption))
+        move.begin(folder, adoption)
+    ended = move.follow(folder, move.longest_s(adoption))
     return {"phase": ended.phase, "reason": ended.reason, "pause_s": ended.pause_s, "old": ended.old.name}
 
 
 def _check(params: dict[str, t.Any]) -> None:
     """Refuse what ``_move`` would refuse, and change nothing."""
-    folder = adopt_record.folder(STATE_DIR, params["unit"])
-    adoption = adopt_record.load(folder)
+    folder = record.folder(STATE_DIR, params["unit"])
+    adoption = record.load(folder)
     if adoption and adoption.phase in _UNFINISHED:
         return
     if params["state"] == "adopted":
-        adopt_prepare.check(_plan(params), folder)
+        prepare.check(_plan(params), folder)
     else:
         _reversed(params["unit"], adoption, params["plan"]["run"])
 
 
-def _plan(params: dict[str, t.Any]) -> adopt_prepare.Plan:
-    return adopt_prepare.from_options(params["unit"], params["plan"], params["variables"])
+def _plan(params: dict[str, t.Any]) -> prepare.Plan:
+    return prepare.from_options(params["unit"], params["plan"], params["variables"])
 
 
-def _reversed(unit: str, adoption: adopt_record.Adoption | None, run: str) -> adopt_record.Adoption:
+def _reversed(unit: str, adoption: record.Adoption | None, run: str) -> record.Adoption:
     if adoption is None:
-        raise adopt_record.AdoptError(f"There is no record that --tags adopt created {unit}.service: nothing to undo.")
+        raise record.AdoptError(f"There is no record that --tags adopt created {unit}.service: nothing to undo.")
     if current(CONFIG_DIR, unit) not in (ABSENT, "single"):
-        raise adopt_record.AdoptError(
+        raise record.AdoptError(
             f"Cannot undo the adoption: found a member of a cluster in {unit}.service. Return to a single sequencer "
             "with --tags rollback first."
         )
-    return dataclasses.replace(adoption, phase=adopt_record.RETURNING, run=run, block=None, reason="", pause_s=None)
+    return dataclasses.replace(adoption, phase=record.RETURNING, run=run, block=None, reason="", pause_s=None)
 
 
 def main() -> None:
@@ -159,7 +159,7 @@ def main() -> None:
     )
     try:
         if module.params["plan"] is None:
-            module.exit_json(changed=False, facts=adopt_read.read(module.params["unit"]))
+            module.exit_json(changed=False, facts=read.read(module.params["unit"]))
         if module.check_mode:
             _check(module.params)
             module.exit_json(changed=True)

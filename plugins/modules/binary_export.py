@@ -97,7 +97,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._steps.binary_export import export_directory, export_file, install, remove_exports
+from ..module_utils._operations.binary_export import export_directory, export_file, install, remove_exports
 from ..module_utils._system import own_libraries
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account

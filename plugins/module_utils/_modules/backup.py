@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import base64
 
+from .._backup import create
 from .._member.member import Client
-from .._steps import backup
 from .._system.errors import HaError
 from .call import Call
 
@@ -34,15 +34,15 @@ def main() -> None:
     params = module.params
     client = Client(**params["client"]) if params["client"] else None
     timeout = min(params["timeout"] or _MAX_TIMEOUT_S, _MAX_TIMEOUT_S)
-    job = backup.Backup(params["profile"], client, params["directory"], params["run"], timeout)
+    job = create.Backup(params["profile"], client, params["directory"], params["run"], timeout)
     try:
         if params["state"] == "copied":
-            backup.copy_live(job, check=module.check_mode)
+            create.copy_live(job, check=module.check_mode)
         elif params["state"] == "checkpoint" and not module.check_mode:
-            module.exit_json(changed=True, seconds=backup.add_checkpoint(job))
+            module.exit_json(changed=True, seconds=create.add_checkpoint(job))
         elif not module.check_mode:
             files = {name: base64.b64decode(content) for name, content in params["files"].items()}
-            module.exit_json(changed=True, **backup.finish(job, params["manifest"], files))
+            module.exit_json(changed=True, **create.finish(job, params["manifest"], files))
     except (HaError, OSError, ValueError) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(changed=True)

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from .._member.member import Client, Member, profile_of
-from .._steps import member
+from .._operations import states
 from .._system.errors import HaError
 from .call import Call
 
@@ -15,7 +15,7 @@ from .call import Call
 def main() -> None:
     module = Call(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": list(member.STATES)},
+            "state": {"type": "str", "required": True, "choices": list(states.STATES)},
             "profile": {"type": "dict", "required": True},
             "role": {"type": "str", "choices": ["sequencer", "joiner"], "default": "joiner"},
             "cluster": {"type": "dict", "required": True},
@@ -38,7 +38,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params = module.params
-    step, client = member.STATES[params.pop("state")], params.pop("client")
+    step, client = states.STATES[params.pop("state")], params.pop("client")
     missing = [
         key for key in ("unit", "binary", "home", "yaml_path", "user", "group") if not params["profile"].get(key)
     ]

@@ -10,7 +10,8 @@ import base64
 import json
 import typing as t
 
-from .._steps import client, client_source
+from .._execution_client import install
+from .._execution_client import source as client_source
 from .._system import disk
 from .._system.as_account import Refusal
 from .._system.errors import HaError
@@ -22,7 +23,7 @@ def _source_of(text: str) -> client_source.Source:
     return client_source.from_json(json.loads(base64.b64decode(text)))
 
 
-def _read_source(params: dict[str, t.Any], target: client.Target) -> dict[str, t.Any]:
+def _read_source(params: dict[str, t.Any], target: install.Target) -> dict[str, t.Any]:
     try:
         source = client_source.read(
             params["client_unit"], target.eth_url, target.engine_url, target.address, contents=params["contents"]
@@ -32,18 +33,18 @@ def _read_source(params: dict[str, t.Any], target: client.Target) -> dict[str, t
     return {"source": source.as_json(), "copied": source.copied, "reason": ""}
 
 
-def _look(source: client_source.Source, target: client.Target) -> dict[str, t.Any]:
-    needed = client.is_needed(source, target)
+def _look(source: client_source.Source, target: install.Target) -> dict[str, t.Any]:
+    needed = install.is_needed(source, target)
     refused: list[Refusal | None] = []
     if needed:
-        refused += client.refusals(source, target)
-    elif source.jwt and client.answers(target):
-        refused.append(client.jwt_refusal(source, target))
-    elif client.answers(target):
-        client.prove(source, target)
+        refused += install.refusals(source, target)
+    elif source.jwt and install.answers(target):
+        refused.append(install.jwt_refusal(source, target))
+    elif install.answers(target):
+        install.prove(source, target)
     return {
         "needed": needed,
-        "lacking": client.lacking(source) if needed else [],
+        "lacking": install.lacking(source) if needed else [],
         "refused": [refusal._asdict() for refusal in refused if refusal],
         "free_bytes": disk.free_bytes(source.directories[0]),
     }
@@ -62,7 +63,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params, check = module.params, module.check_mode
-    target = client.Target(**params["node"], state_dir=STATE_DIR, unit_dir=UNITS)
+    target = install.Target(**params["node"], state_dir=STATE_DIR, unit_dir=UNITS)
     try:
         if params["state"] == "read":
             client_state = (
@@ -70,11 +71,11 @@ def main() -> None:
             )
             module.exit_json(changed=False, **client_state)
         if params["state"] == "absent":
-            changes = client.remove(target, check=check)
+            changes = install.remove(target, check=check)
         elif params["state"] == "prepared":
-            changes = client.prepare(_source_of(params["source"]), target, check=check)
+            changes = install.prepare(_source_of(params["source"]), target, check=check)
         else:
-            changes = client.install(_source_of(params["source"]), target, check=check)
+            changes = install.install(_source_of(params["source"]), target, check=check)
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(changed=bool(changes), changes=changes)

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from .._steps.outage import report
+from .._operations.outage import report
 from .._system.errors import HaError
 from .call import Call
 

@@ -13,7 +13,7 @@ import typing as t
 from .._member import file_pair
 from .._member.member import Client, Member, profile_of
 from .._member.secret_files import decode
-from .._steps import rotate_jwt, rotate_passphrase
+from .._operations import rotate_jwt, rotate_passphrase
 from .._system.as_account import read_file
 from .._system.errors import HaError
 from .._system.service_account import service_account

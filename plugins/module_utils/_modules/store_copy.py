@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import typing as t
 
-from .._member import half_copy
+from .._member import half_copy, pause
 from .._member.member import Client
-from .._steps import checkpoint, pause, store_copy
+from .._store_copy import checkpoint, transfer
 from .._system import systemd
 from .._system.errors import HaError
 from .._system.paths import RUNTIME_DIR, STATE_DIR
@@ -30,35 +30,35 @@ def _step(params: dict[str, t.Any]) -> dict[str, t.Any]:
     client = Client(**params["client"]) if params["client"] else None
     key, state_dir = join(RUNTIME_DIR, unit, "copy_key"), join(STATE_DIR, unit)
     if state == "key":
-        return {"public_key": store_copy.make_key(key)}
+        return {"public_key": transfer.make_key(key)}
     if state in ("served", "closed"):
         half_copy.clean_up(state_dir, unit)
         if pause.is_paused(unit):
             pause.resume(unit, client=client)
         if state == "closed":
             return {}
-    stores = store_copy.directories(node, client.unit if client else "")
+    stores = transfer.directories(node, client.unit if client else "")
     if state == "served":
         readers = [(str(public), str(address)) for address, public in params["readers"].items()]
         address, ports = params["address"], [params["port"] and params["port"] + number for number in range(2)]
         # A joiner copies one store after the other, and all of them twice.
         lifetime = 2 * len(stores) * limit + _CHECKPOINT_S
         served = [
-            store_copy.serve(store, readers, address, port, lifetime, state_dir) for store, port in zip(stores, ports)
+            transfer.serve(store, readers, address, port, lifetime, state_dir) for store, port in zip(stores, ports)
         ]
         return {"sources": {store.unit: source._asdict() for store, source in zip(stores, served)}}
     if state == "checkpoint":
-        return {"seconds": checkpoint.take(stores, limit, client=client, folder=store_copy.folder_of(unit))}
+        return {"seconds": checkpoint.take(stores, limit, client=client, folder=transfer.folder_of(unit))}
     if client:
         systemd.stop(client.service)
     is_last = state == "completed"
     for store in stores:
-        source = store_copy.Source(**params["sources"][store.unit])
-        store_copy.copy(
+        source = transfer.Source(**params["sources"][store.unit])
+        transfer.copy(
             store, source, params["address"], key, state_dir, limit, changed=is_last, bandwidth=params["bandwidth"]
         )
     if is_last:
-        store_copy.remove_key(key)
+        transfer.remove_key(key)
         if client:
             pause.start_client(client)
     return {}

@@ -45,7 +45,7 @@ class OtherContainer(t.TypedDict):
 
 
 class NetworkFacts(t.TypedDict):
-    """The network of the node's container, see ``module_utils/_steps/adopt_network.py``."""
+    """The network of the node's container, see ``module_utils/_adopt/network.py``."""
 
     listeners: t.Sequence[Listener]
     neighbour_ports: t.Sequence[int]

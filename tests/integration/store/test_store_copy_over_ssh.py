@@ -21,15 +21,15 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps import checkpoint, store_copy
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.store_copy import (
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy import checkpoint, transfer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.transfer import (
     Directory,
     Source,
     StoreError,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as run_command
-from tests.unit.plugins.module_utils.test_store_copy import Node
+from tests.unit.plugins.module_utils.store_copy.test_store_copy import Node
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can start a server as another account")
 ADDRESS = "127.0.0.1"
@@ -54,12 +54,12 @@ class Share:
         (self.store / "chain/secret").write_text("secret")
         (self.store / "chain/secret").chmod(0o600)
         self.key, self.state = str(base / "key/copy_key"), str(base / "state")
-        reader = (store_copy.make_key(self.key), READER)
+        reader = (transfer.make_key(self.key), READER)
         self.directory = Directory("test", str(self.store), "daemon", "daemon", ["secret"])
         (base / "tmp").mkdir()
         (base / "tmp").chmod(0o1777)
         self.log = (base / "log").open("wb")
-        self.source = store_copy.serve(self.directory, [reader], ADDRESS, 0, 60, self.state, run=self._systemd)
+        self.source = transfer.serve(self.directory, [reader], ADDRESS, 0, 60, self.state, run=self._systemd)
         self.port = self.source.port
 
     def _systemd(self, argv: t.Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
@@ -67,7 +67,7 @@ class Share:
         if argv[0] != "systemd-run":
             return Result(0, "ActiveState=active\n", "") if argv[0] == "systemctl" else run(argv)
         base = self.store.parent
-        private = f"mount --bind {store_copy.folder_of('test')}/passwd /etc/passwd && mount --bind {base}/tmp /tmp"
+        private = f"mount --bind {transfer.folder_of('test')}/passwd /etc/passwd && mount --bind {base}/tmp /tmp"
         rights = "exec setpriv --reuid=1 --regid=1 --clear-groups --no-new-privs --bounding-set=-all"
         command = ["unshare", "--mount", "sh", "-c", f'{private} && {rights} "$@"', "sh", *argv[argv.index("--") + 1 :]]
         self.server = subprocess.Popen(command, stderr=self.log)
@@ -76,10 +76,10 @@ class Share:
     def copy(self, to: Path, source: Source | None = None, key: str = "", *, changed: bool = False) -> int:
         target = self.directory._replace(path=str(to))
         key, source = key or self.key, source or self.source
-        return store_copy.copy(target, source, READER, key, self.state, 60, changed=changed, run=run)
+        return transfer.copy(target, source, READER, key, self.state, 60, changed=changed, run=run)
 
     def ssh(self, *words: str, key: str = "", user: str = "daemon") -> subprocess.CompletedProcess[bytes]:
-        argv = store_copy._ssh(self.source._replace(user=user), READER, key or self.key, "")[:-1]
+        argv = transfer._ssh(self.source._replace(user=user), READER, key or self.key, "")[:-1]
         return subprocess.run([*argv, *words], stdin=subprocess.DEVNULL, capture_output=True, timeout=20, check=False)
 
 
@@ -88,7 +88,7 @@ def share() -> t.Iterator[Share]:
     with pytest.MonkeyPatch.context() as patch:
         base = Path(tempfile.mkdtemp(dir="/var/tmp"))
         base.chmod(0o755)
-        patch.setattr(store_copy, "RUN_DIR", str(base))
+        patch.setattr(transfer, "RUN_DIR", str(base))
         # The one that runs the tests may lie where the store's account cannot execute it.
         patch.setattr(sys, "executable", shutil.which("python3", path="/usr/bin:/usr/local/bin") or sys.executable)
         running = Share(base)
@@ -142,7 +142,7 @@ def test_a_reader_can_run_nothing_else(share: Share) -> None:
 
 def test_nobody_else_gets_in(share: Share, here: Path) -> None:
     stranger = str(Path(share.key).parent / "stranger")
-    store_copy.make_key(stranger)
+    transfer.make_key(stranger)
     with pytest.raises(StoreError, match=r"could not be read on 127\.0\.0\.1: .*Permission denied"):
         share.copy(here, key=stranger)
     assert share.ssh("everything", user="root").returncode == 255
@@ -163,7 +163,7 @@ def test_a_server_with_another_host_key_is_not_believed(share: Share, here: Path
 
 
 def test_the_server_can_read_no_more_than_the_stores_account(share: Share, here: Path) -> None:
-    folder = store_copy.folder_of("test")
+    folder = transfer.folder_of("test")
     # As if it had not been left out by its name.
     script = Path(f"{folder}/send")
     before = script.read_text()

@@ -27,7 +27,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import Raw
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from tests.unit.plugins.module_utils.test_discovery import FakeHost
+from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
 
 # The modules host_info and node_status_info add these, and Ansible the last three.
 ADDED = {

@@ -12,8 +12,8 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.raft_log import estimate_raft_log
 from tests.unit.plugins.action.test_decide import PROFILE, decided, selves
-from tests.unit.plugins.plugin_utils.test_plan import plan, rows
-from tests.unit.plugins.plugin_utils.test_preflight_causes import Chain
+from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
+from tests.unit.plugins.plugin_utils.decisions.test_plan import plan, rows
 
 PRUNED = {"node": {"height": 100, "pruned_height": 80}}
 GIB = 1 << 30

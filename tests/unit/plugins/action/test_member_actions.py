@@ -19,7 +19,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_config, sequencer_info
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings import remote as _remote
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action import remote as _remote
 from tests.unit.plugins.action.simulated_cluster import Host
 from tests.unit.plugins.conftest import USER, systemd_tells
 

@@ -18,7 +18,7 @@ from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import become_loader, connection_loader, init_plugin_loader
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import handover, host_info, secret_files, sequencer_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings import remote as _remote
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action import remote as _remote
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps import binary_export as exporting
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import binary_export as exporting
 from ansible_collections.evnode.sequencer_ha.plugins.modules import binary_export
 from tests.unit.plugins.conftest import CHAIN_USER
 

@@ -9,7 +9,7 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import store_copy
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._steps.store_copy import Source
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.transfer import Source
 from tests.unit.plugins.conftest import ModuleRun
 
 PROFILE = {"unit": "chain", "db_path": "/srv/chain/data", "user": "chain", "group": "chain"}

@@ -1,0 +1,195 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Find the container with the execution client of a node, and read what a unit for it needs."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import os
+import shutil
+import stat
+import time
+import typing as t
+from urllib.parse import urlsplit
+
+from .._facts import origin as _origin
+from .._facts.client_unit import data_dir, kind_of
+from .._facts.wrapper import node_variables
+from .._node import flags
+from .._system import own_libraries
+from .._system.errors import HaError
+from .._system.paths import STATE_DIR
+from .._system.procfs import ESTABLISHED, LISTEN, PROC, having_open, tcp_sockets
+from .._system.trusted_path import join
+from .._system.wait import boot_clock
+from .home import can_leave
+from .network import ENGINES, dependents, is_generated, names_of, networks_of, read_network, running_containers, sharing
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
+    from .._facts.origin import Container, Origin
+    from .._system.process import Runner
+
+# By how much the clocks of files and processes may differ. A program writes its first file right after its start.
+_CLOCKS_S = 0.05
+_LOOPBACK = ("localhost", "127.0.0.1", "[::1]", "::1")
+
+
+class _StaysError(HaError):
+    """The client stays in its container; the message says why, as the end of a sentence."""
+
+
+def read_client(node: Origin, *, run: Runner) -> dict[str, t.Any] | None:
+    """Return the execution client of a node if it runs in a container, None otherwise.
+
+    ``stays`` says why it cannot move into a unit; it is empty if it can, and then the rest is there.
+    """
+    command = flags.parse(node.process.arguments[1:]).application
+    engine = flags.application_value(command, ["evm.engine-url"])
+    found = _container_at(urlsplit(engine), node, run) if engine else None
+    if found is None:
+        return None
+    engine, container = found
+    facts: dict[str, t.Any] = {"name": str(container["Name"]).lstrip("/"), "stays": ""}
+    try:
+        return {**facts, **_read(container, node, engine, run)}
+    except _StaysError as exc:
+        return {**facts, "stays": exc.message}
+
+
+def _container_at(url: t.Any, node: Origin, run: Runner) -> tuple[str, Mapping[str, t.Any]] | None:
+    """Return engine and container at which the node's Engine API URL ends, by a name or a published port."""
+    for engine in [node.container.engine] if node.container else ENGINES:
+        containers = running_containers(run, engine) if shutil.which(engine) else ()
+        own = next((entry for entry in containers if node.container and entry["Id"] == node.container.id), None)
+        for entry in containers:
+            if own and node.container and node.container.network_mode != "host":
+                is_at = entry is not own and url.hostname in names_of(entry, networks_of(own))
+            else:
+                ports = [port.host_port for port in _origin.port_bindings(entry)]
+                is_at = url.hostname in _LOOPBACK and (url.port or 8551) in ports
+            if is_at:
+                return engine, entry
+    return None
+
+
+def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner) -> dict[str, t.Any]:
+    client = _process_of(container, run)
+    described = client.container
+    if described is None or described.unread:
+        raise _StaysError(f"{engine} cannot inspect the client's container: {described and described.unread}")
+    _refuse_lost(described, "the client's container", run)
+    helpers = [
+        _read_helper(other, run)
+        for other in running_containers(run, engine)
+        if str(other["HostConfig"].get("NetworkMode")) == f"container:{described.id}"
+    ]
+    data = data_dir(client.process.arguments[1:])
+    if not data or not os.path.isabs(data):
+        raise _StaysError("the client's command line has no --datadir with an absolute path")
+    data = os.path.normpath(data)
+    on_host = _origin.path_on_host(data, described.mounts)
+    if on_host is None:
+        raise _StaysError(
+            f"the client's data directory {data} is in the container's own file system instead of a volume"
+        )
+    volume = next(mount.source for mount in described.mounts if f"{on_host}/".startswith(f"{mount.source}/"))
+    others = sharing(on_host, volume, [described.id, node.container.id if node.container else ""], engine, run=run)
+    if others:
+        raise _StaysError(f"the client's data directory is also used by {', '.join(others)}")
+    network = read_network(client.process.pid, described, run=run) if described.network_mode != "host" else None
+    if network:
+        network["neighbour_ports"] = sorted(
+            {*network["neighbour_ports"]} - {port for helper in helpers for port in helper["ports"]}
+        )
+    return {
+        "origin": dataclasses.asdict(client),
+        "variables": sorted(node_variables(client.process.pid)),
+        "dependents": dependents(described, run=run),
+        "data": data,
+        "data_on_host": on_host,
+        "needs_libraries": own_libraries.loader_of(client.process.pid) != "",
+        "has_own_disk": not can_leave(on_host, os.path.dirname(STATE_DIR)),
+        "network": network,
+        "helpers": helpers,
+    }
+
+
+def _refuse_lost(container: Container, subject: str, run: Runner) -> None:
+    """Raise _StaysError for a container that would not be there for the way back, or would start again by itself."""
+    if is_generated(container, run=run):
+        return
+    if container.removed_at_exit:
+        raise _StaysError(
+            f"{subject} was started with --rm, so stopping it would delete it and make a rollback impossible"
+        )
+    if container.started_by_unit:
+        raise _StaysError(f"{container.started_by_unit} manages {subject} and would start it again after the move")
+
+
+def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any]:
+    """Return what a unit needs for a program that shares the client's network, as one between node and client does."""
+    pid, name = int(container["State"]["Pid"]), str(container["Name"]).lstrip("/")
+    helper = _origin.read(pid, run=run)
+    if helper is None or helper.container is None or helper.container.unread:
+        raise _StaysError(f"container {name} shares the client's network and cannot be inspected")
+    _refuse_lost(helper.container, f"container {name}, which shares the client's network,", run)
+    sockets = {sock.inode: sock for sock in tcp_sockets(join(PROC, str(pid)))}
+    own = [
+        sockets[inode]
+        for owner, inode in having_open(sockets)
+        if _origin.read_cgroup(join(PROC, str(owner), "cgroup")).container_id == helper.container.id
+    ]
+    ports = {sock.port for sock in own if sock.state == LISTEN}
+    for sock in own:
+        is_inside = sock.peer_ip.is_loopback or sock.peer_ip == sock.ip
+        if sock.state == ESTABLISHED and sock.port not in ports and not is_inside:
+            raise _StaysError(
+                f"container {name} shares the client's network and has an outgoing connection to {sock.peer_ip} port "
+                f"{sock.peer_port}"
+            )
+    mount = _mount_in_use(helper)
+    if mount:
+        raise _StaysError(f"container {name} shares the client's network and keeps data or a socket in {mount}")
+    return {
+        "name": name,
+        "origin": dataclasses.asdict(helper),
+        "variables": sorted(node_variables(pid)),
+        "dependents": dependents(helper.container, run=run),
+        "ports": sorted(ports),
+    }
+
+
+def _mount_in_use(helper: Origin) -> str:
+    """Return a mount that has changed since the program's start, or has a socket: a copy of it would not do."""
+    started = time.time() - boot_clock() + helper.process.started / os.sysconf("SC_CLK_TCK") - _CLOCKS_S
+    for mount in helper.container.mounts if helper.container else ():
+        for path in _files_in(mount.source) if mount.writable or not os.path.isdir(mount.source) else ():
+            with contextlib.suppress(OSError):  # it was removed
+                status = os.lstat(path)
+                if stat.S_ISSOCK(status.st_mode) or (mount.writable and status.st_mtime > started):
+                    return mount.destination
+    return ""
+
+
+def _files_in(path: str) -> Iterator[str]:
+    """Yield a file, or all files in a directory."""
+    if not os.path.isdir(path):
+        yield path
+    for folder, _folders, names in os.walk(path):
+        yield from (os.path.join(folder, name) for name in names)
+
+
+def _process_of(container: Mapping[str, t.Any], run: Runner) -> Origin:
+    """Return the client among the programs that listen in the network of a container."""
+    main_pid = int(container["State"]["Pid"])
+    inodes = {sock.inode for sock in tcp_sockets(join(PROC, str(main_pid))) if sock.state == LISTEN}
+    for pid, _inode in having_open(inodes):
+        origin = _origin.read(pid, run=run)
+        if origin and origin.container and origin.container.id == container["Id"] and kind_of(origin.program):
+            return origin
+    raise _StaysError("the process that serves the Engine API is neither reth nor geth")

@@ -1,0 +1,143 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Move a node's home between the place of the old process and that of the unit, by one rename.
+
+There is one store, and only who finds it at its own path can write it. The account of the old process, or a container,
+may change everything in the home and put links on the way to it. So root opens each directory on the way without
+following links, and accepts only the directory with the inode that was read while the node ran.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import stat
+import typing as t
+
+from .._system import files
+from .._system.procfs import PROC
+from .._system.tree import parent
+from .._system.trusted_path import join
+from .record import AdoptError
+
+if t.TYPE_CHECKING:
+    from .record import Home
+
+BEFORE, AFTER = "before", "after"
+# The directory of every Btrfs subvolume has this number. Earlier versions moved homes that are one.
+_SUBVOLUME = 256
+
+
+def place(home: Home) -> str:
+    """Return where the home is, ``before`` or ``after``; AdoptError if it is in neither place."""
+    for name, path in ((AFTER, home.after), (BEFORE, home.before)):
+        with contextlib.suppress(OSError):
+            if _is_home(os.lstat(path), home):
+                return name
+    raise AdoptError(
+        f"The node's home is neither at {home.before} nor at {home.after}. Find the directory with 'find / -xdev "
+        f"-inum {home.inode}', move it to {home.before}, and run the playbook again"
+    )
+
+
+def _is_home(status: os.stat_result, home: Home) -> bool:
+    """Compare the inode, and the device with that of the new place: its number may change with a boot."""
+    device = os.stat(os.path.dirname(home.after)).st_dev
+    is_on_device = status.st_dev == device or home.inode == _SUBVOLUME
+    return stat.S_ISDIR(status.st_mode) and status.st_ino == home.inode and is_on_device
+
+
+def take(home: Home) -> None:
+    """Move the home to the unit's place."""
+    with parent(home.before) as (source, name), parent(home.after) as (target, new_name):
+        _rename(source, name, target, new_name, home)
+        files.fsync_dir(join(PROC, "self", "fd", str(target)))
+
+
+def close_old_path(home: Home, reason: str) -> None:
+    """Put a symbolic link to nowhere where the home was, with the reason as its target.
+
+    No program can use it as a home, or make a new one there, and container engines do not start a container for which
+    it is to be mounted. With a file in its place they would, and that container could never mount the home again.
+    """
+    with parent(home.before) as (folder, name), contextlib.suppress(FileExistsError):
+        os.symlink(reason, name, dir_fd=folder)
+
+
+def give_back(home: Home, run: str) -> None:
+    """Move the home back. The link at its old path is removed; anything else is kept beside it."""
+    with parent(home.before) as (target, old_name), parent(home.after) as (source, unit_name):
+        with contextlib.suppress(FileNotFoundError):
+            if stat.S_ISLNK(os.stat(old_name, dir_fd=target, follow_symlinks=False).st_mode):
+                os.unlink(old_name, dir_fd=target)
+            else:
+                # A container engine creates a missing directory of a bind mount.
+                os.rename(old_name, f"{old_name}.{run}", src_dir_fd=target, dst_dir_fd=target)
+        _rename(source, unit_name, target, old_name, home)
+        files.fsync_dir(join(PROC, "self", "fd", str(target)))
+
+
+def obstacle(before: str, after: str) -> str:
+    """Return why a home cannot be renamed to a new path, empty if it can. Missing directories will be created."""
+    first_new = after
+    while not os.path.isdir(os.path.dirname(first_new)):
+        first_new = os.path.dirname(first_new)
+    with parent(before) as (source, name), parent(first_new) as (target, new_name):
+        if not _is_free(target, new_name):
+            return f"{after} already exists. Move it away, or set another home in evnode_overrides"
+        home = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=source)
+        try:
+            if _place_of(home) != _place_of(source):
+                return f"{before} is a mount point or a subvolume. Write the unit manually"
+        finally:
+            os.close(home)
+        if _place_of(source) == _place_of(target):
+            return ""
+        return (
+            f"{before} and {after} are on different file systems. Set home in evnode_overrides to a new path on the "
+            f"file system of {before}"
+        )
+
+
+def can_leave(path: str, folder: str) -> bool:
+    """Tell whether rename(2) can move a directory into ``folder``: it is no mount point, and on the same disk."""
+    with parent(path) as (source, name), parent(folder) as (above, last):
+        places = set()
+        for base, inner in ((source, name), (source, "."), (above, last)):
+            fd = os.open(inner, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=base)
+            try:
+                places.add(_place_of(fd))
+            finally:
+                os.close(fd)
+    return len(places) == 1
+
+
+def _is_free(folder: int, name: str) -> bool:
+    """Tell whether rename(2) can put a directory there: nothing is lost but an empty one."""
+    try:
+        fd = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=folder)
+    except FileNotFoundError:
+        return True
+    except OSError:
+        return False
+    try:
+        return not os.listdir(fd) and _place_of(fd) == _place_of(folder)
+    finally:
+        os.close(fd)
+
+
+def _place_of(fd: int) -> tuple[str, int]:
+    """Return the id of the mount in which an open directory lies, and its device: rename(2) leaves neither."""
+    with open(f"/proc/self/fdinfo/{fd}", encoding="ascii") as handle:
+        return next(line for line in handle if line.startswith("mnt_id:")), os.fstat(fd).st_dev
+
+
+def _rename(source: int, name: str, target: int, new_name: str, home: Home) -> None:
+    os.rename(name, new_name, src_dir_fd=source, dst_dir_fd=target)
+    if not _is_home(os.stat(new_name, dir_fd=target, follow_symlinks=False), home):
+        os.rename(new_name, name, src_dir_fd=target, dst_dir_fd=source)
+        raise AdoptError(
+            f"{name} is no longer the running node's home: the directory was replaced. Run the playbook again"
+        )

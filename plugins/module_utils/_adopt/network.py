@@ -1,0 +1,153 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Read the network of a node's container: where programs listen in it, and what other containers there publish."""
+
+from __future__ import annotations
+
+import dataclasses
+import ipaddress
+import typing as t
+
+from .._facts.origin import port_bindings
+from .._system.json_text import parse_json
+from .._system.procfs import LISTEN, PROC, below, children_of, listening_at, tcp_sockets
+from .._system.systemd import show
+from .._system.trusted_path import TrustedPath, join
+from .record import AdoptError
+
+if t.TYPE_CHECKING:
+    from collections.abc import Collection, Mapping, Sequence
+
+    from .._facts.origin import Container
+    from .._system.process import Runner
+
+ENGINES = ("docker", "podman")
+_COMPOSE = "com.docker.compose"
+_SERVICE, _SWARM_SERVICE = "com.docker.compose.service", "com.docker.swarm.service.name"
+# Docker answers DNS queries of containers at this address, from a socket in their network.
+_ENGINE_ADDRESS = "127.0.0.11"
+
+
+def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPath = PROC) -> dict[str, t.Any]:
+    """Return the facts with which ``plugin_utils/_adopt/network`` translates addresses to the host's."""
+    listeners = {sock.port: sock.ip.is_loopback for sock in listening_at(pid, proc)}
+    # What the program has started for itself moves with it.
+    own_ports = {
+        sock.port
+        for child in below(pid, children_of(proc))
+        for sock in listening_at(child, proc)
+        if sock.ip.is_loopback
+    }
+    engine_ports = {port.host_port for port in container.published_ports}
+    containers = running_containers(run, container.engine)
+    node_container = next((entry for entry in containers if entry["Id"] == container.id), None)
+    if node_container is None:
+        raise AdoptError(f"Container {container.name} is no longer running. Run the playbook again")
+    networks = networks_of(node_container)
+    return {
+        "listeners": [{"port": port, "is_loopback": is_loopback} for port, is_loopback in sorted(listeners.items())],
+        "neighbour_ports": sorted(
+            {
+                sock.port
+                for sock in tcp_sockets(join(proc, str(pid)))
+                if sock.state == LISTEN and str(sock.ip) != _ENGINE_ADDRESS
+            }
+            - {*listeners, *own_ports}
+        ),
+        "host_ports": sorted({sock.port for sock in tcp_sockets(proc) if sock.state == LISTEN} - engine_ports),
+        "gateways": sorted({str(network["Gateway"]) for network in networks.values() if network.get("Gateway")}),
+        "names": names_of(node_container, networks),
+        "subnets": sorted(
+            str(ipaddress.ip_interface(f"{network['IPAddress']}/{network['IPPrefixLen']}").network)
+            for network in networks.values()
+            if network.get("IPPrefixLen")
+        ),
+        "host_gateway": _host_gateway(run) if container.engine == "docker" else "",
+        "swarm_service": _labels(node_container).get(_SWARM_SERVICE),
+        "containers": [
+            {
+                "name": str(entry["Name"]).lstrip("/"),
+                "service": _labels(entry).get(_SERVICE),
+                "names": names_of(entry, networks),
+                "published_ports": [dataclasses.asdict(port) for port in port_bindings(entry)],
+            }
+            for entry in containers
+            if entry is not node_container and networks_of(entry).keys() & networks.keys()
+        ],
+    }
+
+
+def running_containers(run: Runner, engine: str = "docker") -> Sequence[Mapping[str, t.Any]]:
+    identifiers = run([engine, "ps", "--quiet", "--no-trunc"]).stdout.split()
+    if not identifiers:
+        return ()
+    # One that has ended since is missing in the reply.
+    described = run([engine, "inspect", "--type=container", *identifiers]).stdout
+    return t.cast("Sequence[t.Any]", parse_json(described.encode()))
+
+
+def networks_of(container: Mapping[str, t.Any]) -> Mapping[str, t.Any]:
+    """Return the networks of a container, none of one on the host's network."""
+    return t.cast("Mapping[str, t.Any]", container["NetworkSettings"].get("Networks") or {})
+
+
+def is_generated(container: Container | None, *, run: Runner) -> bool:
+    """Tell whether the unit that runs a container was made at boot, as Quadlet does; then it can be masked."""
+    if container is None or container.engine != "podman" or not container.started_by_unit:
+        return False
+    return show(container.started_by_unit, ["FragmentPath"], run=run).get("FragmentPath", "").startswith("/run/")
+
+
+def _host_gateway(run: Runner) -> str:
+    """Return the host's address in Docker's own network, which containers of every network reach."""
+    template = '{{index .Options "com.docker.network.bridge.name"}}'
+    bridge = run(["docker", "network", "inspect", "--format", template, "bridge"]).stdout.strip()
+    links = parse_json(run(["ip", "-json", "-4", "address", "show", bridge]).stdout.encode() or b"[]") if bridge else ()
+    return next((str(entry["local"]) for link in links for entry in link.get("addr_info") or ()), "")
+
+
+def sharing(path: str, volume: str, known: Collection[str], engine: str, *, run: Runner) -> list[str]:
+    """Return the names of running containers that have a directory of the host mounted, or a part of it.
+
+    Those that have a directory above its ``volume``, as monitoring does, are found if they use its files. ``known`` are
+    the ids of containers that are left out.
+    """
+    names = []
+    for container in running_containers(run, engine):
+        sources = [f"{mount.get('Source') or ''}/" for mount in container["Mounts"]]
+        if container["Id"] not in known and any(
+            source.startswith(f"{volume}/") and (source.startswith(f"{path}/") or f"{path}/".startswith(source))
+            for source in sources
+        ):
+            names.append(str(container["Name"]).lstrip("/"))
+    return sorted(names)
+
+
+def _labels(container: Mapping[str, t.Any]) -> Mapping[str, str]:
+    return t.cast("Mapping[str, str]", container["Config"].get("Labels") or {})
+
+
+def names_of(container: Mapping[str, t.Any], networks: Mapping[str, t.Any]) -> list[str]:
+    """Return the names and addresses at which a container is reached from these networks."""
+    names = {str(container["Name"]).lstrip("/"), str(container["Id"])[:12], _labels(container).get(_SERVICE) or ""}
+    for name, settings in networks_of(container).items():
+        if name in networks:
+            names.update(settings.get("Aliases") or [], settings.get("DNSNames") or [])
+            names.update([settings.get("IPAddress") or "", settings.get("GlobalIPv6Address") or ""])
+    return sorted(names - {""})
+
+
+def dependents(container: Container | None, *, run: Runner) -> list[str]:
+    """Return the services of a Compose project that are started after a container, as the labels of Compose 2 say."""
+    if container is None or not container.compose_service:
+        return []
+    names = set()
+    for other in running_containers(run, container.engine):
+        labels = other["Config"].get("Labels") or {}
+        # "evnode:service_started:false,reth:service_healthy:true"
+        needed = [entry.partition(":")[0] for entry in str(labels.get(f"{_COMPOSE}.depends_on") or "").split(",")]
+        if labels.get(f"{_COMPOSE}.project") == container.compose_project and container.compose_service in needed:
+            names.add(str(labels[f"{_COMPOSE}.service"]))
+    return sorted(names)

@@ -1,0 +1,236 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Prepare a unit for a sequencer while its old process goes on, and prove that the unit can take over.
+
+The program is taken from the running process and run as the new account, the passphrase opens the key, and the store in
+use is in the home that will be moved.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+import time
+import typing as t
+
+from .._facts.port import Target, connect, hanging
+from .._node.rpc import RpcError
+from .._node.signer import Signer, prove
+from .._system import tree, trust
+from .._system.as_account import account, write_file
+from .._system.as_user import passing_home
+from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath
+from .._system.wait import SYSTEM_CLOCK, wait_until
+from . import client as adopt_client
+from . import install, old_process, port_forwards
+from .client import ClientPlan
+from .install import Moving
+from .read import old_file
+from .record import ADOPTING, AdoptError, Adoption, OldProcess
+
+if t.TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from .._facts.origin import Origin
+    from .._system.process import Runner
+    from .._system.wait import Clock
+
+_CONNECT_S = 5.0
+# When a chain counts as standing still, as preflight counts it: seconds, and times between two blocks.
+_STALLED_S, _STALLED_INTERVALS = 10.0, 5
+
+
+@dataclasses.dataclass(frozen=True)
+class Plan(Moving):
+    """What ``plugin_utils/_adopt/plan`` has decided."""
+
+    run: str
+    store: str
+    signer_file: str
+    """As the old process sees it, like the keys of ``files``."""
+    passphrase_file: str
+    rpc_address: str
+    targets: Sequence[tuple[str, int]]
+    """Hosts and ports that the node uses, as this host reaches them."""
+    da_node: Sequence[t.Any]
+    """Host and port of the chain's DA node, as this host reaches it; empty if its address has none."""
+    interval_s: float
+    """Longest time between two blocks of a chain that is well."""
+    patience_s: float
+    forwards: Mapping[str, str]
+    """For containers that stay: where they reach the ports that have moved, and where these are."""
+    compose: Sequence[str]
+    client: ClientPlan | None = None
+    subnets: Sequence[str] = ()
+    """The networks of the old containers, from which the forwards may be used."""
+
+
+def from_options(unit: str, plan: Mapping[str, t.Any], secrets: Mapping[str, str]) -> Plan:
+    """Read the option ``plan`` of the module. ``secrets`` are the variables of both units."""
+    described, rest = plan.get("client"), dict(secrets)
+
+    def own(program: Mapping[str, t.Any]) -> dict[str, t.Any]:
+        return {**program, "variables": {name: rest.pop(name) for name in program["variables"]}}
+
+    client = None
+    if described:
+        helpers = [Moving(**own(helper)) for helper in described["helpers"]]
+        client = ClientPlan(**{**own(described), "helpers": helpers})
+    return Plan(unit=unit, **{**plan, "client": client, "variables": rest})
+
+
+def written_paths(plan: Plan) -> list[str]:
+    """Return everything that is written for the units, except the programs."""
+    programs = [plan, *([plan.client, *plan.client.helpers] if plan.client else [])]
+    return [path for moving in programs for path in install.written_paths(moving)]
+
+
+def check(plan: Plan, folder: TrustedPath, *, run: Runner = _run) -> tuple[Origin, OldProcess]:
+    """Refuse what would fail after the stop, or would stop the way back, and change nothing.
+
+    ``folder`` is that of the record.
+    """
+    origin, old = install.check(plan, folder, run=run)
+    if not install.loses_mount(origin, plan):
+        old_process.refuse_start_at_boot(old, run=run)
+    _prove_store(plan)
+    _prove_blocks(old, plan.interval_s, run)
+    _prove_targets(plan)
+    _prove_da_node(plan)
+    _prove_owners(plan, old)
+    _signer_files(origin, plan, run)
+    install.assignments(origin, plan, [plan.passphrase_file], run=run)
+    port_forwards.refuse_missing(plan.forwards)
+    if plan.client:
+        adopt_client.check(plan.client, folder, run=run)
+    return origin, old
+
+
+def prepare(plan: Plan, folder: TrustedPath, *, run: Runner = _run) -> Adoption:
+    """Install everything that the unit needs, and return the record with which the move begins.
+
+    After an error the caller removes ``written_paths``.
+    """
+    origin, old = check(plan, folder, run=run)
+    old, owner, written = install.install(origin, old, plan, [plan.passphrase_file], question="version", run=run)
+    _prove_key(origin, plan, run)
+    client = adopt_client.prepare(plan.client, folder, run=run) if plan.client else None
+    install.write_unit(plan, run=run)
+    return Adoption(
+        unit=plan.unit,
+        run=plan.run,
+        phase=ADOPTING,
+        old=old,
+        home=install.home_of(origin, plan),
+        store=plan.store,
+        uid=owner.uid,
+        gid=owner.gid,
+        rpc_address=plan.rpc_address,
+        patience_s=plan.patience_s,
+        files=written,
+        client=client,
+        forwards=plan.forwards,
+        subnets=tuple(plan.subnets),
+        compose=tuple(plan.compose),
+    )
+
+
+def _signer_files(origin: Origin, plan: Plan, run: Runner) -> dict[str, bytes]:
+    contents = {}
+    for name, path in (("signer.json", plan.signer_file), ("passphrase", plan.passphrase_file)):
+        content = old_file(origin, path, run=run)
+        if content is None:
+            raise AdoptError(
+                f"The signer's {name} is missing at {path}, so the new unit could not sign blocks. Restore it, and "
+                "run the playbook again"
+            )
+        contents[name] = content
+    return contents
+
+
+def _prove_key(origin: Origin, plan: Plan, run: Runner) -> None:
+    """Prove that the passphrase opens the signer, with copies of both in memory."""
+    owner = account(plan.user, plan.user)
+    with passing_home(plan.user) as folder:
+        paths = {name: os.path.join(folder, name) for name in ("signer.json", "passphrase")}
+        for name, content in _signer_files(origin, plan, run).items():
+            write_file(owner, paths[name], content, mode=0o600)
+        prove(Signer(plan.program, paths["signer.json"], paths["passphrase"], plan.user))
+
+
+def _prove_blocks(old: OldProcess, interval: float, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Prove that the running node tells its newest block, and makes more of them.
+
+    A chain that stands still would do so in the unit as well, and everything would go back after a long wait.
+    """
+    limit = max(_STALLED_S, _STALLED_INTERVALS * interval)
+    try:
+        with old_process.client(old, run=run) as node:
+            height = node.state()["height"]
+            age = time.time() - node.block(0)["time_ns"] / 1e9 if height else limit
+            # A lazy chain may take long, and its newest block has to do.
+            if age < limit and interval <= _STALLED_S:
+                later = wait_until(
+                    lambda: node.state()["height"], lambda now: now > height, timeout=limit, interval=0.05, clock=clock
+                )
+                age = 0 if later.ok else limit
+    except RpcError as exc:
+        raise AdoptError(
+            f"Cannot query the RPC of the running node at {old.rpc_address}: {exc}. Set rpc.address to an IP address "
+            "and a port, restart the node, and run the playbook again"
+        ) from exc
+    if age >= limit:
+        raise AdoptError(
+            f"Block production has stopped: there has been no block after {height} for {age:.0f} s. Check the node's "
+            "log for what it is waiting for, such as its execution client or DA, and run the playbook again once it "
+            "produces blocks"
+        )
+
+
+def _prove_targets(plan: Plan) -> None:
+    """Prove that this host reaches what the node used in its container: other containers, and names."""
+    for reply in connect([Target(host, host, port) for host, port in plan.targets], timeout=_CONNECT_S):
+        # An address elsewhere that does not answer now did not answer the container either.
+        if reply["state"] == "unreachable" or (reply["state"] != "open" and reply["address"] == "127.0.0.1"):
+            raise AdoptError(
+                f"Cannot connect to {reply['address']}:{reply['port']}, which the node uses: {reply['reason']}. Make "
+                "that service listen there, or add its name to /etc/hosts, and run the playbook again"
+            )
+
+
+def _prove_da_node(plan: Plan) -> None:
+    """Prove that the DA node does not hang: a node that starts meanwhile makes no block for minutes."""
+    host, port = plan.da_node or ("", 0)
+    endpoints = [{"name": "DA", "address": host, "port": port}] if host else []
+    if trouble := hanging(endpoints, timeout=_CONNECT_S, reply_s=_CONNECT_S):
+        raise AdoptError(trouble)
+
+
+def _prove_store(plan: Plan) -> None:
+    """Prove that the databases which the node has open lie in the home: another store would make old heights again."""
+    install.prove_user(plan.pid, os.path.join(plan.home_before, plan.store), "the node")
+
+
+def _prove_owners(plan: Plan, old: OldProcess) -> None:
+    """Prove that everything in the home is the node's own, and can be given back to its account."""
+    store = os.path.join(plan.home_before, plan.store)
+    is_outside = not store.startswith(f"{plan.home_before}/")
+    weakness = trust.exposure(store, None, content=False) if is_outside else None
+    if weakness:
+        raise AdoptError(
+            f"The block store {store} stays in place, but an account other than root could replace it: "
+            f"{weakness.reason}. To fix it: {weakness.remedy}"
+        )
+    for path in (plan.home_before, *([store] if is_outside else [])):
+        owner = os.lstat(path).st_uid
+        if old.uid not in (0, owner):
+            raise AdoptError(
+                f"{path} is owned by {trust.user_name(owner)}, but the node runs as {trust.user_name(old.uid)}. "
+                "Change the owner to the node's account with chown -R; the node can keep running"
+            )
+        trouble = tree.unsuitable_entry(path)
+        if trouble:
+            raise AdoptError(f"{path} cannot be adopted, because it contains {trouble}")

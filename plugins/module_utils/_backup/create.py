@@ -1,0 +1,234 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Write a consistent copy of a follower's data into a directory on the same host.
+
+As for a new member, everything is copied while the node runs, and then a checkpoint of what has changed since. The
+backup gets its final name last, so a directory with that name is always complete.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import functools
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import time
+import typing as t
+
+from .._facts import client_unit
+from .._facts.status import Questions, collect
+from .._member import half_copy, pause
+from .._member.apart import recorded_data_in_home
+from .._member.store import location
+from .._node import version
+from .._store_copy import archive, checkpoint, transfer
+from .._system import disk
+from .._system.as_account import as_account
+from .._system.files import fsync_dir, make_dirs, read_bytes, write_atomic
+from .._system.paths import RUNTIME_DIR, STATE_DIR
+from .._system.process import run as _run
+from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, join, require_trusted
+from . import manifest as backup_files
+from .manifest import DATA, BackupError
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
+    from .._member.member import Client
+    from .._store_copy.archive import Directory
+
+# Maximum time for which the follower is stopped. An execution client takes long to close its database.
+_MAX_STOP_S, _MAX_STOP_WITH_CLIENT_S = 60, 180
+# The exit code of tar if files changed or vanished while it read them.
+_FILES_CHANGED = 1
+_MAX_MESSAGE = 4096
+
+
+class Backup(t.NamedTuple):
+    """A backup in progress. ``directory`` contains all backups, and ``run`` identifies the run that writes this one."""
+
+    profile: Mapping[str, t.Any]
+    client: Client | None
+    directory: str
+    run: str
+    timeout: float
+
+    @property
+    def unit(self) -> str:
+        return str(self.profile["unit"])
+
+    @property
+    def partial(self) -> TrustedPath:
+        """Hidden, so that a shell pattern in the operator's upload job does not match it."""
+        return join(require_trusted(self.directory), f".{self.unit}.partial")
+
+    @property
+    def work_dir(self) -> TrustedPath:
+        return join(RUNTIME_DIR, self.unit, "backup")
+
+    def stores(self) -> list[Directory]:
+        return transfer.directories(self.profile, self.client.unit if self.client else "")
+
+
+def copy_live(backup: Backup, *, check: bool = False) -> None:
+    """Copy the data while the node runs. What an interrupted backup has left is removed first."""
+    stores = backup.stores()
+    _refuse_data_outside_the_store(backup)
+    size = sum(_size(store) for store in stores)
+    backup_files.require_space({backup.directory: size - (disk.real_bytes(backup.partial) or 0)})
+    if check:
+        return
+    make_dirs(require_trusted(backup.directory), mode=0o700)
+    with _exclusive(backup):
+        _remove_tree(backup.partial)
+        make_dirs(backup.partial, mode=0o700)
+        # The checkpoint takes every file that is newer than this one.
+        _remove_tree(backup.work_dir)
+        make_dirs(backup.work_dir, mode=0o700)
+        write_atomic(join(backup.work_dir, "send"), backup.run.encode(), mode=0o600)
+        for store, name in zip(stores, DATA):
+            copy_store(store, join(backup.partial, name), backup.timeout, changed=False)
+
+
+def add_checkpoint(backup: Backup) -> float:
+    """Stop the node, copy what has changed, and start it again. Return the seconds for which it was stopped."""
+    stores, state_dir = backup.stores(), join(STATE_DIR, backup.unit)
+    with _exclusive(backup):
+        _require_own(backup)
+        half_copy.clean_up(state_dir, backup.unit)
+        if pause.is_paused(backup.unit):
+            pause.resume(backup.unit, client=backup.client)
+        block = _newest_block(backup)
+        try:
+            for store in stores:
+                transfer.write_cleanup(store, state_dir)
+            limit = _MAX_STOP_WITH_CLIENT_S if backup.client else _MAX_STOP_S
+            seconds = checkpoint.take(stores, limit, client=backup.client, folder=backup.work_dir)
+            for store, name in zip(stores, DATA):
+                copy_store(store, join(backup.partial, name), backup.timeout, changed=True)
+        finally:
+            half_copy.clean_up(state_dir, backup.unit)
+        write_atomic(join(backup.work_dir, "block.json"), json.dumps(block).encode(), mode=0o600)
+    return seconds
+
+
+def finish(backup: Backup, manifest: Mapping[str, t.Any], files: Mapping[str, bytes]) -> dict[str, t.Any]:
+    """Add configuration, manifest and checksums, and give the backup its name. Return ``path`` and ``height``."""
+    node, now = backup.profile, time.gmtime()
+    with _exclusive(backup):
+        _require_own(backup)
+        block = json.loads(read_bytes(join(backup.work_dir, "block.json")) or b"")
+        for name, content in files.items():
+            part, _slash, file_name = name.partition("/")
+            make_dirs(join(backup.partial, part), mode=0o700)
+            write_atomic(join(backup.partial, part, file_name), content, mode=0o600)
+        facts = {
+            "created": time.strftime("%Y-%m-%dT%H:%M:%SZ", now),
+            **block,
+            "version": version.read(node["binary"], node["user"], service_account(node)),
+            "execution_client": client_unit.read(backup.client.unit).kind if backup.client else None,
+        }
+        backup_files.write_manifest(backup.partial, {**facts, **manifest})
+        if _run(["sync", "--file-system", backup.partial], timeout=backup.timeout).rc:
+            raise BackupError(f"Cannot flush {backup.partial} to disk. Check the disk, and run again")
+        directory = require_trusted(backup.directory)
+        path = join(directory, f"{backup.unit}-{time.strftime('%Y%m%dT%H%M%SZ', now)}-{block['height']}")
+        os.rename(backup.partial, path)
+        fsync_dir(directory)
+        _remove_tree(backup.work_dir)
+    return {"path": path, "height": block["height"]}
+
+
+def copy_store(store: Directory, target: TrustedPath, timeout: float, *, changed: bool) -> None:
+    """Copy a store, or its checkpoint, with the privileges of its account.
+
+    The account cannot enter the backup, so the process gets an open descriptor of the target directory.
+    """
+    account = store.account
+    make_dirs(target, mode=0o700, uid=account.uid, gid=account.gid)
+    with _opened(target) as descriptor:
+        as_account(
+            account,
+            functools.partial(_copy_into, descriptor, store, timeout, changed),
+            limit=timeout + 60,
+            stream=descriptor,
+        )
+
+
+def _copy_into(target: int, store: Directory, timeout: float, changed: bool) -> None:
+    os.fchdir(target)
+    environment = {"PATH": os.environ["PATH"], "SSH_ORIGINAL_COMMAND": "changed" if changed else "everything"}
+    with tempfile.TemporaryFile(dir=".") as log:
+        argv = ["/bin/sh", "-c", transfer.script(store)]
+        with subprocess.Popen(argv, cwd="/", env=environment, stdout=subprocess.PIPE, stderr=log) as tar:
+            try:
+                stream = archive.Stream(t.cast("t.IO[bytes]", tar.stdout).fileno(), timeout)
+                size = archive.receive(stream, store.kept, changed=changed)
+                tar.wait(60)
+            finally:
+                tar.kill()
+        if size is None or tar.returncode not in ((0,) if changed else (0, _FILES_CHANGED)):
+            log.seek(0)
+            reason = log.read(_MAX_MESSAGE).decode(errors="replace").strip() or "the archive is incomplete"
+            raise BackupError(f"Cannot read {store.path}: {reason}")
+
+
+def _size(store: Directory) -> int:
+    return as_account(store.account, lambda: disk.real_bytes(store.path)) or 0
+
+
+def _newest_block(backup: Backup) -> dict[str, t.Any]:
+    status = collect(Questions(unit=backup.unit, only_the_node=True))
+    if status["leader"] is not False or not status["head_hash"]:
+        raise BackupError(
+            f"{backup.unit}.service has become the leader or does not respond, so it was not stopped. Run again"
+        )
+    return {"hash": status["head_hash"], **{key: status[key] for key in ("chain_id", "height", "next_proposer")}}
+
+
+def _refuse_data_outside_the_store(backup: Backup) -> None:
+    store = location(str(backup.profile["db_path"]))
+    for name in recorded_data_in_home(join(STATE_DIR, backup.unit)):
+        path = os.path.join(backup.profile["home"], name)
+        if not f"{path}/".startswith(f"{store}/"):
+            raise BackupError(
+                f"The application keeps its own data in {path}, outside the block store, so the backup would be "
+                "incomplete. Stop a follower and archive its whole home instead"
+            )
+
+
+def _require_own(backup: Backup) -> None:
+    if read_bytes(join(backup.work_dir, "send")) != backup.run.encode():
+        raise BackupError("The host was rebooted, or another run has started a backup on it. Run again")
+
+
+@contextlib.contextmanager
+def _exclusive(backup: Backup) -> Iterator[None]:
+    """Keep a second backup out of the directory. The run lock is not held during the copy."""
+    with _opened(require_trusted(backup.directory)) as descriptor:
+        try:
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise BackupError(f"Another backup is being written to {backup.directory}. Run again later") from None
+        yield
+
+
+@contextlib.contextmanager
+def _opened(directory: TrustedPath) -> Iterator[int]:
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        yield descriptor
+    finally:
+        os.close(descriptor)
+
+
+def _remove_tree(directory: TrustedPath) -> None:
+    with contextlib.suppress(FileNotFoundError):
+        shutil.rmtree(directory)

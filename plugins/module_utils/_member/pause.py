@@ -1,0 +1,118 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stop a node for a limited time; a systemd timer on its host starts it again if the run does not.
+
+An execution client is stopped after its node, and answers before its node is started: a node without its client exits
+at once.
+"""
+
+from __future__ import annotations
+
+import shlex
+import typing as t
+
+from .._node.execution import ExecutionClient, ExecutionError
+from .._system import systemd
+from .._system.process import run as _run
+from .._system.procfs import is_replaced
+from .._system.systemd import UnitError, later
+from .._system.wait import SYSTEM_CLOCK, wait_until
+
+if t.TYPE_CHECKING:
+    from .._system.process import Runner
+    from .._system.wait import Clock
+    from .member import Client
+
+_ANSWER_S = 120.0
+# How often systemd is asked whether a silent client still runs, and how often it may have started it again by then.
+_LOOK_S = 2.0
+_MOST_RESTARTS = 3
+# For how long the timer's command retries to start the node, which exits until its client answers.
+_WAY_BACK_S = 300
+
+
+def timer_unit(unit: str) -> str:
+    return f"evnode-pause-{unit}"
+
+
+def is_paused(unit: str, *, run: Runner = _run) -> bool:
+    return systemd.active_state(f"{timer_unit(unit)}.timer", run=run) == "active"
+
+
+def pause(unit: str, limit: int, *, client: Client | None = None, run: Runner = _run) -> None:
+    """Stop the unit, and its client; systemd starts them again after ``limit`` seconds, even if the caller is gone.
+
+    The timer is armed before the stop, so the stop is limited from its first moment.
+    """
+    if systemd.active_state(f"{unit}.service", run=run) != "active":
+        raise UnitError(f"{unit}.service is not running. Start it first.")
+    later(timer_unit(unit), limit, _way_back(unit, client), run=run)
+    systemd.stop(f"{unit}.service", run=run)
+    if client:
+        systemd.stop(client.service, run=run)
+
+
+def resume(unit: str, *, client: Client | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Start the unit, after its client, if it does not run, and drop the timer."""
+    if systemd.active_state(f"{unit}.service", run=run) != "active":
+        if client:
+            start_client(client, run=run, clock=clock)
+        systemd.start(f"{unit}.service", run=run)
+    if is_paused(unit, run=run):
+        # Its service too, which starts the node: it would cancel a later stop.
+        for kind in ("timer", "service"):
+            systemd.stop(f"{timer_unit(unit)}.{kind}", run=run)
+
+
+def _way_back(unit: str, client: Client | None) -> list[str]:
+    service = f"{unit}.service"
+    if client is None:
+        return ["systemctl", "start", service]
+    quoted = shlex.quote(service)
+    # No dollar in it: systemd would take it for one of its own variables.
+    again = f"until systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}; do sleep 1; done"
+    first = f"systemctl start {shlex.quote(client.service)}"
+    return ["/bin/sh", "-c", f"{first}; exec timeout {_WAY_BACK_S} sh -c {shlex.quote(again)}"]
+
+
+def is_outdated(client: Client, *, run: Runner = _run) -> bool:
+    """Tell whether the client still runs a program whose file has been replaced."""
+    return is_replaced(systemd.show(client.service, ["MainPID"], run=run).get("MainPID") or 0)
+
+
+def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Start the client and wait until it answers. UnitError if it does not, or if it ends again and again."""
+    restarts_before = _restarts(client, run)
+    systemd.start(client.service, run=run)
+    next_look = clock.monotonic() + _LOOK_S
+
+    def silence() -> str:
+        nonlocal next_look
+        try:
+            ExecutionClient(client.url).block(None)
+        except ExecutionError as exc:
+            if clock.monotonic() >= next_look:
+                next_look = clock.monotonic() + _LOOK_S
+                _refuse_ended(client, restarts_before, run)
+            return exc.message
+        return ""
+
+    answer = wait_until(silence, lambda reason: not reason, timeout=_ANSWER_S, interval=0.1, clock=clock)
+    if not answer.ok:
+        raise UnitError(
+            f"{client.service} is running but did not respond within {_ANSWER_S:g} s: {answer.last}. Last log lines: "
+            f"{systemd.last_words(client.service, run=run)}"
+        )
+
+
+def _restarts(client: Client, run: Runner) -> int:
+    return int(systemd.show(client.service, ["NRestarts"], run=run).get("NRestarts") or 0)
+
+
+def _refuse_ended(client: Client, restarts_before: int, run: Runner) -> None:
+    state = systemd.active_state(client.service, run=run)
+    restarts = _restarts(client, run) - restarts_before
+    if state in ("inactive", "failed") or restarts >= _MOST_RESTARTS:
+        raise UnitError(f"{client.service} exits after each start: {systemd.words_at_end(client.service, run=run)}")

@@ -1,0 +1,271 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restart one member of a running cluster, and wait until it follows again."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from .._facts import dead_end
+from .._member import fence, pause, program
+from .._member.mode import current, restart_reason
+from .._node.raft_probe import RaftProbeError, ask
+from .._node.rpc import NodeClient, RpcError
+from .._system import journal, systemd
+from .._system.errors import HaError
+from .._system.intake import close_intake, intake_table, open_intake, opening
+from .._system.process import run as _run
+from .._system.systemd import later
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+
+if t.TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from .._member.member import Member
+    from .._system.process import Runner
+
+# Seconds after which a timer on the host reopens the client ports, even if this process has died.
+_LONGEST = 60
+_CLIENT_S = 180
+
+
+class SettleError(HaError):
+    """A member may not be restarted now, or did not come back."""
+
+
+class Settled(t.NamedTuple):
+    """Whether the member was (or would be) restarted and why, with its height and role afterwards."""
+
+    changed: bool
+    reason: str
+    height: int
+    leader: bool
+    seconds: float
+
+
+def _expected_peers(member: Member) -> list[t.Mapping[str, t.Any]]:
+    return [peer for peer in member.others if peer["name"] not in member.members_down]
+
+
+def peer_indexes(member: Member) -> list[int]:
+    """Return the last Raft index of each other member that answers."""
+    indexes = []
+    for peer in _expected_peers(member):
+        try:
+            indexes.append(ask(peer["raft_address"], timeout=2.0).last_index)
+        except RaftProbeError:
+            continue
+    return indexes
+
+
+def guard(member: Member, clock: Clock) -> list[int]:
+    """Wait until all other members are level, and return their Raft indexes: a failed restart then costs one member.
+
+    The members are asked one after the other while the chain grows. So each index is compared with the highest one of
+    the round before. Those in ``members_down`` are left out, if the rest are a quorum.
+    """
+    peer_count, size = len(_expected_peers(member)), len(member.others) + 1
+    if peer_count <= size // 2:
+        raise SettleError(
+            f"{member.name} was not restarted: without it, only {peer_count} of {size} members would be up, which is "
+            "no quorum. Repair the other members first."
+        )
+    reference = max(peer_indexes(member), default=0)
+
+    def level() -> list[int]:
+        nonlocal reference
+        indexes = peer_indexes(member)
+        reached = [index for index in indexes if index >= reference]
+        reference = max(indexes, default=0)
+        return reached
+
+    waited = wait_until(level, lambda reached: len(reached) == peer_count, timeout=10, interval=0.5, clock=clock)
+    if not waited.ok:
+        up = f"only {len(waited.last)} of the {peer_count} other members are up and in sync"
+        raise SettleError(f"{member.name} was not restarted: {up}. Repair the other members first.")
+    return t.cast("list[int]", waited.last)
+
+
+def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, program.Upgrade | None]:
+    """Return why the member needs a restart, empty if it needs none, and an upgrade that is due or unfinished."""
+    upgrade = program.upgrade(member) if member.program_sha256 else None
+    if upgrade and upgrade.is_due:
+        return "a new binary is staged", upgrade
+    reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
+    if not reason and member.client and pause.is_outdated(member.client, run=run):
+        reason = "its execution client's binary was replaced while it was running"
+    return reason, upgrade
+
+
+def settle(
+    member: Member,
+    *,
+    check: bool = False,
+    run: Runner = _run,
+    clock: Clock = SYSTEM_CLOCK,
+    client: NodeClient | None = None,
+) -> Settled:
+    """Restart the member if needed, and wait until it is level with the others and grows with the chain."""
+    mode = current(member.config_dir, member.unit)
+    if mode != "raft":
+        raise SettleError(
+            f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
+        )
+    node = client or NodeClient(member.profile["rpc_address"])
+    reason, upgrade = find_pending_restart(member, run=run)
+    role = _role(node)
+    level: list[int] = []
+    active = False
+    leads = bool(role and role.get("is_leader"))
+    if leads and not member.leader_too:
+        # A restart would stop block production. The changes take effect at the next start.
+        reason, upgrade = "", None
+    with contextlib.ExitStack() as stack:
+        if upgrade and upgrade.is_due and not check:
+            stack.callback(upgrade.clean)
+            # The copy takes time, so it is made before the peers are checked and the client ports are closed.
+            upgrade.put_beside()
+        if reason:
+            active = systemd.active_state(member.service, run=run) == "active"
+            # A node that is stopped or has no Raft role does not count for the quorum, and its restart may restore it.
+            level = guard(member, clock) if active and role is not None else peer_indexes(member)
+        if check:
+            return Settled(bool(reason), reason, 0, leads, 0.0)
+
+        def restart(active: bool) -> tuple[int, float]:
+            _start_again(member, active, run, clock)
+            return growth()
+
+        def growth() -> tuple[int, float]:
+            return await_growth(member, max(level, default=0), node, run, clock)
+
+        if reason:
+            journal.append(member.journal, member.run, "settling", {"reason": reason, "level_peers": len(level)})
+            fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
+        if reason and leads and member.intake_ports:
+            stack.enter_context(clients_kept_out(member, node, run, clock))
+        with _with_new_program(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
+            height, seconds = restart(active) if reason else growth()
+    if member.intake_ports:
+        # A handover leaves the client ports closed if the first leader made no block in time.
+        open_intake(intake_table(member.unit), run=run)
+    if reason:
+        journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
+    return Settled(bool(reason), reason, height, bool((_role(node) or {}).get("is_leader")), round(seconds, 3))
+
+
+def _start_again(member: Member, active: bool, run: Runner, clock: Clock) -> None:
+    systemd.reset_failed(member.service, run=run)
+    try:
+        if member.client and pause.is_outdated(member.client, run=run):
+            # A client may take long to stop. A timer on the host starts both again if this process dies.
+            if active:
+                pause.pause(member.unit, _CLIENT_S, client=member.client, run=run)
+            else:
+                systemd.stop(member.client.service, run=run)
+            pause.resume(member.unit, client=member.client, run=run, clock=clock)
+            return
+        (systemd.restart if active else systemd.start)(member.service, run=run)
+    except HaError as exc:
+        raise SettleError(exc.message) from exc
+
+
+@contextlib.contextmanager
+def _with_new_program(upgrade: program.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
+    """Install the new program; if the member does not come up with it, restore the old one and restart."""
+    if upgrade.is_due:
+        upgrade.swap()
+    try:
+        yield
+    except SettleError as exc:
+        trouble = exc.message.rstrip(".")
+    else:
+        upgrade.keep()
+        return
+    upgrade.undo()
+    restart()
+    raise SettleError(f"{trouble}. It was rolled back to its previous binary.")
+
+
+@contextlib.contextmanager
+def clients_kept_out(member: Member, node: NodeClient, run: Runner, clock: Clock) -> Iterator[None]:
+    """Close the client ports, wait until all accepted transactions are in a block, and reopen the ports at the end.
+
+    A leader that stops loses the transactions that it has accepted but not yet put into a block.
+    """
+    table = intake_table(member.unit)
+    timer = f"evnode-intake-{member.unit}"
+
+    def let_in() -> None:
+        open_intake(table, run=run)
+        systemd.stop(f"{timer}.timer", run=run)
+
+    try:
+        later(timer, _LONGEST, opening(table), run=run)
+    except systemd.UnitError:
+        let_in()  # a run that was killed less than a minute ago has left its timer
+        later(timer, _LONGEST, opening(table), run=run)
+    try:
+        url = str((member.profile.get("execution") or {}).get("eth_url") or "")
+        close_intake(member.intake_ports, table, client_url=url, run=run)
+        clock.sleep(member.profile["scrape_interval_s"])
+        # One block may already be in production; the next one has the transactions that were accepted last.
+        first = int(node.state()["height"])
+        wait_until(
+            lambda: int(node.state()["height"]), lambda height: height >= first + 2, timeout=_LONGEST / 4, interval=0.1,
+            clock=clock,
+        )  # fmt: skip
+        yield
+    except RpcError as exc:
+        raise SettleError(f"The leader {member.name} was not stopped: {exc.message}") from exc
+    finally:
+        let_in()
+
+
+def _role(node: NodeClient) -> dict[str, t.Any] | None:
+    try:
+        return node.raft_node()
+    except RpcError:
+        return None
+
+
+def await_growth(member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock) -> tuple[int, float]:
+    """Wait until the member has the Raft log up to ``target_index`` and its height grows.
+
+    The height alone is not enough: a member can have all blocks and an empty Raft log, and then it does not count for
+    the quorum.
+    """
+    first: list[int] = []
+
+    def probe() -> tuple[int, int, str]:
+        try:
+            height = int(node.state()["height"])
+            raft = node.raft_node()
+            raft_index = ask(member.me["raft_address"], timeout=1.0).last_index
+        except (RpcError, RaftProbeError) as exc:
+            return 0, 0, f"unit {systemd.active_state(member.service, run=run)}, {exc.message}"
+        if raft is None:
+            return height, 0, f"height {height}, Raft disabled"
+        first.append(height)
+        return height, raft_index, f"height {height}, Raft index {raft_index} of {target_index}"
+
+    def is_done(progress: tuple[int, int, str]) -> bool:
+        return bool(first) and progress[1] >= max(target_index, 1) and progress[0] > first[0]
+
+    result = wait_until(probe, is_done, timeout=member.timeout, interval=0.1, clock=clock)
+    if not result.ok:
+        raise SettleError(
+            f"{member.name} did not catch up with the other members within {member.timeout:g} s: {result.last[2]}; "
+            f"{_obstacle(member, run)}"
+        )
+    return result.last[0], result.elapsed
+
+
+def _obstacle(member: Member, run: Runner) -> str:
+    """Return what the node's log says of a member that does not come back, with the remedy where it is known."""
+    lines = systemd.unit_log(member.service, lines=100, run=run)
+    if reason := dead_end.of_log(lines):
+        return f"{reason}. Rebuild the member with --tags rebuild -e evnode_rebuild={member.name}"
+    return f"last log lines: {systemd.essence(lines)}"

@@ -1,0 +1,188 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Make a checkpoint of a node's store on the same disk, with the node stopped only for the files that change.
+
+Most files are copied before the stop; during it only those that have changed since. The copy runs in a transient unit,
+so it goes on if the Ansible run ends. If its process dies, ExecStopPost= starts the node, and if that fails too, the
+timer of the pause does. The node's own files are only read.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+import os
+import shutil
+import stat
+import sys
+import time
+import typing as t
+
+from .._member import half_copy, pause
+from .._member.member import Client
+from .._system import as_account, disk, systemd
+from .._system.errors import HaError
+from .._system.files import read_bytes, remove_files, write_atomic
+from .._system.packed import pack
+from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, from_unit, join, with_suffix
+from .archive import FOLDER, NAMES, Directory, StoreError, is_kept
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from .._system.process import Runner
+
+_STOPPED = ("inactive", "failed")
+# Disk space that stays free for the node, which goes on writing.
+_RESERVE = 256 << 20
+# Margin for time stamps: those of files are up to 10 ms old, and the clock may be set.
+_MARGIN_NS = 2 * 10**9
+# Time limits for the copy before the stop, and for the start of the node after it.
+_COPY_S, _START_S = 3600, 300
+
+
+def take(
+    stores: Sequence[Directory], limit: int, *, client: Client | None = None, folder: TrustedPath, run: Runner = _run
+) -> float:
+    """Make the checkpoint in a transient unit and return for how many seconds the node was stopped, at most ``limit``.
+
+    The node's store comes first. ``folder`` has the files of its server, which are older than the first copy.
+    """
+    unit = stores[0].unit
+    try:
+        since = os.stat(os.path.join(folder, "send")).st_mtime_ns
+    except FileNotFoundError:
+        raise StoreError(
+            f"The temporary SSH server that serves the block store of {unit} has exited. Run the playbook again."
+        ) from None
+    program = join(folder, "checkpoint")
+    write_atomic(program, pack("_store_copy.checkpoint"), mode=0o600)
+    # "-": if the process has ended the pause itself, this unit does not exist any more.
+    way_back = f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
+    task_file, result_file = with_suffix(program, ".task"), with_suffix(program, ".result")
+    service, argv = half_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
+    transient = systemd.Transient(service, argv, _COPY_S + limit + _START_S, {"ExecStopPost": way_back})
+    # Not in the command line: the client's URL may hold a password.
+    write_atomic(task_file, json.dumps([stores, since, limit, client]).encode(), mode=0o600)
+    remove_files([result_file])
+    try:
+        systemd.launch(transient, wait=True, run=run)
+        result = read_bytes(result_file)
+    except systemd.UnitError as exc:
+        raise StoreError(f"{exc.message}. Last log lines: {systemd.last_words(service, run=run)}") from exc
+    finally:
+        remove_files([task_file, result_file])
+    outcome = json.loads(result) if result else f"{service} was stopped before the checkpoint was complete. Run again."
+    if isinstance(outcome, str):
+        raise StoreError(outcome)
+    return float(outcome)
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Make the checkpoint that a task file describes, and write the downtime or the error to a result file."""
+    task_file, result_file = map(from_unit, arguments)
+    stores, since, limit, client = json.loads(read_bytes(task_file) or b"")
+    remove_files([task_file])
+    outcome: float | str
+    try:
+        outcome = make([Directory(*store) for store in stores], since, limit, Client(*client) if client else None)
+    except (HaError, OSError) as exc:
+        outcome = str(exc)
+    write_atomic(result_file, json.dumps(outcome).encode(), mode=0o600)
+
+
+def make(
+    stores: Sequence[Directory], since: int, limit: int, client: Client | None = None, *, run: Runner = _run
+) -> float:
+    """Make the checkpoint in this process and return for how many seconds the unit was stopped.
+
+    Files that are older than ``since`` (ns) have been copied already.
+    """
+    unit = stores[0].unit
+
+    def each(work: t.Callable[[Directory, int], t.Any], timeout: float) -> list[t.Any]:
+        return [
+            as_account.as_account(store.account, functools.partial(work, store, since), limit=timeout)
+            for store in stores
+        ]
+
+    # The second copy has only what changed during the first one, so it takes as long as the copy during the stop.
+    for _turn in range(2):
+        stamp = time.time_ns() - _MARGIN_NS
+        seconds = sum(each(_copy_while_running, _COPY_S))
+        since = max(stamp, since)
+    if seconds > limit / 2:
+        raise StoreError(
+            f"Copying the files that the node keeps changing took {seconds:.0f} s, more than the limit of "
+            f"{limit / 2:g} s, so the node was not stopped. Use a file system with reflinks (XFS, Btrfs), or set "
+            "evnode_seed_from to a follower."
+        )
+    begin = time.monotonic()
+    pause.pause(unit, limit, client=client, run=run)
+    try:
+        properties = ["ActiveState", "ExecMainStartTimestampMonotonic"]
+        stopped = systemd.show(f"{unit}.service", properties, run=run)
+        each(_copy_changed, limit - (time.monotonic() - begin))
+        if stopped["ActiveState"] not in _STOPPED or systemd.show(f"{unit}.service", properties, run=run) != stopped:
+            raise StoreError(
+                f"{unit}.service was running during the checkpoint, so the copy may be inconsistent. Run the playbook "
+                "again."
+            )
+    finally:
+        pause.resume(unit, client=client, run=run)
+    seconds = time.monotonic() - begin
+    # Without its names nobody can read a checkpoint.
+    each(lambda store, _since: os.rename(*(os.path.join(store.path, FOLDER, name) for name in ("new", NAMES))), 60)
+    return seconds
+
+
+def _copy_while_running(store: Directory, since: int) -> float:
+    """Copy the changed files, which may change or vanish meanwhile, and return how many seconds that took."""
+    size = sum(status.st_blocks * 512 for _name, status in _files(store, since))
+    free = disk.free_bytes(store.path) or 0
+    if size + _RESERVE > free and not disk.shares_blocks(store.path):
+        raise StoreError(
+            f"A checkpoint needs {size + _RESERVE} bytes free at {store.path}, but only {free} are free. The node was "
+            "not stopped. Free some disk space."
+        )
+    _run(["sync", "--file-system", store.path], timeout=_COPY_S)
+    begin = time.monotonic()
+    _copy(store, since)
+    return time.monotonic() - begin
+
+
+def _copy_changed(store: Directory, since: int) -> None:
+    """Copy the changed files, and list sizes and names of all files."""
+    failure = _copy(store, since)
+    if failure:
+        raise StoreError(f"Cannot create a local checkpoint of {store.path}: {failure}")
+    with open(os.path.join(FOLDER, "new"), "wb") as names:
+        names.writelines(b"%d %s\0" % (status.st_size, os.fsencode(name)) for name, status in _files(store))
+
+
+def _copy(store: Directory, since: int) -> str:
+    """Copy the changed files into the checkpoint and return why that failed, empty if it did not."""
+    os.chdir(store.path)
+    target = os.path.join(FOLDER, "files")
+    os.makedirs(target, mode=0o700, exist_ok=True)
+    names = "\0".join(name for name, _status in _files(store, since))
+    copy = ["cp", "--dereference", "--parents", "--force", "--reflink=auto", "--sparse=always", "-t", target]
+    done = _run(["xargs", "--null", "--no-run-if-empty", *copy, "--"], stdin=names, timeout=_COPY_S)
+    return done.stderr.strip() or f"exit code {done.rc}" if done.rc else ""
+
+
+def _files(store: Directory, since: int = 0) -> Iterator[tuple[str, os.stat_result]]:
+    """Return the files of the chain that have changed since a time, with their names below the store."""
+    for folder, folders, names in os.walk(store.path, followlinks=True):
+        folders[:] = [name for name in folders if not is_kept(name, store.kept)]
+        for name in names:
+            path = os.path.join(folder, name)
+            with contextlib.suppress(FileNotFoundError):  # a running node removes files all the time
+                status = os.stat(path)
+                is_changed = max(status.st_mtime_ns, status.st_ctime_ns) >= since
+                if is_changed and stat.S_ISREG(status.st_mode) and not is_kept(name, store.kept):
+                    yield os.path.relpath(path, store.path), status

@@ -1,0 +1,326 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Copy a directory from host to host, through a temporary ssh server.
+
+Both ends run with the rights of the account that owns the files. The receiving end can write only to the directory,
+whatever the other end sends.
+
+A running node changes its files during the copy. So everything is copied while it runs, and then a checkpoint of what
+has changed since.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import os
+import pwd
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import typing as t
+
+from .._facts import client_unit as _client_unit
+from .._member import half_copy
+from .._member.store import location
+from .._system import as_account, systemd
+from .._system.errors import HaError
+from .._system.files import make_dirs, read_bytes, remove_files, write_atomic
+from .._system.packed import pack
+from .._system.process import MAX_OUTPUT
+from .._system.process import run as _run
+from .._system.trusted_path import TrustedPath, join, parent, with_suffix
+from .._system.wait import SYSTEM_CLOCK, wait_until
+from . import archive as store_files
+from . import listener
+from .archive import FOLDER, Directory, StoreError
+
+if t.TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from .._system.process import Runner
+    from .._system.wait import Clock
+
+RUN_DIR = TrustedPath("/run")
+_STOPPED = ("inactive", "failed")
+# tar's exit code where files changed or vanished while it read them.
+_CHANGED = 1
+# Time limit for writing what is left when all data have come.
+_WRITE_S = 600
+_LONGEST_MESSAGE = 4096
+
+
+class Source(t.NamedTuple):
+    """The address of the ssh server that serves a directory, the account to log in as, and the expected host key."""
+
+    address: str
+    port: int
+    user: str
+    host_key: str
+
+
+def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
+    """Return the store of the node, and that of its execution client if a unit is named, as configured on this host."""
+    stores = [Directory(node["unit"], location(node["db_path"]), node["user"], node["group"])]
+    if client:
+        unit = _client_unit.read(client)
+        stores.append(Directory(unit.unit, unit.root, unit.user, unit.group, unit.exclude))
+    return stores
+
+
+def make_key(path: TrustedPath, *, run: Runner = _run) -> str:
+    """Create a one-time key at ``path``, replacing an existing one, and return its public half."""
+    make_dirs(parent(path), mode=0o700)
+    remove_key(path)
+    done = run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "evnode-copy", "-f", path])
+    if done.rc != 0:
+        raise StoreError(f"ssh-keygen could not create {path}: {done.stderr.strip() or done.stdout.strip()}")
+    return " ".join((read_bytes(with_suffix(path, ".pub")) or b"").decode().split()[:2])
+
+
+def remove_key(path: TrustedPath) -> None:
+    remove_files(with_suffix(path, suffix) for suffix in ("", ".pub", ".hosts", ".connect"))
+
+
+# --- the host that is copied from ------------------------------------------------------------------------------------
+
+
+def serve(
+    directory: Directory,
+    readers: Sequence[tuple[str, str]],
+    address: str,
+    port: int,
+    lifetime: int,
+    state_dir: TrustedPath,
+    *,
+    run: Runner = _run,
+    clock: Clock = SYSTEM_CLOCK,
+) -> Source:
+    """Let ``readers`` (public key and address of each) copy the directory from ``port`` (0: a free one).
+
+    It ends by itself after ``lifetime`` seconds, and removes the checkpoint.
+    """
+    sshd = shutil.which("sshd", path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin:/usr/local/sbin")
+    if not sshd:
+        raise StoreError("sshd is not installed on the source host of the copy. Install the OpenSSH server.")
+    if not port:
+        with listener.server(address, 0) as free:
+            port = free.getsockname()[1]
+    folder, service = folder_of(directory.unit), _service_of(directory.unit)
+    cleanup = write_cleanup(directory, state_dir)
+    host_key = _write_files(directory, readers, run)
+    # This host may connect too, to check that sshd answers.
+    addresses = ",".join([address, *(reader for _key, reader in readers)])
+    listen = [sys.executable, "-I", f"{folder}/listen", "listen", address, str(port), addresses]
+    properties = {
+        "User": directory.user,
+        "Group": directory.group,
+        "BindReadOnlyPaths": f"{folder}/passwd:/etc/passwd",
+        "InaccessiblePaths": "-/run/nscd",
+        "CapabilityBoundingSet": _ROOT_SSHD_CAPABILITIES if directory.account.uid == 0 else "",
+        "NoNewPrivileges": "yes",
+        "ProtectSystem": "strict",
+        "ProtectHome": "read-only",
+        "PrivateTmp": "yes",
+        "Nice": "5",
+        "ExecStopPost": f"+/bin/sh {cleanup}",
+    }
+    argv = [*listen, sshd, "-i", "-e", "-f", f"{folder}/sshd_config"]
+    systemd.launch(systemd.Transient(service, argv, lifetime, properties), run=run)
+
+    def answers() -> bool:
+        with contextlib.suppress(OSError), listener.connect(address, port, address, timeout=1) as probe:
+            return probe.recv(8) == b"SSH-2.0-"
+        return False
+
+    def has_ended() -> bool:
+        return systemd.active_state(service, run=run) in _STOPPED
+
+    wait_until(lambda: answers() or has_ended(), bool, timeout=10, interval=0.05, clock=clock)
+    if not answers():
+        log = systemd.last_words(service, run=run)
+        systemd.end(service, run=run)
+        raise StoreError(f"The temporary sshd does not respond on {address} port {port}. Last log lines: {log}")
+    return Source(address, port, directory.user, host_key)
+
+
+def write_cleanup(directory: Directory, state_dir: TrustedPath) -> str:
+    """Write the script that removes the checkpoint and the server's files, and return its path."""
+    account, path = directory.account, join(state_dir, _service_of(directory.unit) + half_copy.CLEANUP)
+    checkpoint = shlex.quote(os.path.join(directory.path, FOLDER))
+    commands = f"""\
+setpriv --reuid={account.uid} --regid={account.gid} --clear-groups rm -rf -- {checkpoint}
+rm -rf -- {shlex.join([folder_of(directory.unit), path])}
+"""
+    make_dirs(state_dir, mode=0o700)
+    write_atomic(path, commands.encode(), mode=0o600)
+    return path
+
+
+def _write_files(directory: Directory, readers: Sequence[tuple[str, str]], run: Runner) -> str:
+    """Write what the server needs, and return its public host key."""
+    account, folder = directory.account, folder_of(directory.unit)
+    make_dirs(folder, mode=0o755)
+    host_key = make_key(join(folder, "host_key"), run=run)
+    os.chown(f"{folder}/host_key", 0, account.gid)
+    # sshd rejects a key that belongs to its own user and is readable by the group.
+    os.chmod(f"{folder}/host_key", 0o640 if account.uid else 0o600)
+    # In this file the account has a shell, which sshd needs to run a command.
+    passwd = f"{directory.user}:x:{account.uid}:{account.gid}::{folder}:/bin/sh\n"
+    if account.uid == 0:
+        passwd += _privilege_separation_entry()
+    keys = (f'restrict,from="{ipaddress.ip_address(reader)}" {" ".join(key.split()[:2])}\n' for key, reader in readers)
+    files = {
+        "sshd_config": _SSHD.format(folder=folder).encode(),
+        "authorized_keys": "".join(keys).encode(),
+        "passwd": passwd.encode(),
+        "send": script(directory).encode(),
+        "listen": pack("_store_copy.listener"),
+    }
+    for name, content in files.items():
+        write_atomic(join(folder, name), content, mode=0o644)
+    return host_key
+
+
+def _privilege_separation_entry() -> str:
+    """Return the passwd line of the user that sshd switches to before authentication if it runs as root."""
+    try:
+        user = pwd.getpwnam("sshd")
+    except KeyError:
+        return ""  # sshd reports which user it needs
+    return f"sshd:x:{user.pw_uid}:{user.pw_gid}::/:/bin/false\n"
+
+
+def _service_of(unit: str) -> str:
+    return f"evnode-share-{unit}.service"
+
+
+def folder_of(unit: str) -> TrustedPath:
+    """Return the directory of the server's files, which the service account can enter."""
+    return join(RUN_DIR, f"evnode-share-{unit}")
+
+
+def script(directory: Directory) -> str:
+    """Return the script that sshd runs for a reader: it sends the whole directory, or the checkpoint."""
+    excludes = " ".join(f"--exclude={shlex.quote(name)}" for name in directory.kept)
+    return _SEND.format(path=shlex.quote(directory.path), but=excludes, checkpoint=FOLDER, names=store_files.NAMES)
+
+
+# As root, sshd insists on privilege separation. And root's store may be below another user's home directory.
+_ROOT_SSHD_CAPABILITIES = "CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_KILL CAP_DAC_READ_SEARCH"
+_SSHD = """\
+HostKey {folder}/host_key
+AuthorizedKeysFile {folder}/authorized_keys
+AuthenticationMethods publickey
+UsePAM no
+ForceCommand /bin/sh {folder}/send
+LoginGraceTime 20
+ClientAliveInterval 5
+ClientAliveCountMax 3
+"""
+# What has changed is found by time stamps. A write through a memory map moves the stamp of its file only where the page
+# was clean, so the pages are written out after the time was taken and before anything is read.
+_SEND = """\
+cd -- {path} || exit
+tar='tar --create --format=gnu --sparse --file=-'
+case $SSH_ORIGINAL_COMMAND in
+everything)
+    sync --file-system . || exit
+    exec $tar --dereference {but} .
+    ;;
+changed)
+    cd {checkpoint} && exec $tar {names} -C files .
+    exit
+    ;;
+esac
+echo 'only everything and changed are served here' >&2
+exit 2
+"""
+
+
+# --- the host that is copied to --------------------------------------------------------------------------------------
+
+
+def copy(
+    directory: Directory,
+    source: Source,
+    address: str,
+    key: TrustedPath,
+    state_dir: TrustedPath,
+    limit: float,
+    *,
+    changed: bool = False,
+    bandwidth: float = 0,
+    run: Runner = _run,
+) -> int:
+    """Make this host's directory equal to the source's and return how many bytes were received.
+
+    ``address`` is the one of this host that the source lets in: a host may have several.
+    First everything is copied, and then with ``changed`` the checkpoint of what has changed since. From the first byte
+    until the end of the checkpoint the directory is marked as incomplete, and no node starts on it.
+    """
+    _check_stopped(directory, run)
+    half_copy.mark(state_dir, directory.path)
+    with tempfile.TemporaryFile() as log:
+        # The source decides how much ssh writes to the log.
+        argv = ["prlimit", f"--fsize={MAX_OUTPUT}", *_ssh(source, address, key, "changed" if changed else "everything")]
+        with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log) as ssh:
+            try:
+                size = _receive(directory, t.cast("t.IO[bytes]", ssh.stdout), limit, bandwidth, changed)
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    ssh.wait(60)
+            finally:
+                ssh.kill()
+        log.seek(0)
+        messages = log.read(_LONGEST_MESSAGE).decode(errors="replace").splitlines()
+    if size is None or ssh.returncode not in ((0,) if changed else (0, _CHANGED)):
+        reason = next(filter(str.strip, messages), "the archive is not complete").strip()
+        raise StoreError(f"{directory.path} could not be read on {source.address}: {reason}")
+    _check_stopped(directory, run)
+    if changed:
+        os.sync()
+        half_copy.unmark(state_dir, directory.path)
+    return size
+
+
+def _check_stopped(directory: Directory, run: Runner) -> None:
+    service = f"{directory.unit}.service"
+    if systemd.active_state(service, run=run) not in _STOPPED:
+        raise StoreError(f"Cannot write the chain data while {service} is running. Run the playbook again.")
+
+
+def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:
+    """Write an archive into the directory and nowhere else, and return its size, None if it is not complete."""
+    stream = store_files.Stream(archive.fileno(), limit, bandwidth)
+    try:
+        with archive:
+            return as_account.as_account(
+                directory.account,
+                lambda: store_files.receive(stream, directory.kept, changed=changed),
+                limit=limit + _WRITE_S,
+                root=directory.path,
+                stream=archive.fileno(),
+            )
+    except (HaError, OSError) as exc:
+        reason = f"{exc.strerror} ({exc.filename})" if isinstance(exc, OSError) else exc
+        raise StoreError(f"{directory.path} could not be written: {reason}") from exc
+
+
+def _ssh(source: Source, address: str, key: TrustedPath, command: str) -> list[str]:
+    """Return a command line that goes by nothing but its options: not by this host's configuration of ssh."""
+    write_atomic(with_suffix(key, ".connect"), pack("_store_copy.listener"), mode=0o600)
+    write_atomic(with_suffix(key, ".hosts"), f"source {source.host_key}\n".encode(), mode=0o600)
+    connect = shlex.join([sys.executable, "-I", f"{key}.connect", "connect", source.address, str(source.port), address])
+    login = ["-i", key, "-l", source.user, f"-oUserKnownHostsFile={key}.hosts", f"-oProxyCommand={connect}"]
+    return [*_SSH.split(), *login, "--", "source", command]
+
+
+_SSH = """\
+ssh -F /dev/null -T -oLogLevel=ERROR -oBatchMode=yes -oIdentitiesOnly=yes -oStrictHostKeyChecking=yes
+-oGlobalKnownHostsFile=/dev/null -oProxyUseFdpass=yes
+-oConnectTimeout=10 -oServerAliveInterval=5 -oServerAliveCountMax=3
+"""

@@ -1,0 +1,152 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Run modules from action plugins so that their arguments and results reach no log and no disk."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules.call import MODULE
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.modules.combined import MODULES
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping
+
+    from .._settings.inventory import Inventory
+
+
+@contextlib.contextmanager
+def secrets_hidden(inventory: Inventory) -> Iterator[None]:
+    """Turn errors of the collection into task failures, and mask texts from Ansible Vault in all errors."""
+    try:
+        yield
+    except HaError as exc:
+        raise AnsibleActionFail(inventory.hide(exc.message)) from None
+    except AnsibleConnectionFailure:
+        raise
+    except Exception as exc:
+        shown = inventory.hide(str(exc))
+        if shown == str(exc):
+            raise
+        # Drop the cause: Ansible would print it unmasked.
+        raise AnsibleActionFail(f"{type(exc).__name__}: {shown}") from None
+
+
+@contextlib.contextmanager
+def quiet(action: ActionBase) -> Iterator[None]:
+    """Treat everything inside as ``no_log``, because connection plugins print the results of modules from -vvv on."""
+    contexts = [action._play_context, getattr(action._connection, "_play_context", None)]
+    before = [(context, context.no_log) for context in contexts if context is not None]
+    task_before = action._task.no_log
+    try:
+        for context, _value in before:
+            context.no_log = True
+        action._task.no_log = True
+        yield
+    finally:
+        for context, value in before:
+            context.no_log = value
+        action._task.no_log = task_before
+
+
+def pipelining_problem(action: ActionBase) -> str:
+    """Return why Ansible would write a module's arguments to disks; empty where it does not."""
+    if action._is_pipelining_enabled("new"):
+        return ""
+    connection = action._connection
+    become = f" and become method {connection.become.name}" if connection.become else ""
+    return (
+        f"Pipelining is off for connection {connection.transport}{become}, so Ansible would write the chain's keys "
+        "to temporary files. Use ssh and sudo, remove ansible_ssh_pipelining: false and ANSIBLE_KEEP_REMOTE_FILES if "
+        "they are set, and run again. Nothing was sent."
+    )
+
+
+def send(
+    action: ActionBase,
+    *,
+    module_args: Mapping[str, t.Any],
+    task_vars: Mapping[str, t.Any] | None,
+    module_name: str = "",
+    alone: bool = False,
+) -> dict[str, t.Any]:
+    """Run a module of the collection, by default the task's own, on the task's host.
+
+    Ansible packs it as a part of ``combined``, once for all modules of a run. ``alone`` is for one that is the only
+    module of its run, and much smaller.
+    """
+    name = (module_name or str(action._task.action)).rpartition(".")[2]
+    arguments = dict(module_args)
+    if name in MODULES and not alone:
+        arguments[MODULE], name = name, "combined"
+    return dict(
+        action._execute_module(
+            module_name=f"evnode.sequencer_ha.{name}", module_args=arguments, task_vars=dict(task_vars or {})
+        )
+    )
+
+
+def execute(
+    action: ActionBase,
+    *,
+    module_args: Mapping[str, t.Any],
+    task_vars: Mapping[str, t.Any] | None,
+    module_name: str = "",
+) -> dict[str, t.Any]:
+    """Run a module, as ``send`` does, that may get or return secrets."""
+    problem = pipelining_problem(action)
+    if problem:
+        raise AnsibleActionFail(problem)
+    return send(action, module_args=module_args, task_vars=task_vars, module_name=module_name)
+
+
+class HostModule(ActionBase):
+    """The action of a module that gets nothing from the controller but its task."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result: dict[str, t.Any] = super().run(tmp, task_vars)
+        result.update(send(self, module_args=self._task.args, task_vars=task_vars))
+        return result
+
+
+class ModuleWithSecrets(ActionBase):
+    """The action of a module that gets secrets from its task."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result: dict[str, t.Any] = super().run(tmp, task_vars)
+        module_args = {**self.defaults(task_vars or {}), **self._task.args}
+        result.update(execute(self, module_args=module_args, task_vars=task_vars))
+        return result
+
+    def defaults(self, _task_vars: Mapping[str, t.Any]) -> dict[str, t.Any]:
+        """Return options that the task need not name."""
+        return {}
+
+
+def call(
+    action: ActionBase, module: str, arguments: Mapping[str, t.Any], task_vars: Mapping[str, t.Any]
+) -> dict[str, t.Any]:
+    """Run a module of the collection on the task's host. Raises AnsibleActionFail with the message of the module."""
+    try:
+        with quiet(action):
+            answer = execute(
+                action,
+                module_name=module,
+                module_args=arguments,
+                task_vars=task_vars,
+            )
+    except AnsibleConnectionFailure:
+        # ``no_log`` has censored the reason. Connect once more for a command without secrets, whose error shows it.
+        action._low_level_execute_command("true", sudoable=False)
+        raise
+    if answer.get("failed"):
+        # Pass on the message only, because the invocation in the result may hold secrets.
+        raise AnsibleActionFail(str(answer.get("msg") or f"{module} failed without a message"))
+    return answer

@@ -1,0 +1,388 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Plan the unit of an execution client that moves out of its container together with its node."""
+
+from __future__ import annotations
+
+import os
+import re
+import types
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import (
+    JWT_FLAG,
+    LISTENERS,
+    PEERS_PORT,
+    Flag,
+    flags_of,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import program_root, unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Command, Units, Words
+
+from .network import Network
+from .secret_arguments import hidden
+
+if t.TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Value, Variable
+
+    from .._model.adoption import ClientFacts, HelperFacts
+
+_SECRET_VARIABLE = "CLIENT_SECRET"
+_LOG_DIRECTORY = "logs"  # below the data directory; geth and reth create it
+_SOCKET_FLAGS = ("ipcpath", "auth-ipc.path")
+_HOST_NAME = re.compile(r"[A-Za-z0-9_-][A-Za-z0-9_.-]*[A-Za-z_-][A-Za-z0-9_.-]*|[A-Za-z]")
+
+
+class ClientStaysError(HaError):
+    """The client cannot leave its container. The message says why, as the end of a sentence."""
+
+
+class Helper(t.NamedTuple):
+    """The unit of a program that shares the client's network, as one between node and client does."""
+
+    unit: str
+    name: str
+    """Of its container."""
+    program: str
+    root: str
+    host_names: Sequence[str]
+    """Names at which it reaches the client."""
+    environment_file: str
+    variables: Mapping[str, str]
+    unit_text: str
+    process: tuple[int, int]
+
+
+class Client(t.NamedTuple):
+    """The unit that an execution client gets. ``ports`` has the addresses of its ports, by those in the container."""
+
+    unit: str
+    name: str
+    """Of its container."""
+    home_before: str
+    home: str
+    program: str
+    root: str
+    """The directory with the libraries of its image; empty if it needs none."""
+    files: Mapping[str, str]
+    outputs: Mapping[str, str]
+    """New paths of logs and sockets that were outside of the data directory, by their old paths."""
+    environment_file: str
+    variables: Mapping[str, str]
+    unit_text: str
+    ports: Mapping[int, tuple[str, int]]
+    listeners: Sequence[str]
+    """The addresses at which it will listen; empty if they are as before."""
+    open_ports: Mapping[str, str]
+    """As ``Network.open_ports``."""
+    process: tuple[int, int]
+    """Process id and start time."""
+    old_rpc_address: str
+    helpers: Sequence[Helper]
+
+    def request(self, url: str) -> dict[str, object]:
+        """Return what the module needs. ``url`` is that of the client's JSON-RPC on the host."""
+        return {
+            **self._of(self),
+            "host_names": [],
+            "home_before": self.home_before,
+            "home": self.home,
+            "files": self.files,
+            "old_rpc_address": self.old_rpc_address,
+            "url": url,
+            "helpers": [
+                {
+                    **self._of(helper),
+                    "host_names": helper.host_names,
+                    "home_before": "",
+                    "home": "",
+                    "files": {},
+                    "old_rpc_address": "",
+                }
+                for helper in self.helpers
+            ],
+        }
+
+    def _of(self, program: Client | Helper) -> dict[str, object]:
+        """Return what client and helpers have in common, the account of the client too."""
+        pid, started = program.process
+        return {
+            "unit": program.unit,
+            "pid": pid,
+            "started": started,
+            "user": self.unit,
+            "program": program.program,
+            "root": program.root,
+            "environment_file": program.environment_file,
+            "variables": sorted(program.variables),
+            "unit_text": program.unit_text,
+        }
+
+    @property
+    def programs(self) -> Sequence[Client | Helper]:
+        """Return the client and its helpers."""
+        return (self, *self.helpers)
+
+
+def planned(facts: ClientFacts, node_unit: str, rpc_port: int = 0) -> Client:
+    """Return the unit for a client; ClientStaysError if it cannot leave its container.
+
+    ``rpc_port`` is the port at which the node uses its JSON-RPC.
+    """
+    if facts["stays"]:
+        raise ClientStaysError(facts["stays"])
+    return _Planner(facts, f"{node_unit}-client").client(rpc_port)
+
+
+class _Planner:
+    def __init__(self, facts: ClientFacts, unit: str) -> None:
+        self._facts, self._unit = facts, unit
+        self._origin = facts["origin"]
+        network = facts["network"]
+        self._network = Network(network, self._origin["container"]) if network else None
+        self._home = facts["data_on_host"] if facts["has_own_disk"] else f"/var/lib/{unit}/data"
+        self._folder, self._files = f"/var/lib/{unit}/files", dict[str, str]()
+        self._outputs: dict[str, str] = {}
+        self._ports: dict[int, tuple[str, int]] = {}
+        self._http_port = 0
+
+    def client(self, rpc_port: int) -> Client:
+        process = self._origin["process"]
+        flags = [self._with_host_path(flag) for flag in flags_of(process["arguments"][1:])]
+        # The migration trusts the unit, so it must find no value there that was not checked above.
+        if flags_of(word for flag in flags for word in flag.arguments) != [flag for flag in flags if flag.arguments]:
+            raise ClientStaysError(
+                "the unit cannot use its --log.file, and without that flag the next argument would become the value "
+                "of another flag"
+            )
+        flags = self._with_host_addresses(flags)
+        arguments, variables = hidden(
+            [word for flag in flags for word in flag.arguments],
+            _SECRET_VARIABLE,
+            paths=[JWT_FLAG],
+            secrets=["ethstats"],
+        )
+        helpers = [self._helper(helper, number) for number, helper in enumerate(self._facts["helpers"], 1)]
+        helper_ports = {port for helper in self._facts["helpers"] for port in helper["ports"]}
+        root = program_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
+        program = self._origin["program"]  # as it is called in that directory
+        if not root:
+            program = f"/usr/local/lib/{self._unit}/{os.path.basename(program)}"
+        environment_file = f"/etc/{self._unit}.env" if self._facts["variables"] or variables else ""
+        return Client(
+            unit=self._unit,
+            name=self._facts["name"],
+            home_before=self._facts["data_on_host"],
+            home=self._home,
+            program=root + program,
+            root=root,
+            files=self._files,
+            outputs=self._outputs,
+            environment_file=environment_file,
+            variables=variables,
+            unit_text=self._unit_text([program, *arguments], root, environment_file, helpers),
+            ports=types.MappingProxyType(self._ports),
+            listeners=[*self._network.listeners.values()] if self._network else [],
+            open_ports=self._network.open_ports if self._network else {},
+            process=(process["pid"], process["started"]),
+            old_rpc_address=f"127.0.0.1:{rpc_port if rpc_port in helper_ports else self._http_port}",
+            helpers=helpers,
+        )
+
+    def _helper(self, facts: HelperFacts, number: int) -> Helper:
+        """Return the unit of a program that reaches the client at the ports of before, and listens at its own ones."""
+        process, container = facts["origin"]["process"], facts["origin"]["container"]
+        unit = f"{self._unit}-{container['compose_service'] or facts['name']}"
+        arguments, variables = hidden(process["arguments"], f"HELPER{number}_SECRET")
+        program, root = facts["origin"]["program"], program_root.root_of(unit)
+        environment_file = f"/etc/{unit}.env" if facts["variables"] or variables else ""
+        if self._network:
+            self._ports.update({port: self._network.published_at(port) for port in facts["ports"]})
+        for port, (address, host_port) in self._ports.items():
+            if host_port != port or address not in ("127.0.0.1", "0.0.0.0"):
+                raise ClientStaysError(
+                    f"container {facts['name']} shares the client's network and needs its port {port} at 127.0.0.1, "
+                    f"but that port is published at {address}:{host_port}. To move the client too, publish it as "
+                    f'"127.0.0.1:{port}:{port}"'
+                )
+        host_names = [name for name in self._network.names if _HOST_NAME.fullmatch(name)] if self._network else []
+        return Helper(
+            unit=unit,
+            name=facts["name"],
+            program=root + program,
+            root=root,
+            host_names=host_names,
+            environment_file=environment_file,
+            variables=variables,
+            unit_text=self._helper_text(facts, [program, *arguments], root, environment_file),
+            process=(process["pid"], process["started"]),
+        )
+
+    def _helper_text(
+        self, facts: HelperFacts, command: Sequence[str | Variable], root: str, environment_file: str
+    ) -> str:
+        client = f"{self._unit}.service"
+        return unit_writer.unit(
+            {
+                "Unit": [
+                    ("Description", f"Sidecar {facts['name']} of the sequencer's execution client"),
+                    # It stops and starts again with the client, which also starts it.
+                    ("PartOf", Units([client])),
+                    ("After", Units([client])),
+                    ("StartLimitIntervalSec", "0"),
+                ],
+                "Service": [
+                    ("User", self._unit),
+                    ("Group", self._unit),
+                    ("WorkingDirectory", facts["origin"]["working_directory"]),
+                    *([("EnvironmentFile", environment_file)] if environment_file else []),
+                    ("ExecStart", Command(command, prefix="@")),
+                    ("Restart", "always"),
+                    ("RestartSec", "1"),
+                    ("TimeoutStopSec", "10"),
+                    ("NoNewPrivileges", "yes"),
+                    *self._allowed(facts["ports"]),
+                    *program_root.settings(root, [], [], own=["hosts"] if self._network else []),
+                ],
+            },
+            comments=["# It runs as in the container that it was moved from. Change it as you like."],
+        )
+
+    def _allowed(self, ports: Sequence[int]) -> list[tuple[str, Value]]:
+        """Return who may connect to a program that may listen at all addresses: as before, this host and containers."""
+        if self._network is None:
+            return []
+        public = [port for port in ports if self._ports[port][0] != "127.0.0.1"]
+        if not public:
+            allowed = ("localhost", *self._network.subnets)
+            return [("IPAddressDeny", "any"), *(("IPAddressAllow", name) for name in allowed)]
+        if len(public) < len(ports):
+            raise ClientStaysError(
+                f"a container that shares the client's network publishes port {public[0]} beyond 127.0.0.1, but not "
+                f'its other ports. To move the client too, publish it as "127.0.0.1:{public[0]}:{public[0]}"'
+            )
+        return []
+
+    def _with_host_path(self, flag: Flag) -> Flag:
+        """Return a flag with the path that is valid for the unit."""
+        value, data = flag.value or "", self._facts["data"]
+        is_file = flag.names_copied_file
+        if not is_file and not value.startswith("/"):
+            return flag
+        path = os.path.normpath(os.path.join(self._origin["working_directory"], value))
+        if f"{path}/".startswith(f"{data}/"):
+            return _written(flag.name, self._home + path[len(data) :])
+        if is_file:
+            return _written(flag.name, self._copied(path))
+        if flag.name == "log.file" and path.startswith(("/dev/", "/proc/")):
+            # A unit cannot open its standard output by a path, and geth logs to standard error in any case.
+            return flag._replace(arguments=[])
+        output = _output_path(flag.name, path)
+        if output is None:
+            raise ClientStaysError(
+                f"--{flag.name} points to {value}, which is outside the client's data directory {data}"
+            )
+        self._outputs[path] = f"{self._home}/{output}"
+        return _written(flag.name, self._outputs[path])
+
+    def _copied(self, path: str) -> str:
+        """Return the new path of a file that the client reads; copies have a directory of their own."""
+        if path not in self._files:
+            new = f"{self._folder}/{os.path.basename(path)}"
+            while new in self._files.values():
+                new += "_"
+            self._files[path] = new
+        return self._files[path]
+
+    def _with_host_addresses(self, flags: list[Flag]) -> list[Flag]:
+        """Have the client listen on the host where the ports of its container were published, or at 127.0.0.1."""
+        values = {flag.name: flag.value or "" for flag in flags}
+        self._http_port = _port_of(values.get(LISTENERS[0].port), LISTENERS[0].default)
+        if self._network is None:
+            return flags
+        open_ports = {*self._network.own_ports()}
+        for address_flag, port_flag, default in (*LISTENERS, PEERS_PORT):
+            # reth has one flag for both: --metrics 0.0.0.0:9001
+            joined = values.get(address_flag.partition(".")[0], "") if address_flag else ""
+            port = _port_of(values.get(port_flag) or joined.rpartition(":")[2], default)
+            if port not in open_ports:
+                continue
+            open_ports.remove(port)
+            address, host_port = self._ports[port] = self._network.listener(port, is_public=not address_flag)
+            if ":" in joined:
+                flags = _replaced(flags, address_flag.partition(".")[0], f"{address}:{host_port}")
+                continue
+            if address_flag:
+                flags = _replaced(flags, address_flag, address)
+            flags = _replaced(flags, port_flag, str(host_port))
+        if len(open_ports) > (values.get(PEERS_PORT.port) == "0"):  # with 0 the client chooses that port itself
+            raise ClientStaysError(
+                f"the client listens on port {min(open_ports)}, which is not set by any flag that the collection knows"
+            )
+        refusal = next(self._network.refusals(), None)
+        if refusal:
+            raise ClientStaysError(refusal.removesuffix("."))
+        return flags
+
+    def _unit_text(
+        self, command: Sequence[str | Variable], root: str, environment_file: str, helpers: Sequence[Helper]
+    ) -> str:
+        return unit_writer.unit(
+            {
+                "Unit": [
+                    ("Description", "Execution client of the sequencer"),
+                    ("Wants", Units(["network-online.target", *(f"{helper.unit}.service" for helper in helpers)])),
+                    ("After", "network-online.target"),
+                    ("RequiresMountsFor", Words([self._home])),
+                    # With an empty directory, as of a disk that is not mounted, it would begin another chain.
+                    ("ConditionDirectoryNotEmpty", self._home),
+                    ("StartLimitIntervalSec", "0"),
+                ],
+                "Service": [
+                    ("User", self._unit),
+                    ("Group", self._unit),
+                    ("WorkingDirectory", self._home),
+                    *([("EnvironmentFile", environment_file)] if environment_file else []),
+                    ("ExecStart", Command(command)),
+                    ("Restart", "always"),
+                    ("RestartSec", "2"),
+                    ("TimeoutStopSec", "10min"),  # one that is killed may lose blocks
+                    ("LimitNOFILE", "1048576"),
+                    ("NoNewPrivileges", "yes"),
+                    *program_root.settings(root, [self._home], [f"-{self._folder}"]),
+                ],
+                "Install": [("WantedBy", "multi-user.target")],
+            },
+            comments=["# The execution client, as it ran before it was moved into this unit. Change it as you like."],
+        )
+
+
+def _output_path(flag: str, path: str) -> str | None:
+    """Return the place of a log or a socket, relative to the data directory. None for a path that may hold data."""
+    if flag == "log.file.directory":
+        return _LOG_DIRECTORY
+    if flag == "log.file":
+        return f"{_LOG_DIRECTORY}/{os.path.basename(path)}"
+    if flag in _SOCKET_FLAGS or path.endswith(".ipc"):
+        return os.path.basename(path)
+    return None
+
+
+def _written(name: str, value: str) -> Flag:
+    return Flag(name, value, [f"--{name}={value}"])
+
+
+def _replaced(flags: Sequence[Flag], name: str, value: str) -> list[Flag]:
+    """Return the flags with another value of one, which is added if it is missing."""
+    new = _written(name, value)
+    others = [new if flag.name == name else flag for flag in flags]
+    return others if new in others else [*others, new]
+
+
+def _port_of(text: str | None, default: int) -> int:
+    return int(text) if text and text.isdigit() else default

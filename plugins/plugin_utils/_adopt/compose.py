@@ -1,0 +1,62 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Write what a Compose project needs once some of its services have moved into units.
+
+``docker compose up`` would end at a container that cannot start, and services that stay look for the others by name.
+"""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.compose import (
+    DEFAULT_NAMES,
+    absolute_files,
+    is_default,
+)
+
+if t.TYPE_CHECKING:
+    from collections.abc import Collection, Mapping, Sequence
+
+    from .._model.strays import Container
+
+
+class Override(t.NamedTuple):
+    """The lines of a Compose file that changes others, and where they belong."""
+
+    path: str
+    lines: Sequence[str]
+
+    def sentence(self) -> str:
+        return f"Before the next 'docker compose up', add this to {self.path}:"
+
+
+def override(moved: Mapping[str, Container], staying: Collection[str], neighbours: Collection[str]) -> Override | None:
+    """Return what to add to the project of the services that moved; None if they belong to none.
+
+    ``moved`` has their containers. Of those that stay, ``neighbours`` are in their network. Which of them depend on a
+    service that moved is not always known, and the dependency does no harm where there was none.
+    """
+    if not moved:
+        return None
+    lines = ["services:"]
+    for service in moved:
+        lines += [f"  {service}:", "    profiles: [moved]"]
+    for other in sorted({*staying, *neighbours} - {*moved}):
+        lines += [f"  {other}:", "    depends_on:"]
+        lines += [f"      {service}: {{condition: service_started, required: false}}" for service in moved]
+        if other in neighbours:
+            lines.append(f"    extra_hosts: [{', '.join(f'{service}:host-gateway' for service in moved)}]")
+    return Override(_path(next(iter(moved.values()))), lines)
+
+
+def _path(container: Container) -> str:
+    """Return the file that Compose reads after all others of the project."""
+    folder = container["compose_directory"] or ""
+    files = absolute_files(folder, container["compose_files"])
+    last = files[-1] if files else os.path.join(folder, DEFAULT_NAMES[0])
+    name, suffix = os.path.splitext(last)
+    return f"{name}.override{suffix}" if is_default(folder, files) else last

@@ -1,0 +1,610 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Plan how a sequencer that runs in a container or a terminal moves into a systemd unit on its host."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import os
+import re
+import types
+import typing as t
+from urllib.parse import urlsplit
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin as _origin
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import member_path
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError, printable
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import UnitFileError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import (
+    Command,
+    Units,
+    Words,
+)
+
+from .._checks.evidence import host_and_port
+from .._node_config import effective as _effective
+from .._node_config import node_yaml as _node_yaml
+from .client import Client, ClientStaysError
+from .client import planned as planned_client
+from .compose import Override, override
+from .network import Network
+from .secret_arguments import hidden
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping, Sequence
+
+    from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Variable
+
+    from .._model.adoption import AdoptFacts, MoveEnd, NetworkFacts, OtherContainer
+    from .._model.strays import Container, Origin
+    from .._node_config.effective import Setting
+
+# Settings with a path that starts at the working directory if it is relative.
+_FILE_FLAGS = (flags.PASSPHRASE_FLAG, "signer.signer_path")
+# An absolute path, and no multiaddress such as /ip4/0.0.0.0/tcp/7676.
+_PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
+_SECRET_VARIABLE = "EVNODE_SECRET"
+_MIGRATE = "run the playbook again without --tags adopt to migrate"
+
+
+class AdoptionRefusedError(HaError):
+    """The sequencer cannot be moved into a unit. Nothing was changed."""
+
+
+class Target(t.NamedTuple):
+    """What the inventory says about the new unit."""
+
+    unit: str
+    user: str
+    home: str
+    health_timeout: float
+
+
+class Plan(t.NamedTuple):
+    """``request`` is for the module on the host, with the secrets in ``variables``. No steps: nothing to do."""
+
+    steps: list[str]
+    sentence: str
+    unit_text: str = ""
+    fingerprint: str = ""
+    request: t.Mapping[str, object] = types.MappingProxyType({})
+    variables: t.Mapping[str, str] = types.MappingProxyType({})
+    unit_texts: t.Mapping[str, str] = types.MappingProxyType({})
+    """All new units by their names, also those of the execution client and what belongs to it."""
+    compose: t.Sequence[str] = ()
+    """What to add to a Compose file: a sentence, and the lines."""
+
+
+def target(unit: str, overrides: Mapping[str, object], health_timeout: float) -> Target:
+    home = str(overrides.get("home") or f"/var/lib/{unit}/home")
+    return Target(unit, str(overrides.get("user") or unit), os.path.normpath(home), health_timeout)
+
+
+def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
+    """Return how to reach ``state``. Raises AdoptionRefusedError with the reason and a remedy."""
+    adoption = facts["adoption"] or {"phase": "", "old": "", "before": "", "after": ""}
+    unit, phase, old = f"{target.unit}.service", adoption["phase"], adoption["old"]
+    if phase in ("adopting", "returning"):
+        return Plan(
+            [f"Finish the move that run {adoption['run']} started."],
+            f"An earlier run did not finish moving the sequencer into or out of {unit}.",
+            "",
+            phase,
+        )
+    if state == "returned":
+        if phase != "adopted":
+            return Plan([], f"{unit} was not created by --tags adopt, so there is nothing to undo.")
+        steps = [
+            f"Stop {unit} right after a block, and remove it.",
+            f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
+            f"Start {old} again.",
+        ]
+        return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps))
+    if facts["service"].get("ActiveState") == "active":
+        sentence = f"{unit} runs the sequencer. To migrate, run the playbook again without --tags adopt."
+        if facts["adoption"] and facts["adoption"].get("trouble"):
+            sentence += f" 'docker compose up' does not work yet: {facts['adoption']['trouble']}."
+            return Plan([], sentence, compose=facts["adoption"]["compose"])
+        return Plan([], sentence)
+    if phase == "adopted":
+        raise AdoptionRefusedError(
+            f"The sequencer was moved into {unit}, but that unit is not running. Start it, and check its log if it "
+            "exits again."
+        )
+    return _plan_move(facts, target)
+
+
+def _compose_override(facts: AdoptFacts, client: Client | None, staying: Sequence[OtherContainer]) -> Override | None:
+    """Return what to add to the Compose file of what moves."""
+    of_client = facts.get("client") if client else None
+    programs = [of_client, *of_client["helpers"]] if of_client else []
+    containers = [facts["origin"]["container"], *(program["origin"]["container"] for program in programs)]
+    moved = {entry["compose_service"]: entry for entry in containers if entry and entry.get("compose_service")}
+    dependents = [*(facts.get("dependents") or []), *(name for program in programs for name in program["dependents"])]
+    return override(moved, dependents, [entry["service"] for entry in staying if entry["service"]])
+
+
+def _networks(facts: AdoptFacts, client: Client | None) -> list[NetworkFacts]:
+    """Return the networks of the containers that move."""
+    networks = [facts.get("network"), (facts["client"] or {}).get("network") if client else None]
+    return [network for network in networks if network]
+
+
+def _staying(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
+    """Return the containers in the networks of what moves that stay there."""
+    container = facts["origin"]["container"]
+    moved = {
+        *([container["name"]] if container else []),
+        *(program.name for program in (client.programs if client else ())),
+    }
+    # Without that address they could not reach the units anyway.
+    reaching = [network for network in _networks(facts, client) if network["host_gateway"]]
+    found = {entry["name"]: entry for network in reaching for entry in network["containers"]}
+    return [entry for name, entry in found.items() if name not in moved]
+
+
+def _forwards(command: _Command) -> dict[str, str]:
+    """Return where containers that stay reach the ports of node and client, and where these listen then."""
+    open_ports = {
+        **(command.network.open_ports if command.network else {}),
+        **(command.client.open_ports if command.client else {}),
+    }
+    return {
+        address: target.replace("0.0.0.0:", "127.0.0.1:")
+        for address, target in open_ports.items()
+        if target != f"0.0.0.0:{address.rpartition(':')[2]}"
+    }
+
+
+def outcome(result: MoveEnd, unit: str) -> str:
+    """Return how a move has ended, in a sentence."""
+    pause = f" Downtime: {result['pause_s']:.1f} s." if result["pause_s"] else ""
+    if result["phase"] == "adopted" and result["reason"]:
+        return (
+            f"The sequencer stays in {unit}.service, because the rollback to {result['old']} failed: "
+            f"{result['reason']}."
+        )
+    if result["phase"] == "adopted":
+        return f"{unit}.service runs the sequencer now.{pause}"
+    if result["pause_s"] is None:
+        return (
+            f"The home of {result['old']} is back at its old path, but the node is not producing blocks: "
+            f"{result['reason']}. Check the node's log for the cause."
+        )
+    reason = f" {unit}.service did not take over: {result['reason']}." if result["reason"] else ""
+    return f"The sequencer runs as before, in {result['old']}.{reason}{pause}"
+
+
+def _fingerprint(shown: object) -> str:
+    return hashlib.sha256(json.dumps(shown, sort_keys=True).encode()).hexdigest()[:16]
+
+
+def _plan_move(facts: AdoptFacts, target: Target) -> Plan:
+    _refuse_unclear(facts, target)
+    origin = facts["origin"]
+    refusal = next(_refusals(facts, target), None) or next(_unwritable(origin), None)
+    if refusal:
+        raise AdoptionRefusedError(f"{refusal} Nothing was changed.")
+    try:
+        return _planned(facts, target)
+    except UnitFileError as exc:
+        raise AdoptionRefusedError(f"{exc.message}. Nothing was changed.") from exc
+
+
+def _planned(facts: AdoptFacts, target: Target) -> Plan:
+    origin, command = facts["origin"], _Command(facts, target)
+    argv, secret_variables = hidden(command.argv, _SECRET_VARIABLE)
+    process, container = origin["process"], origin["container"]
+    environment_file = f"/etc/{target.unit}.env"
+    has_environment = bool(facts["variables"] or secret_variables)
+    client = command.client
+    unit_text = _unit_text(target, command, argv, environment_file if has_environment else "")
+    old = f"container {container['name']}" if container else f"process {process['pid']} ({origin['kind']})"
+    block_time = _effective.seconds(command.settings["node.block_time"].value, "node.block_time")
+    interval = block_time
+    if _effective.is_on(command.settings, "node.lazy_mode"):
+        interval = _effective.seconds(command.settings["node.lazy_block_interval"].value, "node.lazy_block_interval")
+    staying = _staying(facts, client)
+    changed = _compose_override(facts, client, staying)
+    compose = [changed.sentence(), *changed.lines] if changed else []
+    forwards = _forwards(command) if staying else {}
+    subnets = sorted({subnet for network in _networks(facts, client) for subnet in network["subnets"]})
+    steps = [
+        (
+            f"Create the account {target.user}, install the running binary as {command.program} with the unit "
+            f"{target.unit}.service, and test the binary and the signing key as that account (no downtime)."
+        ),
+        *(f"Copy {source}, which the node reads, to {path}." for source, path in command.files.items()),
+        *(_client_steps(client) if client else []),
+        *(command.network.steps() if command.network else []),
+        f"Stop {old} with SIGTERM right after a block" + (", and keep it from starting at boot." if container else "."),
+        f"Rename {origin['home_on_host']} to {target.home} (no data is copied), and start {target.unit}.service.",
+        *(
+            [f"Leave the block store in {command.store}, and change its owner to {target.user}."]
+            if command.stays
+            else []
+        ),
+        *filter(None, [command.client_stays]),
+        f"If the unit produces no block, roll back and restart {old} with the same block store.",
+        *(
+            [
+                f"Forward connections from the remaining containers to the new units, at {', '.join(forwards)}. "
+                f"Only {', '.join(['this host', *subnets])} may connect."
+            ]
+            if forwards
+            else []
+        ),
+        *compose,
+    ]
+    request = {
+        "pid": process["pid"],
+        "started": process["started"],
+        "user": target.user,
+        "program": command.program,
+        "root": "",
+        "host_names": [],
+        "home_before": origin["home_on_host"],
+        "home": target.home,
+        "store": command.store,
+        "signer_file": command.signer_file,
+        "passphrase_file": command.passphrase_file,
+        "files": command.files,
+        "environment_file": environment_file if has_environment else "",
+        "unit_text": unit_text,
+        "rpc_address": _effective.on_loopback(command.rpc_address),
+        "old_rpc_address": _effective.on_loopback(str(command.settings["rpc.address"].value)),
+        "targets": [*command.network.targets.values()] if command.network else [],
+        "da_node": host_and_port(command.da_address),
+        "interval_s": interval,
+        "patience_s": target.health_timeout + interval,
+        "client": client.request(command.client_url) if client else None,
+        "forwards": forwards,
+        "subnets": subnets,
+        "compose": compose,
+    }
+    programs = client.programs if client else ()
+    unit_texts = {target.unit: unit_text, **{program.unit: program.unit_text for program in programs}}
+    fingerprint = _fingerprint([steps, unit_texts])
+    more = ", plus the time that the execution client needs to stop and start" if client else ""
+    steps.append(f"Expected downtime: about {block_time + 1:.0f} s{more}.")
+    secrets = {**secret_variables, **{name: text for program in programs for name, text in program.variables.items()}}
+    sentence = f"The sequencer runs in {old}."
+    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
+
+
+def _client_steps(client: Client) -> list[str]:
+    """Return what happens to an execution client that moves, too."""
+    data = f"{client.home_before} to {client.home}" if client.home != client.home_before else ""
+    swap = (
+        f"stop container {client.name} with SIGTERM, "
+        + (f"rename its data directory {data}" if data else f"leave its data in {client.home}")
+        + f", start {client.unit}.service, and wait until it"
+    )
+    return [
+        (
+            f"Install the running execution client as {client.program} with the unit {client.unit}.service "
+            "(no downtime)."
+        ),
+        *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
+        *([f"Configure the execution client to listen on {', '.join(client.listeners)}."] if client.listeners else []),
+        *(f"Configure the execution client to write to {new} instead of {old}." for old, new in client.outputs.items()),
+        *(
+            f"Install container {helper.name}, which shares the client's network, as {helper.unit}.service, with the "
+            "files of its image."
+            for helper in client.helpers
+        ),
+        *(f"While the node is stopped: stop container {helper.name}." for helper in client.helpers),
+        f"While the node is stopped: {swap} responds.",
+    ]
+
+
+def _refuse_unclear(facts: AdoptFacts, target: Target) -> None:
+    """Raise if it is not clear which process is the sequencer."""
+    if len(facts["nodes"]) == 1:
+        return
+    nodes = "none"
+    if facts["nodes"]:
+        nodes = "; ".join(f"process {node['pid']} ({node['program']}, {node['runs_as']})" for node in facts["nodes"])
+    raise AdoptionRefusedError(
+        f"Exactly one block-producing node must run on the host in evnode_sequencer, but found {nodes}. "
+        + (
+            "Stop those that do not belong to this chain."
+            if facts["nodes"]
+            else "Start the sequencer as usual, and run the playbook again."
+        )
+        + " Nothing was changed."
+    )
+
+
+def _refusals(facts: AdoptFacts, target: Target) -> Iterator[str]:
+    origin, service = facts["origin"], facts["service"]
+    container, kind, manager = origin["container"], origin["kind"], origin["manager"]
+    # A process from a terminal continues in a unit of that name when the move was undone.
+    if kind == _origin.UNIT and origin["unit"] != f"evnode-before-{target.unit}.service":
+        yield f"The sequencer already runs in {origin['unit']}. Set evnode_service to that unit, and {_MIGRATE}."
+    if kind in (_origin.SUPERVISOR, _origin.USER_UNIT):
+        yield (
+            f"{manager or origin['unit']} restarts the sequencer whenever it exits. Remove the sequencer from its "
+            "configuration, start the same command in a terminal or tmux, and run the playbook again."
+        )
+    if service.get("LoadState") != "not-found" and not facts["adoption"]:
+        yield (
+            f"{target.unit}.service already exists and does not run the sequencer. Remove it, or set evnode_service "
+            "to another name for the new unit."
+        )
+    if container:
+        yield from _container_refusals(facts, container)
+    if not origin["home"]:
+        yield (
+            "The node's home was not found: neither --home nor the environment variable HOME is set. Start the node "
+            "with --home."
+        )
+    elif not origin["home_on_host"]:
+        if flags.parse(origin["process"]["arguments"][1:]).home is None:
+            yield (
+                f"The node's home was not found: its command line has no --home, and {origin['home']} is not in a "
+                f"volume of container {container['name']}. Recreate the container with --home set to the path of the "
+                "volume."
+            )
+        yield (
+            f"The node's home {origin['home']} is in the container's own file system instead of a volume. Recreate "
+            "the container with a volume for it."
+        )
+
+
+def _unwritable(origin: Origin) -> Iterator[str]:
+    """Yield a refusal for a text of the process that a unit cannot hold.
+
+    With a line break in one, the account of the process would write settings of its own into a unit of root.
+    """
+    for word in (origin["program"], origin["working_directory"], *origin["process"]["arguments"]):
+        name = printable(word.partition("=")[0])[:80]
+        if _CONTROL_CHARACTER.search(word):
+            yield (
+                f"The node's binary path or argument {name} contains a line break or another control character, which "
+                "is not allowed in a unit. Find out where it came from, and start the node without it."
+            )
+        if "\ufffd" in word:
+            yield f"The node's binary path or argument {name} is not valid UTF-8. Start the node without it."
+
+
+def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str]:
+    name, home = container["name"] or container["id"][:12], facts["origin"]["home"] or "/"
+    if container["engine"] not in ("docker", "podman") or container["engine_user"]:
+        engine = " of ".join(filter(None, (container["engine"], container["engine_user"])))
+        yield (
+            f"The sequencer runs in container {name} of {engine}, but only containers of the system-wide Docker or "
+            "Podman can be adopted. Write the unit manually: see docs/reference/checks.md#no-unit."
+        )
+    elif container["unread"]:
+        yield (
+            f"{container['engine']} cannot inspect container {name}: {container['unread']}. Check the output of "
+            f"'{container['engine']} inspect {name}', and run the playbook again."
+        )
+    if container["removed_at_exit"] and not facts.get("generated"):
+        yield (
+            f"Container {name} was started with --rm, so stopping it would delete it and make a rollback impossible. "
+            "Start it without that option."
+        )
+    if container["network_mode"].startswith("container:"):
+        yield (
+            f"Container {name} shares the network of another container. Recreate it with a network of its own, or the "
+            "host's."
+        )
+    if container["started_by_unit"] and not facts.get("generated"):
+        yield (
+            f"{container['started_by_unit']} manages container {name} and would start it again next to the new "
+            "unit. Start the container without that unit first."
+        )
+    inner = [mount["destination"] for mount in container["mounts"] if mount["destination"].startswith(f"{home}/")]
+    if inner:
+        yield f"The node's home {home} contains separate mounts: {', '.join(inner)}. Use a single volume for it."
+    if facts["neighbours"]:
+        yield (
+            f"The node's volume is also used by {', '.join(facts['neighbours'])}. Stop that first, because the node's "
+            "home is about to be moved."
+        )
+
+
+class _Command:
+    """The node's command line for the unit, with the paths that are valid on the host."""
+
+    def __init__(self, facts: AdoptFacts, target: Target) -> None:
+        self._origin, self._target = facts["origin"], target
+        arguments = self._origin["process"]["arguments"][1:]
+        self.line = flags.parse(arguments)
+        file = _node_yaml.flatten(_node_yaml.load(base64.b64decode(facts["yaml"])))
+        self.settings: Mapping[str, Setting] = _effective.effective(self.line.flags, file)
+        self.program = f"/usr/local/lib/{target.unit}/{os.path.basename(self._origin['program'])}"
+        self.files: dict[str, str] = {}
+        self.uses_docker = (self._origin["container"] or {}).get("engine") == "docker"
+        self.client, self.client_stays = _client(facts, target, self.line.application)
+        moved = {self.client.name: self.client.ports} if self.client else {}
+        network = facts["network"]
+        self.network = Network(network, self._origin["container"], moved) if network else None
+        self._refuse_unfit()
+        self.store = self._store()
+        folder = self._absolute(str(self.settings["signer.signer_path"].value))
+        self.signer_file = os.path.join(folder.removesuffix("/signer.json"), "signer.json")
+        self.passphrase_file = self._absolute(self.line.flags[flags.PASSPHRASE_FLAG])
+        self.rpc_address = self._new_value(str(self.settings["rpc.address"].value))
+        eth_url = flags.execution_url(self.line.application)
+        self.client_url = self._new_value(eth_url) if eth_url else ""
+        self.da_address = self._new_value(str(self.settings["da.address"].value or ""))
+        self.argv = self._translated()
+        refusal = next(self.network.refusals(), None) if self.network else None
+        if refusal:
+            raise AdoptionRefusedError(f"{refusal} Nothing was changed.")
+
+    @property
+    def stays(self) -> bool:
+        """Whether the store lies outside of the home and stays there, as one on a disk of its own does."""
+        return self.store.startswith("/")
+
+    def _refuse_unfit(self) -> None:
+        problem = ""
+        if not _effective.is_on(self.settings, "node.aggregator"):
+            problem = (
+                "This node is a full node and does not produce blocks. Set evnode_sequencer to the host that does."
+            )
+        elif _effective.is_on(self.settings, "raft.enable"):
+            problem = "The node is a member of a Raft cluster. --tags adopt is only for a single sequencer."
+        elif self.settings["signer.signer_type"].value != "file" or flags.PASSPHRASE_FLAG not in self.line.flags:
+            problem = "Only a sequencer with a key file and a passphrase file can be adopted. Write the unit manually."
+        if problem:
+            raise AdoptionRefusedError(f"{problem} Nothing was changed.")
+
+    def _absolute(self, path: str) -> str:
+        return os.path.normpath(os.path.join(self._origin["working_directory"], path))
+
+    def _store(self) -> str:
+        """Return the directory of the databases, relative to the home if it moves with it."""
+        home = self._origin["home"]
+        path = os.path.normpath(os.path.join(home, str(self.settings["db_path"].value)))
+        if path.startswith(f"{home}/"):
+            return os.path.relpath(path, home)
+        if self._origin["container"]:
+            raise AdoptionRefusedError(
+                f"The node's block store {path} is outside its home {home}, and only the home can be moved out of a "
+                "container. Nothing was changed."
+            )
+        return path
+
+    def _moved(self, path: str) -> str | None:
+        """Return the new path of something in the home, None for other paths and texts."""
+        home = self._origin["home"]
+        path = os.path.normpath(path) if path.startswith("/") else path
+        return self._target.home + path[len(home) :] if f"{path}/".startswith(f"{home}/") else None
+
+    def _argument(self, value: str) -> str:
+        """Return ``_new_value`` of something on the command line. A path of the container's own image is refused."""
+        new = self._new_value(value)
+        if self._origin["container"] and _PATH.match(value) and new == value:
+            raise AdoptionRefusedError(
+                f"The node's command line refers to {value}, which exists only in its container. Put that file into "
+                f"the node's home {self._origin['home']}, and recreate the container. Nothing was changed."
+            )
+        return new
+
+    def _new_value(self, value: str) -> str:
+        """Return a setting as it is valid on the host: its path in the new home, or its addresses on the host."""
+        return self._moved(value) or (self.network.translated(value) if self.network else value)
+
+    def _file(self, path: str) -> str:
+        """Return the new path of a file that the node reads. One outside of the home is copied.
+
+        Copies have a directory of their own: the command line chooses their names.
+        """
+        path = self._absolute(path)
+        moved = self._moved(path)
+        if moved is None and path not in self.files:
+            new = os.path.join(f"{self._target.home}-files", os.path.basename(path))
+            while new in self.files.values():
+                new += "_"
+            self.files[path] = new
+        return moved or self.files[path]
+
+    def _translated(self) -> list[str]:
+        line = self.line
+        node_flags = dict(line.flags)
+        for key, setting in self.settings.items():
+            # A flag wins over the file, which stays as it is: the old process needs it on the way back.
+            value = setting.value
+            if key not in node_flags and isinstance(value, str) and self._new_value(value) != value:
+                node_flags[key] = value
+        node_flags.setdefault("signer.signer_path", str(self.settings["signer.signer_path"].value))
+        # A relative path that leaves the old home would lead elsewhere from the new one.
+        if self.stays or os.path.normpath(str(self.settings["db_path"].value)).startswith("../"):
+            node_flags["db_path"] = self.store
+        arguments = [line.subcommand or "start", f"--home={self._target.home}"]
+        for key, value in node_flags.items():
+            if key == flags.PASSPHRASE_FLAG:
+                value = self._file(value)
+            elif key == "signer.signer_path":
+                value = self._signer_path(value)
+            else:
+                value = self._argument(value)
+            arguments.append(f"{line.spellings.get(key, f'--evnode.{key}')}={value}")
+        return [*arguments, *line.positional, *self._application()]
+
+    def _signer_path(self, value: str) -> str:
+        moved = self._moved(self._absolute(value))
+        if moved is None:
+            raise AdoptionRefusedError(
+                f"The signing key in {self._absolute(value)} is outside the node's home {self._origin['home']}, and "
+                "only the home can be moved. Nothing was changed."
+            )
+        return moved
+
+    def _application(self) -> Iterator[str]:
+        is_jwt = False
+        for word in self.line.application:
+            name, equals, value = word.partition("=")
+            if is_jwt:
+                yield self._file(word)
+            elif name.lstrip("-") in flags.JWT_FLAGS and equals:
+                yield f"{name}={self._file(value)}"
+            elif word.startswith("-") and equals:
+                yield f"{name}={self._argument(value)}"
+            else:
+                yield self._argument(word)
+            is_jwt = not is_jwt and name.lstrip("-") in flags.JWT_FLAGS and not equals
+
+
+def _before_the_node(command: _Command) -> list[str]:
+    """Return what has to run at boot before the node starts."""
+    client = [f"{program.unit}.service" for program in command.client.programs] if command.client else []
+    return [*(["docker.service"] if command.uses_docker else []), *client]
+
+
+def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tuple[Client | None, str | None]:
+    """Return the unit that the execution client gets, if it runs in a container, or why it stays there."""
+    client = facts.get("client")
+    if not client:
+        return None, None
+    rpc_port = urlsplit(flags.execution_url(application) or "").port or 0
+    try:
+        return planned_client(client, target.unit, rpc_port), None
+    except ClientStaysError as exc:
+        stays = f"Leave the execution client in container {client['name']}: {exc.message}."
+        return None, f"{stays} You then have to install an execution client on each new host: see docs/migrate/evm.md."
+
+
+def _unit_text(target: Target, command: _Command, arguments: Sequence[str | Variable], environment_file: str) -> str:
+    store = os.path.join(target.home, command.store)
+    return unit_writer.unit(
+        {
+            "Unit": [
+                ("Description", "ev-node sequencer"),
+                ("Wants", "network-online.target"),
+                # Other containers, the execution client for example, stay where they are.
+                ("After", Units(["network-online.target", *_before_the_node(command)])),
+                *([("RequiresMountsFor", Words([store]))] if command.stays else []),
+                # Without its blocks, for example on a disk that is not mounted, the node would begin a new chain with
+                # the same key. One of the two paths has to have them: a member's store is at the second one.
+                ("ConditionDirectoryNotEmpty", f"|{store}"),
+                ("ConditionDirectoryNotEmpty", f"|{member_path(store)}"),
+                ("StartLimitIntervalSec", "0"),
+            ],
+            "Service": [
+                ("User", target.user),
+                ("Group", target.user),
+                ("WorkingDirectory", os.path.dirname(target.home)),
+                *([("EnvironmentFile", environment_file)] if environment_file else []),
+                ("ExecStart", Command([command.program, *arguments])),
+                ("Restart", "always"),
+                ("RestartSec", "2"),
+                ("TimeoutStopSec", "60"),
+                ("LimitNOFILE", "65536"),
+            ],
+            "Install": [("WantedBy", "multi-user.target")],
+        },
+        comments=["# The sequencer, as it ran before it was moved into this unit. Change it as you like."],
+    )

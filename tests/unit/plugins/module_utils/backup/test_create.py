@@ -1,0 +1,77 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A store is copied into a backup by the real tar, with checksums that sha256sum can verify."""
+
+from __future__ import annotations
+
+import getpass
+import grp
+import os
+import subprocess
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import create, manifest
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.archive import Directory
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import disk
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+
+HOLE = 1 << 24
+
+
+def store_at(path: Path) -> Directory:
+    return Directory("", str(path), getpass.getuser(), grp.getgrgid(os.getegid()).gr_name)
+
+
+def contents(directory: Path) -> dict[str, bytes]:
+    return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+
+
+@pytest.fixture
+def written(tmp_path: Path) -> t.Any:
+    (tmp_path / "data" / "db").mkdir(parents=True)
+    for name in ("db/1.sst", "db/MANIFEST", "db/1.vlog", "db/LOCK", "signer.json"):
+        (tmp_path / "data" / name).write_text(name)
+    os.truncate(tmp_path / "data" / "db" / "1.vlog", HOLE)
+    directory: t.Any = tmp_path / "backup"
+    directory.mkdir(mode=0o700)
+    create.copy_store(store_at(tmp_path / "data"), t.cast("t.Any", str(directory / "store")), 600, changed=False)
+    manifest.write_manifest(t.cast("t.Any", str(directory)), {"height": 8})
+    return directory
+
+
+def test_a_store_is_copied_without_locks_keys_and_holes(written: Path, tmp_path: Path) -> None:
+    expected = contents(tmp_path / "data")
+    del expected["db/LOCK"], expected["signer.json"]
+    assert contents(written / "store") == expected
+    assert (disk.real_bytes(str(written)) or 0) < HOLE
+
+
+@pytest.mark.parametrize("name", ["store/db/1.sst", "manifest.json"])
+def test_sha256sum_detects_damage(written: Path, name: str) -> None:
+    check = ["sha256sum", "--check", "--status", "SHA256SUMS"]
+    assert subprocess.run(check, cwd=written, check=False).returncode == 0
+    (written / name).write_text("damaged")
+    assert subprocess.run(check, cwd=written, check=False).returncode == 1
+
+
+def test_a_store_that_cannot_be_read_gives_no_backup(tmp_path: Path) -> None:
+    with pytest.raises(HaError, match=r"Cannot read .*missing"):
+        create.copy_store(store_at(tmp_path / "missing"), t.cast("t.Any", str(tmp_path / "store")), 600, changed=False)
+
+
+def test_stores_on_one_file_system_share_its_space(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(disk, "free_bytes", lambda _path: 3 << 30)
+    manifest.require_space({str(tmp_path / "node"): 2 << 30})
+    with pytest.raises(BackupError, match="only 3072 MiB are free"):
+        manifest.require_space({str(tmp_path / "node"): 2 << 30, str(tmp_path / "client"): 2 << 30})
+
+
+def test_deeply_nested_directories_are_refused(written: Path) -> None:
+    written.joinpath("store", *["d"] * 100).mkdir(parents=True)
+    with pytest.raises(BackupError, match="more than 100 levels"):
+        manifest.write_manifest(t.cast("t.Any", str(written)), {})

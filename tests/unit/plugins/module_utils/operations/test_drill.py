@@ -1,0 +1,45 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a drill does to a member ends by itself: the way back is there before the fault."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import drill
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.systemd import UnitError
+
+ADDRESSES = ("10.0.0.1", "10.0.0.2", "fd00::2")
+MEMBERS = [{"name": f"node-{number}", "address": address} for number, address in enumerate(ADDRESSES, 1)]
+LEADER = Member({"unit": "chain"}, {"members": MEMBERS}, "node-1")
+
+
+@pytest.mark.parametrize(
+    ("kind", "done"),
+    [
+        ("stopped", ["systemctl", "stop"]),
+        ("killed", ["systemctl", "kill", "--signal=KILL"]),
+        ("frozen", ["systemctl", "kill", "--signal=STOP"]),
+        ("cut off", ["nft", "-f", "-"]),
+    ],
+)
+def test_the_way_back_is_armed_first_and_nothing_is_done_without_it(kind: str, done: list[str]) -> None:
+    asked: list[list[str]] = []
+
+    def run(argv, *, timeout=60, stdin=None):
+        asked.append([*argv, stdin or ""])
+        return Result(int(len(asked) == 1), "", "no bus")
+
+    with pytest.raises(UnitError, match="was not run: no bus"):
+        drill.begin(LEADER, kind, run=run)
+    drill.begin(LEADER, kind, run=run)
+    refused, first, second = asked
+    assert refused == first and first[0] == "systemd-run" and "--on-active=10s" in first
+    assert "systemctl start chain.service" in first[-2] and "nft delete table inet evnode_drill" in first[-2]
+    assert second[: len(done)] == done
+    if kind == "cut off":
+        assert "ip saddr 10.0.0.2 drop" in second[-1] and "ip6 daddr fd00::2 drop" in second[-1]

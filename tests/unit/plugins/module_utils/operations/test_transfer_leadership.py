@@ -1,0 +1,153 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart, transfer_leadership
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
+
+INTERVAL_S = 1.0
+
+
+class Cluster:
+    """Three members, of which node-1 leads and makes a block a second until another one is elected."""
+
+    def __init__(self, clock, *, lag=0, makes_blocks=True, elects=True):
+        self.clock, self.lag, self.makes_blocks, self.elects = clock, lag, makes_blocks, elects
+        self.ended_at = None
+        self.elected = []
+
+    def height(self):
+        return 100 + int(self.clock.now / INTERVAL_S) * self.makes_blocks
+
+    def ask(self, address, *, timeout=1.0):
+        index = 3 * self.height() + (self.ended_at is not None)
+        return RaftMember(address, address, 1, index - (self.lag if address == "node-3:5001" else 0))
+
+    def stand_for_election(self, address):
+        self.elected.append((address, round(self.clock.now % INTERVAL_S, 3)))
+        if self.elects:
+            self.ended_at = self.clock.now
+
+    def _is_down(self):
+        """Systemd starts the node again after two seconds."""
+        return self.ended_at is not None and self.clock.now < self.ended_at + 2
+
+    def state(self):
+        if self._is_down():
+            raise RpcError("refused", "down")
+        return {"height": self.height()}
+
+    def raft_node(self):
+        if self._is_down():
+            raise RpcError("refused", "down")
+        return {"is_leader": self.ended_at is None, "node_id": "node-1"}
+
+
+@pytest.fixture
+def relieve(tmp_path, fake_clock, monkeypatch, commands):
+    """Have node-3 lead instead of node-1."""
+    fake_clock.now = 0.7
+    for command in ("systemctl", "systemd-run", "nft", "journalctl"):
+        commands.answer([command])
+
+    def call(ports=(), client_ports=(), check=False, **more):
+        cluster = Cluster(fake_clock, **more)
+        monkeypatch.setattr(transfer_leadership, "ask", cluster.ask)
+        monkeypatch.setattr(restart, "ask", cluster.ask)
+        monkeypatch.setattr(transfer_leadership, "stand_for_election", cluster.stand_for_election)
+        members = [{"name": f"node-{number}", "raft_address": f"node-{number}:5001"} for number in (1, 2, 3)]
+        profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "client_ports": client_ports}
+        profile.update(block_time_s=INTERVAL_S, scrape_interval_s=1.0, longest_interval_s=60)  # of a lazy chain
+        places = {"intake_ports": ports, "state_dir": str(tmp_path)}
+        member = Member(profile, {"members": members}, "node-1", successor="node-3", **places)
+        return cluster, lambda: transfer_leadership.relieve(
+            member, check=check, run=commands, clock=fake_clock, client=cluster
+        )
+
+    return call
+
+
+def test_the_successor_stands_for_election_right_after_a_block(relieve, fake_clock):
+    cluster, run = relieve()
+    assert run()
+    ((address, after_block_s),) = cluster.elected
+    assert address == "node-3:5001" and after_block_s < 0.1  # not at 0.7 s, when this began
+    # And this member is a follower again.
+    assert fake_clock.now > cluster.ended_at + 2
+
+
+@pytest.mark.parametrize(
+    ("ports", "client_ports", "nft", "closes"),
+    [([9090], [], None, True), ([], [9090], "/usr/sbin/nft", True), ([], [9090], None, False)],
+    ids=["ports that are set", "those of the node", "those of the node, without nft"],
+)
+def test_clients_are_kept_out_until_the_old_leader_follows(
+    relieve, commands, monkeypatch, ports, client_ports, nft, closes
+):
+    monkeypatch.setattr(transfer_leadership.shutil, "which", lambda _tool, path: nft)
+    _cluster, run = relieve(ports=ports, client_ports=client_ports)
+    assert run()
+    if not closes:
+        assert commands.starting_with("nft") == []
+        return
+    order = [argv[0] for argv in commands.asked if argv[0] in ("nft", "systemd-run")]
+    assert order[:2] == ["systemd-run", "nft"] and order[-1] == "nft"
+
+
+def test_a_leader_that_makes_no_block_is_relieved_at_once(relieve):
+    """For example that of an idle lazy chain, which has the ports of its clients closed meanwhile."""
+    cluster, run = relieve(makes_blocks=False)
+    with pytest.raises(restart.SettleError, match="did not catch up"):  # nobody makes a block in this test
+        run()
+    assert len(cluster.elected) == 1 and cluster.ended_at < 5
+
+
+def test_ports_that_a_killed_run_has_closed_are_closed_again(relieve, commands):
+    """Its timer, which would open them, still runs."""
+    timer = "evnode-intake-ev-node.timer"
+    armed = [timer]
+
+    def arm(_argv):
+        if armed:
+            return Result(1, "", f"Failed to start transient timer unit: Unit {timer} was already loaded")
+        armed.append(timer)
+        return Result(0, "", "")
+
+    def stop(_argv):
+        armed.clear()
+        return Result(0, "", "")
+
+    commands.answer_with(["systemd-run"], arm)
+    commands.answer_with(["systemctl", "stop", "--", timer], stop)
+    _cluster, run = relieve(ports=[9090])
+    assert run() and not armed
+
+
+@pytest.mark.parametrize(
+    ("change", "message"),
+    [
+        ({"lag": 6}, "is 6 entries behind. node-1 is still the leader"),
+        ({"elects": False}, "from node-1 to node-3 timed out: no new leader was found within 10 s"),
+    ],
+    ids=["its Raft log lags", "it gets no votes"],
+)
+def test_the_old_leader_goes_on_where_the_other_one_cannot_lead(relieve, change, message):
+    cluster, run = relieve(**change)
+    with pytest.raises(transfer_leadership.LeadError, match=message):
+        run()
+    assert cluster.ended_at is None
+
+
+def test_check_mode_and_followers_change_nothing(relieve):
+    cluster, run = relieve(check=True)
+    assert run() and cluster.elected == []
+    cluster, run = relieve()
+    cluster.ended_at = -10.0
+    assert not run() and cluster.elected == []

@@ -1,0 +1,131 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A checkpoint whose process is killed, or whose host loses power, before any of its steps, under a real systemd."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
+from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
+
+STORE = "/home/chain/data"
+# Like a node it goes on from the last block in its store. It has no children: with control groups of version 1 systemd
+# can miss the end of one in a container, and a stop then takes 90 s.
+NODE = f"""\
+import time
+with open("{STORE}/log", "a+") as log:
+    log.seek(0)
+    height = len(log.readlines())
+    while True:
+        height += 1
+        log.write(f"{{height}}\\n")
+        log.flush()
+        time.sleep(0.02)
+"""
+UNIT = """\
+[Unit]
+DefaultDependencies=no
+[Service]
+User=chain
+ExecStart=/usr/bin/python3 /node.py
+"""
+RUN = f"""\
+import os, sys
+sys.path.insert(0, "/collection")
+from evnode_ha._member import half_copy
+from evnode_ha._member import pause
+from evnode_ha._store_copy import checkpoint, transfer as store_copy
+store = store_copy.Directory("chain", "{STORE}", "chain", "chain")
+if sys.argv[1] == "checkpoint":
+    sys.executable = "/python"
+    store_copy.write_cleanup(store, "/var/lib/evnode-ha/chain")
+    os.makedirs(store_copy.folder_of("chain"))
+    open(store_copy.folder_of("chain") + "/send", "w").close()
+    print(checkpoint.take([store], 600, folder=store_copy.folder_of("chain")))
+else:
+    half_copy.clean_up("/var/lib/evnode-ha/chain", "chain")
+    if pause.is_paused("chain"):
+        pause.resume("chain")
+"""
+
+
+class Sequencer:
+    """A node that writes to its store all the time, on a host of its own."""
+
+    def __init__(self, machine: PrivateSystemd) -> None:
+        self.machine, self.store = machine, machine.root / STORE.lstrip("/")
+        machine.write(
+            {
+                "/etc/systemd/system/chain.service": UNIT,
+                "/node.py": NODE,
+                "/run.py": RUN,
+                f"{STORE}/log": "",
+                f"{STORE}/000001.sst": "blocks" * 100_000,
+            }
+        )
+        (machine.root / "collection").write_bytes(packed.pack("_store_copy.checkpoint"))
+        (machine.root / "etc/systemd/system/only.target.wants").mkdir()
+        (machine.root / "etc/systemd/system/only.target.wants/chain.service").symlink_to("../chain.service")
+        for path in (self.store, *self.store.iterdir()):
+            os.chown(path, CHAIN, CHAIN)
+        machine.boot()
+        self.table = self._table()
+
+    def checkpoint(self, step: int) -> bool:
+        """Make a checkpoint whose process is killed before this step; False if it has fewer steps."""
+        self.machine.kill_before(step)
+        self.said = self.machine.run("/usr/bin/python3", "/run.py", "checkpoint", limit=900)
+        return self.machine.was_killed
+
+    def produces_again(self) -> None:
+        before = len(self._blocks())
+        self.machine.wait(lambda: len(self._blocks()) > before + 2, "the node makes blocks again")
+        blocks = self._blocks()
+        assert blocks == [str(number) for number in range(1, len(blocks) + 1)]
+        assert self._table() == self.table
+
+    def leftovers(self) -> list[str]:
+        """What the next run finds, and does not remove."""
+        self.machine.run("/usr/bin/python3", "/run.py", "next")
+        found = self.machine.run("find", "/run", "/var/lib/evnode-ha", "/home/chain", "-name", "*evnode-*").split()
+        return [path for path in found if path != "/var/lib/evnode-ha" and "/systemd/" not in path]
+
+    def _blocks(self) -> list[str]:
+        return (self.store / "log").read_text().splitlines()
+
+    def _table(self) -> str:
+        return hashlib.sha256((self.store / "000001.sst").read_bytes()).hexdigest()
+
+
+def test_the_node_produces_again_whenever_its_checkpoint_ends(private_systemd: PrivateSystemd) -> None:
+    """Killed before every second step, and the power cut before the others."""
+    sequencer, step = Sequencer(private_systemd), 1
+    while sequencer.checkpoint(step):
+        if step % 2 == 0:
+            private_systemd.end()
+            private_systemd.boot()
+        sequencer.produces_again()
+        assert sequencer.leftovers() == [], f"step {step}"
+        step += 1
+    assert step > 7 and float(sequencer.said) < 600, sequencer.said
+    sequencer.produces_again()
+
+
+def test_a_checkpoint_is_completed_without_the_run_that_began_it(private_systemd: PrivateSystemd) -> None:
+    sequencer = Sequencer(private_systemd)
+    private_systemd.kill_before(0)  # never
+    service = "evnode-checkpoint-chain.service"
+    private_systemd.run(
+        "sh",
+        "-c",
+        f"python3 /run.py checkpoint & until systemctl is-active --quiet {service}; do :; done; "
+        "kill -KILL $(pgrep -P $!) $!",
+    )
+    names = sequencer.store / ".evnode-checkpoint/.evnode-names"
+    private_systemd.wait(names.exists, "the checkpoint is complete")
+    sequencer.produces_again()
+    assert sequencer.leftovers() == []

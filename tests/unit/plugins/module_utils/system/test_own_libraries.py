@@ -1,0 +1,92 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A program runs where none of its libraries are installed."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt import install
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import own_libraries, program_root
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as process_runner
+from tests.unit.plugins.conftest import CHAIN_USER
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+@pytest.mark.parametrize("name", ["bash", "python3"])
+def test_a_program_brings_its_loader_and_libraries(public_dir: Path, name: str) -> None:
+    original = shutil.which(name) or ""
+    command = {"bash": ["-c", "echo; read"], "python3": ["-c", "import ssl; print(flush=True); input()"]}[name]
+    program = str(public_dir / "lib" / "chain" / name)
+    with subprocess.Popen([original, *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout and process.stdout.readline()
+        content = Path(f"/proc/{process.pid}/exe").read_bytes()
+        own_libraries.install(process.pid, Account(0, 0), content, program)
+        process.kill()
+    # At the same path in a directory that has nothing else but /proc, which tells the loader where the program is.
+    other = public_dir / "other"
+    shutil.copytree(public_dir / "lib", Path(f"{other}{public_dir}/lib"))
+    (other / "proc").mkdir()
+    script = f"mount --bind /proc {other}/proc && exec chroot {other} {program} --version"
+    done = subprocess.run(["unshare", "--mount", "sh", "-c", script], capture_output=True, text=True, check=False)
+    assert done.returncode == 0 and " " in done.stdout, done.stderr
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_a_node_that_does_not_run_on_the_host_gets_what_it_needs_of_its_image(public_dir: Path) -> None:
+    image = public_dir / "image"
+    (image / "lib").mkdir(parents=True)
+    shell = shutil.which("bash") or ""
+    loader, *_others = re.findall(rb"/lib64/ld-linux[^\0]*", Path(shell).read_bytes())
+    shutil.copy(os.fsdecode(loader), image / "lib/ld-of-the-image.so")
+    content = Path(shell).read_bytes().replace(loader, b"/lib/ld-of-the-image.so".ljust(len(loader), b"\0"))
+    (image / "node").write_bytes(content)
+    (image / "node").chmod(0o755)
+    libraries = subprocess.run(["ldd", shell], capture_output=True, text=True, check=True).stdout
+    for path in re.findall(r"/\S+", libraries):
+        shutil.copy(path, image / "lib")
+    program = str(public_dir / "chain" / "node")
+    with subprocess.Popen(["chroot", image, "/node"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdin and process.stdout
+        process.stdin.write(b"echo\n")
+        process.stdin.flush()
+        assert process.stdout.readline()
+        moving = install.Moving(
+            unit="chain", pid=process.pid, started=0, user=CHAIN_USER, program=program, root="", host_names=[],
+            home_before="", home="", files={}, environment_file="", variables={}, unit_text="", old_rpc_address="",
+        )  # fmt: skip
+        install.copy_program(moving, "--version", run=process_runner)
+        install.refuse_program(moving, str(public_dir))
+        process.kill()
+    assert subprocess.run([program, "-c", "echo runs"], capture_output=True, check=False).stdout == b"runs\n"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_a_new_machine_gets_the_libraries_and_nothing_else(public_dir: Path) -> None:
+    program, folder = public_dir / "node", public_dir / "evnode-libs"
+    with tarfile.open(f"{folder}{program_root.ARCHIVE}", "w") as archive:
+        archive.add("/etc/hostname", "libc.so.6")
+    own_libraries.receive(str(program), 0)
+    assert os.listdir(folder) == ["libc.so.6"]
+
+
+def test_what_is_no_program_names_no_loader() -> None:
+    assert own_libraries.loader_in(b"#!/bin/sh\n" * 20) == ""
+    assert own_libraries.loader_in(b"\x7fELF\x02\x01" + b"\xff" * 80) == ""
+    assert own_libraries.loader_in(Path(shutil.which("bash") or "").read_bytes()).startswith("/lib")
+
+
+def test_what_cannot_name_its_libraries_is_refused() -> None:
+    for content in (b"", b"#!/bin/sh\n" * 20, b"\x7fELF\x02\x01" + b"\xff" * 200):
+        with pytest.raises(own_libraries.LibrariesError):
+            own_libraries.relocated(content, "/usr/local/lib/chain/evm")

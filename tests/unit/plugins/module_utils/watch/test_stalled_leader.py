@@ -1,0 +1,221 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""When a member that leads without making a block hands the leadership on, and when it leaves it alone."""
+
+from __future__ import annotations
+
+import math
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import stalled_leader
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.stalled_leader import (
+    LOOK_S,
+    Cluster,
+    Standstill,
+)
+
+
+class Member:
+    """A node with its execution client. It leads from the beginning; ``height`` may be a function of the time."""
+
+    def __init__(self, clock, height=100, *, chain=100, client=100, leads=True, node_id="node-1"):
+        self.clock, self.height, self.chain, self.client = clock, height, chain, client
+        self.leads, self.node_id = leads, node_id
+        self.is_lazy = False
+
+    def raft_node(self):
+        if self.leads is None:
+            raise RpcError("refused", "down")
+        return {"is_leader": self.leads, "node_id": self.node_id}
+
+    def state(self):
+        return {"height": self.height(self.clock.now) if callable(self.height) else self.height}
+
+    def ready(self):
+        return self.is_lazy, "UNREADY: aggregator not producing blocks at expected rate"
+
+    def p2p_head(self):
+        return {"height": max(self.chain, self.state()["height"]), "hash": None}
+
+    def block(self, _height):
+        if self.client is None:
+            raise RpcError("timeout", "no answer")
+        return {"height": self.client}
+
+
+@pytest.fixture
+def watch(fake_clock, monkeypatch):
+    """Watch a member for some seconds; return when it asked which other member to lead."""
+    indexes, asked = {"node-2:1": 300, "node-3:1": 300}, []
+
+    def ask(address):
+        if indexes[address] is None:
+            raise RaftProbeError("down")
+        return RaftMember("a member", address, 1, indexes[address])
+
+    monkeypatch.setattr(stalled_leader, "ask", ask)
+    monkeypatch.setattr(stalled_leader, "stand_for_election", lambda address: asked.append((fake_clock.now, address)))
+
+    def call(member, seconds, *, others=None, has_client=True):
+        indexes.update(others or {})
+        cluster = Cluster("node-1", list(indexes), 1.0)
+        watched = Standstill(cluster, member, member if has_client else None, fake_clock)
+        while fake_clock.now < seconds:
+            watched.look()
+            fake_clock.sleep(LOOK_S)
+        return asked
+
+    return call
+
+
+@pytest.mark.parametrize(
+    ("change", "within_s"),
+    [({"client": None}, 4), ({"client": 0}, 4), ({"chain": 300}, 4), ({}, 9)],
+    ids=["its client is silent", "its client lags", "its node lags", "nobody knows why"],
+)
+def test_a_leader_that_makes_no_block_hands_the_leadership_on(watch, fake_clock, change, within_s):
+    ((at, successor),) = watch(Member(fake_clock, **change), 15)
+    assert successor == "node-2:1"
+    assert within_s - 1.5 < at <= within_s
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"height": lambda now: int(now)},
+        {"leads": False, "client": None, "chain": 300},
+        {"leads": None},
+        {"node_id": "node-1-2", "client": None},
+    ],
+    ids=["it makes blocks", "it follows", "it is down", "it is a member of a later cluster"],
+)
+def test_any_other_member_is_left_alone(watch, fake_clock, change):
+    assert watch(Member(fake_clock, **change), 600, has_client="client" in change) == []
+
+
+def test_an_idle_lazy_chain_is_left_alone(watch, fake_clock):
+    """Its node knows that the next block is not due."""
+    member = Member(fake_clock)
+    member.is_lazy = True
+    assert watch(member, 600) == []
+
+
+def test_a_client_that_is_silent_for_a_moment_costs_no_election(watch, fake_clock):
+    """On an idle lazy chain the newest block is old already."""
+    member = Member(fake_clock)
+    member.is_lazy = True
+
+    def block(_height):
+        if 60 <= fake_clock.now < 61:
+            raise RpcError("timeout", "no answer")
+        return {"height": 100}
+
+    member.block = block
+    assert watch(member, 600) == []
+
+
+def test_the_member_with_the_longest_raft_log_is_asked(watch, fake_clock):
+    assert watch(Member(fake_clock), 10, others={"node-2:1": 290})[0][1] == "node-3:1"
+
+
+def test_nobody_is_asked_where_no_other_member_answers(watch, fake_clock):
+    assert watch(Member(fake_clock), 30, others={"node-2:1": None, "node-3:1": None}) == []
+
+
+class Chain:
+    """Members with a watch service each. A block takes the leader ``work_s``, or for ever if its client is frozen."""
+
+    def __init__(self, clock, monkeypatch, work_s, *, frozen=()):
+        self.clock, self.work_s, self.frozen = clock, work_s, frozen
+        self.height, self.made_at, self.elections = 100, clock.now, []
+        self.elect("node-1")
+        names = ["node-1", "node-2", "node-3"]
+        self.services = [
+            Standstill(Cluster(name, names[at + 1 :] + names[:at], 1.0), *[ChainMember(self, name)] * 2, clock)
+            for at, name in enumerate(names)
+        ]
+        monkeypatch.setattr(stalled_leader, "ask", lambda address: RaftMember(address, address, 1, 300))
+        monkeypatch.setattr(stalled_leader, "stand_for_election", self.elect)
+
+    def elect(self, name):
+        """A new leader waits for a block time before it begins a block, and what the old one has begun is lost."""
+        self.leader, self.begun_at = name, self.clock.now + 1
+        self.elections.append(self.clock.now)
+
+    def run(self, seconds):
+        """Return how many blocks were made."""
+        height, end = self.height, self.clock.now + seconds
+        while self.clock.now < end:
+            if self.leader not in self.frozen and self.clock.now - self.begun_at >= self.work_s:
+                self.height, self.made_at, self.begun_at = self.height + 1, self.clock.now, self.clock.now
+            for service in self.services:
+                service.look()
+            self.clock.sleep(LOOK_S)
+        return self.height - height
+
+
+class ChainMember:
+    """A member's node and its execution client."""
+
+    def __init__(self, chain, name):
+        self.chain, self.name = chain, name
+
+    def raft_node(self):
+        return {"is_leader": self.chain.leader == self.name, "node_id": self.name}
+
+    def state(self):
+        return {"height": self.chain.height}
+
+    def ready(self):
+        return self.chain.clock.now - self.chain.made_at < 5, ""
+
+    def p2p_head(self):
+        return {"height": self.chain.height, "hash": None}
+
+    def block(self, _height):
+        if self.name in self.chain.frozen:
+            raise RpcError("timeout", "no answer")
+        return {"height": self.chain.height}
+
+
+@pytest.mark.parametrize(
+    ("work_s", "frozen"),
+    [(math.inf, ()), (1, ("node-1", "node-2", "node-3"))],
+    ids=["nobody knows why", "all clients are frozen"],
+)
+def test_elections_become_rare_where_no_member_can_make_a_block(fake_clock, monkeypatch, work_s, frozen):
+    chain = Chain(fake_clock, monkeypatch, work_s, frozen=frozen)
+    chain.run(7200)
+    assert len(chain.elections) <= 40
+    assert chain.run(3600) == 0 and sum(at >= 7200 for at in chain.elections) <= 3
+
+
+def test_the_third_leader_comes_soon_where_two_wait_for_their_peers(fake_clock, monkeypatch):
+    """As ev-node does where nobody has the header of the newest block, and both were started lately."""
+    chain = Chain(fake_clock, monkeypatch, 1, frozen=("", "node-1", "node-2"))
+    monkeypatch.setattr(ChainMember, "block", lambda self, _height: {"height": self.chain.height})
+    chain.leader = ""
+    assert chain.run(8) == 0, "without a leader"
+    chain.elect("node-1")
+    assert chain.run(21) > 0
+    assert chain.leader == "node-3"
+
+
+def test_a_chain_whose_members_are_all_slow_keeps_its_leader(fake_clock, monkeypatch):
+    chain = Chain(fake_clock, monkeypatch, 12)
+    assert chain.run(3600) >= 0.95 * 3600 / 12
+    assert len(chain.elections) <= 5
+
+
+def test_a_member_with_a_frozen_client_never_leads_for_long(fake_clock, monkeypatch):
+    """However often it is elected."""
+    chain = Chain(fake_clock, monkeypatch, 1, frozen=("node-2",))
+    for _time in range(10):
+        chain.run(30)
+        chain.elect("node-2")
+        assert chain.run(8) > 0

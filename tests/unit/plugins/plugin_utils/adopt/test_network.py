@@ -1,0 +1,147 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Addresses that are valid in a container's network, and what they are on its host."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt.network import Network
+
+
+def published(container: int, host: int, address: str = "0.0.0.0", *, changes: bool = False) -> dict[str, Any]:
+    place = {"host_address": address, "host_port": host, "changes": changes}
+    return {"container_port": container, "protocol": "tcp", **place}
+
+
+def network(*ports: dict[str, Any], **facts: Any) -> Network:
+    """The network of a Compose project: the node listens on loopback at port 6060, and beside it runs reth."""
+    return Network(
+        {
+            "listeners": [
+                {"port": port, "is_loopback": is_loopback}
+                for port, is_loopback in ((7331, False), (7676, False), (9090, False), (6060, True))
+            ],
+            "neighbour_ports": [],
+            "host_ports": [22, 8546],
+            "gateways": ["172.18.0.1"],
+            "names": ["sequencer", "172.18.0.2"],
+            "swarm_service": None,
+            "host_gateway": "172.17.0.1",
+            "containers": [
+                {
+                    "name": "chain_reth_1",
+                    "service": "reth",
+                    "names": ["reth", "172.18.0.3"],
+                    "published_ports": [published(8551, 18551, "127.0.0.1"), published(30303, 30303, "10.0.0.1")],
+                }
+            ],
+            **facts,
+        },
+        {
+            "name": "chain_sequencer_1",
+            "compose_service": "sequencer",
+            "compose_files": ["/srv/chain/compose.yml"],
+            "published_ports": [
+                published(7331, 17331, "127.0.0.1"),
+                published(7676, 7676),
+                published(6060, 6060),
+                *ports,
+            ],
+        },
+    )
+
+
+@pytest.mark.parametrize(
+    ("value", "translated"),
+    [
+        # Where the node listens.
+        ("0.0.0.0:7331", "127.0.0.1:17331"),
+        (":7331", "127.0.0.1:17331"),
+        ("sequencer:7331", "127.0.0.1:17331"),
+        ("/ip4/0.0.0.0/tcp/7676", "/ip4/0.0.0.0/tcp/7676"),
+        # Published, but a connection from outside of the container did not reach a listener on loopback.
+        ("localhost:6060", "127.0.0.1:6060"),
+        # Not published, so only containers used it.
+        ("0.0.0.0:9090", "127.0.0.1:9090"),
+        # What the node connects to.
+        ("http://reth:8551/path", "http://127.0.0.1:18551/path"),
+        ("http://user:pass@172.18.0.3:8551", "http://user:pass@127.0.0.1:18551"),
+        ("http://host.docker.internal:26658", "http://127.0.0.1:26658"),
+        ("http://172.18.0.1:26658", "http://127.0.0.1:26658"),
+        (
+            "/dns4/reth/tcp/30303/p2p/12D3,/ip4/9.9.9.9/tcp/7676/p2p/12D4",
+            "/ip4/10.0.0.1/tcp/30303/p2p/12D3,/ip4/9.9.9.9/tcp/7676/p2p/12D4",
+        ),
+        # Valid on the host as it is, or no address.
+        ("https://da.example.org", "https://da.example.org"),
+        (":26660", ":26660"),
+        ("localhost:4317", "localhost:4317"),
+        ("1s", "1s"),
+        ("reth", "reth"),
+        ("two words", "two words"),
+        ("", ""),
+    ],
+)
+def test_an_address_means_the_same_on_the_host(value: str, translated: str) -> None:
+    subject = network()
+    assert subject.translated(value) == translated
+    assert list(subject.refusals()) == []
+
+
+@pytest.mark.parametrize(("gateway", "is_lost"), [("172.17.0.1", False), ("", True)])
+def test_the_plan_says_when_other_containers_lose_the_node(gateway: str, *, is_lost: bool) -> None:
+    subject = network(host_gateway=gateway)
+    subject.translated("0.0.0.0:7331")
+    assert ("Other containers can no longer reach it by name." in " ".join(subject.steps())) == is_lost
+
+
+def test_what_the_node_connects_to_is_tried_before_the_stop() -> None:
+    subject = network()
+    for value in ("http://reth:8551", "https://da.example.org", "0.0.0.0:7331", "localhost:4317"):
+        subject.translated(value)
+    assert [*subject.targets.values()] == [("127.0.0.1", 18551), ("da.example.org", 443)]
+
+
+def test_one_refusal_names_every_line_that_is_missing_in_the_compose_file() -> None:
+    subject = network(host_ports=[22, 8546, 9090])
+    for value in ("http://reth:8545", "ws://reth:8546", "http://reth:8545", "0.0.0.0:9090"):
+        subject.translated(value)
+    (refusal,) = subject.refusals()
+    assert "reth:8545 (not published), reth:8546 (not published), port 9090 (already in use)" in refusal
+    # 8546 and 9090 are taken on the host.
+    lines = '"127.0.0.1:8545:8545" for reth, "127.0.0.1:8547:8546" for reth, "127.0.0.1:9091:9090" for sequencer'
+    assert f"Add to ports in /srv/chain/compose.yml: {lines}." in refusal
+
+
+def test_a_port_that_the_engine_chooses_anew_at_each_start_is_refused() -> None:
+    """As for ports: ["8551"] in a Compose file."""
+    subject = network(published(9090, 32769, changes=True))
+    subject.translated("0.0.0.0:9090")
+    subject._facts["containers"][0]["published_ports"] = [published(8551, 32768, changes=True)]
+    subject.translated("http://reth:8551")
+    (refusal,) = subject.refusals()
+    reasons = "port 32769 (changes with each start), reth:8551 (published on a different port with each start)"
+    assert reasons in refusal
+    assert '"127.0.0.1:9090:9090" for sequencer, "127.0.0.1:8551:8551" for reth' in refusal
+
+
+def test_a_port_for_root_only_is_refused() -> None:
+    subject = network(published(9090, 80))
+    subject.translated("0.0.0.0:9090")
+    assert "port 80 (privileged)" in next(subject.refusals())
+
+
+@pytest.mark.parametrize(
+    ("facts", "reason"),
+    [
+        ({"neighbour_ports": [8551]}, "Another process in container chain_sequencer_1 listens on port 8551"),
+        ({"swarm_service": "chain_sequencer"}, "Docker Swarm would restart container chain_sequencer_1"),
+    ],
+)
+def test_what_would_end_or_come_back_with_the_container_is_refused(facts: dict[str, Any], reason: str) -> None:
+    assert reason in next(network(**facts).refusals())
