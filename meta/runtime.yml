@@ -8,7 +8,6 @@ action_groups:
     - adopt
     - backup
     - binary_export
-    - combined
     - config_info
     - da_info
     - decide
@@ -34,6 +33,10 @@ plugin_routing:
       tombstone:
         removal_version: 1.0.0
         warning_text: Use the playbook evnode.sequencer_ha.verify instead.
+    combined:
+      tombstone:
+        removal_version: 1.0.0
+        warning_text: This module was internal. Call the module that its option "module" named.
     cutover_window:
       tombstone:
         removal_version: 1.0.0

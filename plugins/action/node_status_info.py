@@ -13,22 +13,21 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import quiet, send
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.running_nodes import has_recent_block
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 
 _MAX_LAZY_WAIT_S = 120.0
 
 
 class ActionModule(ActionBase):
-    """Asks a node. A run that has not read the chain shows its status, and calls no other module."""
+    """Reads a node's status. For a health check, waits for a block if the newest one is too old."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        arguments, alone = self._task.args, not Inventory(task_vars).chain
+        arguments = self._task.args
         if not boolean(arguments.get("health", False)):
-            return {**result, **send(self, module_args=arguments, task_vars=task_vars, alone=alone)}
+            return {**result, **send(self, module_args=arguments, task_vars=task_vars)}
         # The module's result is censored below, and so would be the reason for a failed connection.
         self._low_level_execute_command("true", sudoable=False)
-        first = self._read_health({**arguments, "grow_by": 0}, task_vars, alone=alone)
+        first = self._read_health({**arguments, "grow_by": 0}, task_vars)
         status: t.Any = first.get("status") or {}
         interval_s = (status.get("profile") or {}).get("longest_interval_s") or 1.0
         may_produce = status.get("mode") != "follower" and (status.get("unit_active") or status.get("height"))
@@ -37,15 +36,13 @@ class ActionModule(ActionBase):
         # A new leader of a lazy chain produces its first block after a whole interval.
         lazy_wait_s = min(interval_s, _MAX_LAZY_WAIT_S) if status.get("height") else 0
         waiting = {"grow_by": 1, "grow_timeout": float(arguments.get("grow_timeout", 60)) + lazy_wait_s}
-        return {**result, **first, **self._read_health({**arguments, **waiting}, task_vars, alone=alone)}
+        return {**result, **first, **self._read_health({**arguments, **waiting}, task_vars)}
 
-    def _read_health(
-        self, arguments: dict[str, t.Any], task_vars: dict[str, t.Any] | None, *, alone: bool
-    ) -> dict[str, t.Any]:
+    def _read_health(self, arguments: dict[str, t.Any], task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
         """Run the module, and replace the unit's configuration, which contains secrets, with its masked profile."""
         overrides = {name: str(value) for name, value in (arguments.get("overrides") or {}).items() if value}
         with quiet(self):
-            answer = send(self, module_args={**arguments, "overrides": overrides}, task_vars=task_vars, alone=alone)
+            answer = send(self, module_args={**arguments, "overrides": overrides}, task_vars=task_vars)
         if "status" not in answer:
             return {"failed": True, "msg": answer.get("msg") or "node_status_info failed without a message"}
         status = answer["status"]

@@ -44,7 +44,28 @@ config:
   type: dict
 """
 
-from ..module_utils._modules.config_info import main
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._facts.config import read
+from ..module_utils._system.errors import HaError
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "unit": {"type": "str", "required": True},
+            "setting_types": {"type": "bool", "default": False},
+        },
+        supports_check_mode=True,
+    )
+    if not module.no_log:
+        module.fail_json(msg="This task returns secrets, so it requires no_log: true. Add that to the task.")
+    try:
+        config = read(module.params["unit"], setting_types=module.params["setting_types"])
+    except HaError as exc:
+        module.fail_json(msg=exc.message)
+    module.exit_json(changed=False, config=config)
+
 
 if __name__ == "__main__":
     main()

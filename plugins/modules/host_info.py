@@ -101,7 +101,135 @@ host:
   type: dict
 """
 
-from ..module_utils._modules.host_info import main
+import base64
+import contextlib
+import json
+import socket
+import sys
+import time
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._facts.host import Wanted, collect
+from ..module_utils._facts.kernel import can_destroy_sockets
+from ..module_utils._facts.port import close, listen
+from ..module_utils._node.flags import execution_url
+from ..module_utils._node.kms import Key, access
+from ..module_utils._node.rpc import NodeClient, RpcError
+from ..module_utils._node.signer import Signer, prove
+from ..module_utils._system.errors import HaError, python_problem
+from ..module_utils._system.procfs import listening_sockets
+from ..module_utils._system.service_account import service_account
+from ..module_utils._system.systemd import isolated_network
+
+_LIFETIME = 30.0
+
+
+def _open(address: str, ports: list[int]) -> list[int]:
+    """Listen on the free ports and return them; none if that fails, as the address may belong to another host."""
+    taken = listening_sockets()
+    free = [port for port in ports if port not in taken]
+    with contextlib.suppress(HaError):
+        if free:
+            listen(address, free, _LIFETIME, python=sys.executable)
+        return free
+    return []
+
+
+def _unused_port() -> int:
+    """Return a port from the range in which the copy picks one if evnode_copy_port is 0."""
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return int(probe.getsockname()[1])
+
+
+def _wanted(params: dict[str, t.Any]) -> Wanted:
+    node = params["profile"]
+    profile_values = {name: node.get(name) for name in ("home", "db_path", "binary", "user", "group", "jwt_file")}
+    client = (node.get("execution") or {}).get("eth_url")
+    if params["arguments"]:
+        client = execution_url(json.loads(base64.b64decode(params["arguments"])))
+    # Members keep the other files in a directory that only the collection writes to.
+    shared = set(node.get("environment_files") or []) & set(node.get("member_environment_files") or [])
+    files = sorted(path.removeprefix("-") for path in shared)
+    param_values = {name: params[name] for name in ("address", "unit", "raft_dir", "ports", "client_unit", "run_key")}
+    role = params["role"] if node.get("home") else None
+    values = {**param_values, **profile_values, "execution_rpc": client, "environment_files": files}
+    # None of these is one of the trusted paths.
+    return Wanted(**values, role=role, node=node)  # type: ignore[unchecked-path]
+
+
+def _prove(node: dict[str, t.Any]) -> dict[str, str | None]:
+    key = node["signer"]["path"]
+    try:
+        signer = Signer(
+            node["binary"],
+            key,
+            node["passphrase_file"],
+            node["user"],
+            node["proposer_address"],
+            service_account(node),
+        )
+        return {"signer_address": prove(signer), "signer_problem": None}
+    except HaError as exc:
+        return {"signer_address": None, "signer_problem": exc.message}
+
+
+def _isolation_problem() -> str:
+    """Return why this host cannot create a network without links, in which the cluster's membership is written."""
+    try:
+        with isolated_network("192.0.2.1"):
+            return ""
+    except HaError as exc:
+        return exc.message
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "address": {"type": "str"},
+            "unit": {"type": "str"},
+            "profile": {"type": "dict", "default": {}},
+            "raft_dir": {"type": "path"},
+            "role": {"type": "str", "choices": ["sequencer", "joiner"]},
+            "ports": {"type": "list", "elements": "int", "default": []},
+            "open_ports": {"type": "list", "elements": "int", "default": []},
+            "copy_ports": {"type": "list", "elements": "int", "default": []},
+            "client_unit": {"type": "str"},
+            "signer": {"type": "bool", "default": False},
+            "arguments": {"type": "str", "no_log": True},
+            "run_key": {"type": "str", "no_log": True},
+        },
+        supports_check_mode=True,
+    )
+    if problem := python_problem():
+        module.fail_json(msg=problem)
+    began = time.time()
+    try:
+        # A listener of an earlier run may still be open. A host without systemd has none, and gets a verdict for that.
+        with contextlib.suppress(HaError):
+            close()
+        host, node = collect(_wanted(module.params)), module.params["profile"]
+        host["kernel"]["socket_destroy"] = can_destroy_sockets()
+        if module.params["role"] and host["tools"]["ip"]:
+            host["isolation_problem"] = _isolation_problem()
+        if module.params["role"] == "sequencer" and node.get("rpc_address"):
+            with contextlib.suppress(RpcError):  # preflight has a verdict for a node that does not answer
+                host["running_peer_id"] = NodeClient(node["rpc_address"]).net_info()["id"]
+        if module.params["signer"]:
+            host.update(_prove(node))
+        if (node.get("signer") or {}).get("kms"):
+            host["kms"] = access(Key(**node["signer"]["kms"]), node["user"])
+        host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]
+        ports = list(dict.fromkeys([*module.params["open_ports"], *host["copy_ports"]]))
+        host["opened"] = [] if module.check_mode else _open(module.params["address"], ports)
+    except HaError as exc:
+        module.fail_json(msg=exc.message)
+    # Together with the controller's times they bound the clock difference, however long the module took.
+    host["clock"].update(began=began, ended=time.time())
+    module.exit_json(changed=False, host=host)
+
 
 if __name__ == "__main__":
     main()

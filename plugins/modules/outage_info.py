@@ -56,7 +56,19 @@ report:
       elements: str
 """
 
-from ..module_utils._modules.outage_info import main
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._operations.outage import report
+from ..module_utils._system.errors import HaError
+
+
+def main() -> None:
+    module = AnsibleModule(argument_spec={"unit": {"type": "str", "required": True}}, supports_check_mode=True)
+    try:
+        module.exit_json(changed=False, report=report(module.params["unit"]))
+    except HaError as exc:
+        module.fail_json(msg=exc.message)
+
 
 if __name__ == "__main__":
     main()

@@ -50,7 +50,44 @@ peer_id:
   sample: 12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB
 """
 
-from ..module_utils._modules.peer_id_info import main
+import contextlib
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._node.peer_id import peer_id_in
+from ..module_utils._node.rpc import NodeClient, RpcError
+from ..module_utils._system.as_account import account, with_account
+from ..module_utils._system.errors import HaError
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "node_key": {"type": "path", "required": True},
+            "user": {"type": "str"},
+            "rpc_address": {"type": "str"},
+            "timeout": {"type": "float", "default": 2.0},
+        },
+        supports_check_mode=True,
+    )
+    path, address, running_peer_id = module.params["node_key"], module.params["rpc_address"], None
+    try:
+        service = account(module.params["user"], None, may_be_missing=module.check_mode)
+        key_peer_id = with_account(service, path, peer_id_in)
+        if address:
+            with contextlib.suppress(RpcError):  # the key can be right while the node is down
+                running_peer_id = NodeClient(address, timeout=module.params["timeout"]).net_info()["id"]
+    except HaError as exc:
+        module.fail_json(msg=exc.message)
+    if key_peer_id is None and not module.check_mode:
+        module.fail_json(msg=f"There is no node key at {path}. Run the provision stage to create it.")
+    if running_peer_id and key_peer_id and running_peer_id != key_peer_id:
+        module.fail_json(
+            msg=f"The key in {path} has peer ID {key_peer_id}, but the node at {address} reports {running_peer_id}. "
+            "Restart the node, or pass the path of the key that it uses."
+        )
+    module.exit_json(changed=False, peer_id=key_peer_id)
+
 
 if __name__ == "__main__":
     main()

@@ -119,7 +119,58 @@ outside:
   elements: dict
 """
 
-from ..module_utils._modules.rtt_info import main
+import os
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._facts.port import (
+    connect,
+    endpoint_targets,
+    request,
+    taken,
+    targets,
+)
+from ..module_utils._facts.rtt import measure
+from ..module_utils._system.errors import HaError
+
+_ENDPOINT = {
+    "name": {"type": "str", "required": True},
+    "address": {"type": "str", "required": True},
+    "port": {"type": "int", "required": True},
+}
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "peers": {"type": "list", "elements": "dict", "required": True},
+            "count": {"type": "int", "default": 20},
+            "interval": {"type": "float", "default": 0.05},
+            "timeout": {"type": "float", "default": 0.9},
+            "port": {"type": "int", "default": 5001},
+            "ports": {"type": "list", "elements": "int", "default": []},
+            "endpoints": {"type": "list", "elements": "dict", "default": [], "options": _ENDPOINT},
+            "from_controller": {"type": "dict", "default": {}},
+        },
+        supports_check_mode=True,
+    )
+    params = module.params
+    if params["count"] < 1 or params["interval"] <= 0 or params["timeout"] <= 0:
+        module.fail_json(msg="count, interval and timeout must all be greater than zero.")
+    peers = params["peers"]
+    try:
+        # In a handover members connect from privileged ports, so the check does the same.
+        ports = connect(targets(peers, params["ports"]), timeout=2.0, as_root=os.geteuid() == 0)
+        for answer in ports:
+            answer["rehearsal"] = module.check_mode
+        ports += taken(max(1, params["port"] - 1)) if params["ports"] else []
+        ports += request(endpoint_targets(params["endpoints"]), timeout=2.0, reply_s=5.0)
+        options = {name: params[name] for name in ("count", "interval", "timeout")}
+        rtt = measure(targets(peers, [params["port"]]), **options)
+    except HaError as exc:
+        module.fail_json(msg=exc.message)
+    module.exit_json(changed=False, rtt=rtt, ports=ports)
+
 
 if __name__ == "__main__":
     main()

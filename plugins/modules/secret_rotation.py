@@ -95,7 +95,73 @@ interrupted:
   type: bool
 """
 
-from ..module_utils._modules.secret_rotation import main
+import hashlib
+import hmac
+import typing as t
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._member import file_pair
+from ..module_utils._member.member import Client, Member, profile_of
+from ..module_utils._member.secret_files import decode
+from ..module_utils._operations import rotate_jwt, rotate_passphrase
+from ..module_utils._system.as_account import read_file
+from ..module_utils._system.errors import HaError
+from ..module_utils._system.service_account import service_account
+
+
+def main() -> None:
+    module = AnsibleModule(
+        argument_spec={
+            "state": {"type": "str", "choices": ["read", "present"], "default": "present"},
+            "secret": {"type": "str", "choices": ["passphrase", "jwt"], "no_log": False},
+            "src": {"type": "str"},
+            "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
+            "intake_ports": {"type": "list", "elements": "int", "default": []},
+            "timeout": {"type": "float", "default": 60.0},
+            "run_key": {"type": "str", "no_log": True},
+            "member": {"type": "dict", "default": {}},
+            "content": {"type": "str", "no_log": True},
+            "signing_key": {"type": "str", "default": "", "no_log": True},
+        },
+        required_if=[("state", "present", ("secret", "src", "content")), ("state", "read", ("run_key",))],
+        supports_check_mode=True,
+    )
+    params, given = module.params, module.params["member"]
+    member = Member(
+        profile_of(given["name"], given["profile"], given["cluster"]["members"]),
+        given["cluster"],
+        given["name"],
+        given["run"],
+        client=Client(**params["client"]) if params["client"] else None,
+        intake_ports=params["intake_ports"],
+        timeout=params["timeout"],
+    )
+    try:
+        if params["state"] == "read":
+            module.exit_json(changed=False, **_read(member, params["run_key"].encode()))
+        content = decode(params["content"])
+        if params["secret"] == "jwt":
+            changes = rotate_jwt.rotate(member, content, check=module.check_mode)
+        else:
+            changes = rotate_passphrase.rotate(member, decode(params["signing_key"]), content, check=module.check_mode)
+    except (HaError, OSError) as exc:
+        module.fail_json(msg=str(exc))
+    module.exit_json(changed=bool(changes), changes=changes)
+
+
+def _read(member: Member, run_key: bytes) -> dict[str, t.Any]:
+    """Return keyed checksums, which can be compared within this run and reveal nothing about a weak secret."""
+    profile, account = member.profile, service_account(member.profile)
+    has_key = (profile.get("signer") or {}).get("type") == "file" and bool(profile.get("passphrase_file"))
+    passphrase = read_file(account, profile["passphrase_file"]) if has_key else None
+    jwt = read_file(account, profile["jwt_file"]) if profile.get("jwt_file") else None
+    secrets = {"passphrase": (passphrase or b"").strip(), "jwt": rotate_jwt.normalize(jwt or b"")}
+    return {
+        "checksums": {name: hmac.new(run_key, value, hashlib.sha256).hexdigest() for name, value in secrets.items()},
+        "interrupted": has_key and file_pair.is_interrupted(rotate_passphrase.pair_paths(member), account),
+    }
+
 
 if __name__ == "__main__":
     main()

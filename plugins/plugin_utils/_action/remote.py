@@ -12,9 +12,7 @@ import typing as t
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules.call import MODULE
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.modules.combined import MODULES
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -75,20 +73,12 @@ def send(
     module_args: Mapping[str, t.Any],
     task_vars: Mapping[str, t.Any] | None,
     module_name: str = "",
-    alone: bool = False,
 ) -> dict[str, t.Any]:
-    """Run a module of the collection, by default the task's own, on the task's host.
-
-    Ansible packs it as a part of ``combined``, once for all modules of a run. ``alone`` is for one that is the only
-    module of its run, and much smaller.
-    """
+    """Run a module of the collection, by default the task's own, on the task's host."""
     name = (module_name or str(action._task.action)).rpartition(".")[2]
-    arguments = dict(module_args)
-    if name in MODULES and not alone:
-        arguments[MODULE], name = name, "combined"
     return dict(
         action._execute_module(
-            module_name=f"evnode.sequencer_ha.{name}", module_args=arguments, task_vars=dict(task_vars or {})
+            module_name=f"evnode.sequencer_ha.{name}", module_args=dict(module_args), task_vars=dict(task_vars or {})
         )
     )
 
@@ -105,15 +95,6 @@ def execute(
     if problem:
         raise AnsibleActionFail(problem)
     return send(action, module_args=module_args, task_vars=task_vars, module_name=module_name)
-
-
-class HostModule(ActionBase):
-    """The action of a module that gets nothing from the controller but its task."""
-
-    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
-        result: dict[str, t.Any] = super().run(tmp, task_vars)
-        result.update(send(self, module_args=self._task.args, task_vars=task_vars))
-        return result
 
 
 class ModuleWithSecrets(ActionBase):

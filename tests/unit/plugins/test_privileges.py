@@ -72,7 +72,7 @@ def privileged_uses(source: str) -> Iterator[tuple[str, str]]:
                     yield scope, name
             elif isinstance(node, ast.ImportFrom) and node.module in ("os", "shutil", "subprocess", "tempfile"):
                 yield scope, f"from {node.module} import"
-            if isinstance(node, ast.Call) and ast.unparse(node.func) in ("at", "client_source.at"):
+            if isinstance(node, ast.Call) and ast.unparse(node.func) in ("at", "client_source.at", "source.at"):
                 yield scope, "at"
 
 

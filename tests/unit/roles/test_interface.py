@@ -85,7 +85,6 @@ BY_AN_ACTION = {
     "backup.files",
     "backup.manifest",
     "backup.run",
-    "combined.module",
     "da_info.rpc_address",
     "da_info.settings",
     "da_info.start_height",

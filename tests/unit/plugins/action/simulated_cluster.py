@@ -127,7 +127,7 @@ class Host:
         return {"base": encoded(files.yaml), "arguments": encoded(json.dumps(files.arguments).encode())}
 
     def call(self, module_name: str, module_args: dict[str, t.Any], task_vars: object) -> dict[str, t.Any]:
-        if module_args["module"] == "config_info":
+        if module_name.endswith(".config_info"):
             return {"config": self.config_info()}
         files = []
         for file in module_args["files"]:

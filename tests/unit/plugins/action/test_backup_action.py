@@ -38,8 +38,8 @@ def finish(*, secrets: bool) -> tuple[dict[str, t.Any], dict[str, str], dict[str
     """Return the manifest and the files that the host gets, and the task's result."""
     sent: dict[str, t.Any] = {}
 
-    def execute(_action: t.Any, _name: str, arguments: dict[str, t.Any], _variables: t.Any) -> dict[str, t.Any]:
-        if arguments.get("module") == "sequencer_info":
+    def execute(_action: t.Any, name: str, arguments: dict[str, t.Any], _variables: t.Any) -> dict[str, t.Any]:
+        if name.endswith(".sequencer_info"):
             return {"raw": {"unit_settings": {"environment": ["PASSWORD=SECRET-variable"]}}}
         if arguments["state"] == "read":
             contents = {path: base64.b64encode(FILES[path].encode()).decode() for path in arguments["paths"]}

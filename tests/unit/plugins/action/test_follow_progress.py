@@ -48,7 +48,7 @@ def test_it_waits_until_the_tip_and_returns_the_numbers(monkeypatch: pytest.Monk
     bench = Bench(monkeypatch, [None, 10, 60, 98])
     assert bench.run() == {"changed": False, "height": 98, "target": 100, "seconds": pytest.approx(7.2)}
     assert bench.lines == []
-    assert bench.asked[0]["module_args"]["module"] == "node_status_info"
+    assert bench.asked[0]["module_name"] == "evnode.sequencer_ha.node_status_info"
     assert bench.asked[0]["module_args"]["ask_raft"] is False
 
 

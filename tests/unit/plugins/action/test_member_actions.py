@@ -41,9 +41,9 @@ class Member:
         self.hidden.append(action._task.no_log is True and action._connection._play_context.no_log is True)
         if module_args.get("state") == "read":
             return {"files": [self._read(path) for path in module_args["paths"]]}
-        if module_args["module"] == "config_info":
+        if module_name.endswith(".config_info"):
             return {"config": Host(2, "follower").config_info()}
-        assert module_args["module"] == "secret_files"
+        assert module_name.endswith(".secret_files")
         files = [{"path": file["path"], "changed": self._written(file)} for file in module_args["files"]]
         changed = any(file["changed"] for file in files)
         return {"changed": changed, "files": files, "invocation": {"module_args": module_args}}

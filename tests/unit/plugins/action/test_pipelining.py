@@ -96,11 +96,7 @@ def takes_secrets(module: Path) -> bool:
 
 
 def test_every_module_with_secrets_has_an_action_that_checks_pipelining() -> None:
-    programs = [
-        *(CHECKOUT / "plugins/modules").glob("*.py"),
-        *(CHECKOUT / "plugins/module_utils/_modules").glob("*.py"),
-    ]
-    modules = [path for path in programs if takes_secrets(path)]
+    modules = [path for path in (CHECKOUT / "plugins/modules").glob("*.py") if takes_secrets(path)]
     assert {"adopt", "handover", "member", "secret_files"} <= {path.stem for path in modules}
     for module in modules:
         action = CHECKOUT / "plugins/action" / module.name

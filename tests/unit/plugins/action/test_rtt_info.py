@@ -31,11 +31,11 @@ def test_the_controller_tries_a_port_while_the_host_tries_others() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         own = {"name": "node-2", "address": "127.0.0.1", "ports": [server.getsockname()[1]]}
         result, asked = run({"peers": [], "from_controller": own})
-    assert asked == {"module": "rtt_info", "peers": []}
+    assert asked == {"peers": []}
     (found,) = result["outside"]
     assert (found["peer"], found["state"], found["source"]) == ("node-2", "open", "127.0.0.1")
 
 
 def test_without_a_target_of_its_own_it_is_the_module_alone() -> None:
     result, asked = run({"peers": []})
-    assert asked == {"module": "rtt_info", "peers": []} and "outside" not in result
+    assert asked == {"peers": []} and "outside" not in result

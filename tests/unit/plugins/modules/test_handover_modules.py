@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import handover
+from ansible_collections.evnode.sequencer_ha.plugins.modules import handover
 
 KEY = "canary-0123456789abcdef-0123456789abcdef"
 PROFILE = {

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import member
+from ansible_collections.evnode.sequencer_ha.plugins.modules import member
 from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.conftest import CHAIN_USER, GROUP, UNIT, USER, received, write_program
 
@@ -34,7 +34,7 @@ def run(arguments: dict[str, t.Any], tools: Path, *, check: bool = False) -> dic
         "from ansible.module_utils import basic\n"
         "from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import paths\n"
         f"paths.CONFIG_DIR, paths.STATE_DIR, paths.UNITS = {[str(tools.parent / name) for name in PLACES]}\n"
-        "from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import member\n"
+        "from ansible_collections.evnode.sequencer_ha.plugins.modules import member\n"
         # What ansible.module_utils.testing does, which ansible-core 2.16 does not have.
         "basic._ANSIBLE_ARGS, basic._ANSIBLE_PROFILE = sys.stdin.buffer.read(), 'legacy'\n"
         "member.main()\n"

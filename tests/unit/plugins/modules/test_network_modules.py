@@ -13,14 +13,9 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import status
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import (
-    host_info,
-    node_status_info,
-    peer_id_info,
-    rtt_info,
-)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.peer_id import peer_id
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import root_port
+from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, node_status_info, peer_id_info, rtt_info
 
 PUBLIC = bytes(range(32))
 KEY = json.dumps(

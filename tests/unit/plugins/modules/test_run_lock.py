@@ -11,7 +11,7 @@ import os
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import run_lock
+from ansible_collections.evnode.sequencer_ha.plugins.modules import run_lock
 
 
 @pytest.fixture

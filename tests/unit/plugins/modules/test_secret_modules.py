@@ -12,7 +12,7 @@ import shutil
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import host_info, secret_files
+from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, secret_files
 from tests.unit.plugins.conftest import CHAIN_USER, GROUP, USER, write_program
 
 CANARY = "canary-5f0c2b"

@@ -8,8 +8,8 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._modules import store_copy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.transfer import Source
+from ansible_collections.evnode.sequencer_ha.plugins.modules import store_copy
 from tests.unit.plugins.conftest import ModuleRun
 
 PROFILE = {"unit": "chain", "db_path": "/srv/chain/data", "user": "chain", "group": "chain"}
