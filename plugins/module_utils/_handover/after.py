@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks after a handover whether the chain goes on, and whether its next block follows the last block."""
+"""Check after a handover that block production continues, and that the next block builds on the last one."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ _RECENT_BLOCKS = 10
 
 
 def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.Any]:
-    """Wait until this host holds a block above ``n``; return the receipt's fields about it.
+    """Wait until this host has a block above ``n``, and return the receipt's fields about it.
 
-    After an abort the first height seen takes the place of ``n``: the old producer may have failed to start again.
+    After an abort, the first height seen replaces ``n``: the old producer may have failed to restart.
     """
     settings = machine.settings
     joined = outcome == "committed" and settings.to == CLUSTER
     if not joined and not settings.leads:
-        return {}  # the coordinator checks whether the chain goes on
+        return {}  # the coordinator checks that block production continues
     deadline = boot_clock() + settings.health
     last_answer, first_height = "no response yet", None
     while True:
@@ -69,7 +69,7 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
 
 
 def _longest_gap(machine: Machine, height: int) -> dict[str, t.Any]:
-    """Return the longest time between two of the newest blocks: a handover that was called off may have caused it."""
+    """Return the longest interval between the newest blocks, which an aborted handover may have caused."""
     try:
         times = [
             machine.client.block(number)["time_ns"] for number in range(max(1, height - _RECENT_BLOCKS), height + 1)
@@ -99,7 +99,7 @@ def _next_block(machine: Machine, n: int, digest: str, height: int, raft: dict[s
             fields["problem"] = (
                 f"block {n + 1} has the parent hash {next_block['parent']}, but the hash of block {n} was {digest}"
             )
-        # Reports compare the pause with the intervals between the blocks before it.
+        # Reports compare the downtime with the block intervals before it.
         block_times.update({height: machine.client.block(height)["time_ns"] for height in range(max(1, n - 8), n)})
     except RpcError as exc:
         fields["note"] = exc.message

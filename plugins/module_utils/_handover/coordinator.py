@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The coordinator's state machine: it decides the handover, on the member that produces alone before or after it.
+"""The coordinator's state machine. It decides the handover, on the member that is or becomes the single sequencer.
 
-Until the commit any failure aborts the handover. The ``Commit`` action is the only step that cannot be taken back, and
-only ``_agree`` requests it.
+Until the commit, any failure aborts the handover. The ``Commit`` action is the only irreversible step, and only
+``_commit_if_agreed`` requests it.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ class State:
     phase: str = LISTEN
     peers: tuple[Peer, ...] = ()
     height: int = 0
-    """The highest block reported by this host's node or, on the way to a single sequencer, by any participant."""
+    """The highest block reported by this host's node or, in a rollback, by any participant."""
     own_height: int = 0
     """The newest block of this host's node since it left the cluster."""
     n: int = 0
@@ -112,7 +112,7 @@ def _begun(plan: p.Plan, state: State, event: p.Begin) -> Result:
             p.Timer("arm", plan.limits.arm),
             p.Note("handover_open", (("role", "coordinator"), ("to", plan.to))),
         )
-    # The restart lost which participants were asked to stop, so all of them have to receive the outcome.
+    # The restart lost track of which participants were asked to stop, so all of them must receive the outcome.
     state = dataclasses.replace(state, peers=tuple(peer._replace(waits=True) for peer in state.peers))
     if event.before == "committed":
         return _committed(dataclasses.replace(state, n=event.n, hash=event.hash))
@@ -152,7 +152,7 @@ def _reported(plan: p.Plan, state: State, event: p.Report) -> Result:
 
 
 def _seen(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
-    """Go on once all participants are ready or, in ``freezing``, once the cluster has made a new block."""
+    """Advance once all participants are ready or, in ``freezing``, once the cluster has produced a new block."""
     if state.phase == FREEZING and plan.to == p.SINGLE and state.height > state.n:
         return _pause(plan, state, actions)
     if state.phase != LISTEN or _unready(plan, state) or not (state.height or plan.to == p.SINGLE):
@@ -189,7 +189,7 @@ def _freeze(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result
         return _abort(state, f"not all members were still ready: {unready}")
     if plan.to == p.CLUSTER:
         return dataclasses.replace(state, phase=FREEZING), (*actions, p.Freeze())
-    # Members leave the cluster right after a block: the next one is then a whole block time away.
+    # Members leave the cluster right after a block, so that the next one is a whole block time away.
     wait = min(3 * plan.block_time + 1, plan.limits.freeze)
     return dataclasses.replace(state, phase=FREEZING, n=state.height), (*actions, p.Timer("freeze", wait))
 
@@ -222,7 +222,7 @@ def _choose_last_block(plan: p.Plan, state: State) -> Result:
 
 
 def _frozen(plan: p.Plan, state: State, event: p.Frozen) -> Result:
-    """Ask the joiners for the last block of the single sequencer, which has stopped."""
+    """Ask the joiners to confirm the last block of the single sequencer, which has stopped."""
     if event.n < state.height:
         return _abort(
             state, f"the sequencer stopped at height {event.n}, although it had already reported height {state.height}"
@@ -306,7 +306,7 @@ def _lost(plan: p.Plan, state: State, event: p.Lost) -> Result:
     peer = _peer(state, event.member)
     if peer is None or not peer.connected:
         return state, ()
-    # An acknowledgement counts only while its connection stands. The next connection begins with a new report.
+    # An acknowledgement is valid only while its connection is open. The next connection starts with a new report.
     state = _with(state, Peer(peer.id, trouble="connection lost", waits=peer.waits, ended=peer.ended))
     if state.phase in (CLOSING, FREEZING):
         return _abort(state, f"{peer.id}: connection lost")
@@ -355,7 +355,7 @@ def _abort(state: State, reason: str) -> Result:
     abort_messages = tuple(p.Send(peer.id, p.Told("abort", reason=reason)) for peer in state.peers if peer.connected)
     stop_timers = tuple(p.Timer(name, None) for name in TIMERS)
     cancel = (p.Cancel(),) if state.phase in (CLOSING, FREEZING, PAUSING, AGREE) else ()
-    # The node is started before any message is sent, because the chain stands still until it runs.
+    # Start the node before sending any message, because no blocks are produced until it runs.
     state = dataclasses.replace(state, phase=RETURNING, reason=reason)
     return state, (*stop_timers, *cancel, p.Return(), *abort_messages, p.Note("aborting", (("reason", reason),)))
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Starts the first leader's election as soon as a quorum can vote, instead of after Raft's election time-out."""
+"""Trigger the first leader's election as soon as a quorum can vote, instead of after Raft's election timeout."""
 
 from __future__ import annotations
 
@@ -20,16 +20,17 @@ if t.TYPE_CHECKING:
     from .._node.raft_probe import RaftMember
 
 LONGEST = 30.0
-"""Seconds to wait for a quorum, since a busy host starts its node slowly; then Raft's own time-outs start elections."""
+"""How long to wait for a quorum, since a busy host starts its node slowly. Raft's own timeouts then take over."""
 LOOK = 0.02
 
 
 def lead(candidate: tuple[str, int], voters: Sequence[tuple[str, int]], *, again: bool = False) -> bool:
-    """Ask ``candidate`` to stand for election once it and enough voters listen; return whether it was asked.
+    """Trigger an election on ``candidate`` once it and enough voters are listening. Return whether it was triggered.
 
-    It is not asked if its term has changed since its first answer: it has stood by itself then, and a leader that is
-    asked to stand steps down, and its process ends. With ``again`` a higher term of a voter rules it out too, because
-    another member has stood. Answers are not authenticated: a wrong one costs one failed election, which is repeated.
+    Nothing is sent if the candidate's term has changed since its first response: it has then started an election by
+    itself, and a leader that gets the request steps down and exits. With ``again``, a higher term on a voter also
+    prevents it, because another member has started an election. Responses are not authenticated: a wrong one costs one
+    failed election, which is then repeated.
     """
     deadline = time.monotonic() + LONGEST
     needed_votes = (len(voters) + 1) // 2
@@ -51,7 +52,7 @@ def lead(candidate: tuple[str, int], voters: Sequence[tuple[str, int]], *, again
 
 
 def most_advanced(members: Mapping[str, tuple[str, int]]) -> str:
-    """Return the member with the longest Raft log, or an empty string if none answers."""
+    """Return the member with the longest Raft log, or an empty string if none responds."""
     last_indexes = {}
     for name, address in members.items():
         with contextlib.suppress(HaError):

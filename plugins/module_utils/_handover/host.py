@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Carries out a handover's actions on this host: stop the node, leave a cluster, hold block N, commit, start."""
+"""Perform a handover's actions on this host: stop the node, leave a cluster, hold block N, commit, start."""
 
 from __future__ import annotations
 
@@ -39,11 +39,11 @@ if t.TYPE_CHECKING:
 
 POLL = 0.02
 CATCH_UP = 3.0
-"""Seconds that a member waits for a missing block while the chain or its cluster waits for the member."""
+"""Seconds that a member waits for a missing block while the chain or its cluster is waiting for that member."""
 
 
 class HostError(HaError):
-    """Raised when this host is not in the state that the handover needs, and cannot be brought into it."""
+    """This host is not in the state that the handover needs, and cannot be brought into it."""
 
 
 class Machine:
@@ -65,16 +65,16 @@ class Machine:
         self._target = 0
         """The block that the coordinator last asked this host to store."""
         self._logged = 0
-        """The newest block in this member's Raft log, read only if the leader may be a member that takes no part."""
+        """The newest block in this member's Raft log. Read only if the leader may be an absent member."""
         self._held = ""
         """The hash of block N, once this host holds it."""
         self._logs_blocks = True
-        """Whether the log of the single sequencer names the blocks that it makes."""
+        """Whether the single sequencer logs the blocks that it produces."""
         self._process = 0
-        """The process id of the first leader's node, once it runs."""
+        """The PID of the first leader's node, once it is running."""
         self._revivals = 3
         self.behind = ""
-        """A message about the blocks that this member lacked when it went back into its cluster."""
+        """A message about the blocks that this member lacked when it rejoined its cluster."""
 
     # -- the node's state
 
@@ -82,7 +82,7 @@ class Machine:
         return files.read_link(self.settings.current)
 
     def head(self) -> int | None:
-        """Return the newest height in this host's store or Raft log, or None if its node does not answer."""
+        """Return the newest height in this host's store or Raft log, or None if its node does not respond."""
         height = self._height()
         return None if height is None else max(height, self._logged)
 
@@ -98,15 +98,15 @@ class Machine:
         try:
             height = int(self.client.state()["height"])
         except RpcError as exc:
-            # A member without a leader does not answer, but can still leave its cluster.
+            # A member without a leader does not respond, but can still leave its cluster.
             return 0, follows, f"its node does not respond: {exc.message}" if self.settings.to == CLUSTER else ""
         return max(height, self._logged), follows, ""
 
     def check(self) -> None:
-        """Raise HostError with all reasons for which this host cannot take part."""
+        """Raise HostError with every reason why this host cannot take part."""
         settings = self.settings
         mode = self.mode()
-        # On the way back a member may follow: it missed its cluster's start, or has fetched blocks that it lacked.
+        # In a rollback a member may be in mode follower: it missed its cluster's start, or had to fetch missing blocks.
         allowed_modes = {settings.before, *(["follower"] if settings.to == SINGLE else [])}
         problems = (
             [] if mode in allowed_modes else [f"{settings.current} points at {mode} instead of {settings.before}"]
@@ -131,7 +131,7 @@ class Machine:
     # -- before the stop
 
     def close_intake(self, token: threading.Event) -> IntakeClosed | Failed:
-        """Close clients' ports; the coordinator also waits until the transactions accepted before are in blocks."""
+        """Close the client ports. The coordinator also waits until the accepted transactions are in blocks."""
         settings = self.settings
         try:
             if settings.intake_ports:
@@ -152,11 +152,12 @@ class Machine:
             height = self.head()
             if scraped_height is None and boot_clock() >= scrape_time:
                 scraped_height = height
-            # A block may have been under way at the last scrape, so only the one after it holds what was scraped.
+            # A block may have been in progress at the last scrape, so only the one after it has the scraped
+            # transactions.
             if scraped_height is not None and height is not None and height >= scraped_height + 2:
                 return IntakeClosed()
             time.sleep(POLL * 2)
-        # A cluster that makes no blocks accepts no transactions either, and a lazy chain had none to put into a block.
+        # A cluster that produces no blocks accepts no transactions either, and an idle lazy chain had none to include.
         if (settings.to == SINGLE or settings.lazy) and not token.is_set():
             return IntakeClosed()
         return Failed(f"no new blocks after the client ports were closed; last height {scraped_height}")
@@ -164,7 +165,7 @@ class Machine:
     # -- the single sequencer's last block
 
     def freeze(self, token: threading.Event) -> Frozen | Failed:
-        """Raise the fence and stop the node right after a block; return its last block, from its log or its store."""
+        """Raise the fence and stop the node right after a block. Return its last block, from its log or its store."""
         try:
             return self._freeze(token)
         except HaError as exc:
@@ -188,7 +189,7 @@ class Machine:
                 f"the last block cannot be read because {', '.join(missing)} is missing; run the config stage"
             )
         self._raise_fence()
-        # The joiners can stop while this host still proves its stop: ``commit`` waits for the result of ``_stopping``.
+        # The joiners can stop while this host is still verifying its stop: ``commit`` waits for ``_stopping``.
         self._stopping = concurrent.futures.ThreadPoolExecutor(1, "stop").submit(self.unit.stop_proven)
         while not self._stopping.done() and self._p2p_head(seen_hashes):
             time.sleep(POLL / 2)
@@ -197,7 +198,7 @@ class Machine:
     def _last_block(self, seen_hashes: dict[int, str]) -> Frozen | Failed:
         """Return the node's last block, from its log or else from its store.
 
-        The log is complete once it has the line that ends a clean stop.
+        The log is complete once it has the final line of a clean shutdown.
         """
         stopping = t.cast("concurrent.futures.Future[str]", self._stopping)
         lines: list[str] = []
@@ -220,10 +221,11 @@ class Machine:
         return Frozen(n, digest)
 
     def _stored_block(self) -> tuple[int, str]:
-        """Return height and hash of the newest block in the stopped node's store.
+        """Return the height and hash of the newest block in the stopped node's store.
 
-        The node's log may be elsewhere or not name blocks, and an RPC answer from before the stop may be outdated. So
-        the node runs once more, as a plain full node, which makes no blocks. No other host can make one now either.
+        The node may log elsewhere or not log blocks at all, and an RPC response from before the stop may be outdated.
+        So the node is started once more, as a plain full node, which produces no blocks. No other host can produce one
+        at this point either.
         """
         settings = self.settings
         files.switch_link(settings.current, "follower")
@@ -249,12 +251,12 @@ class Machine:
         return height, str(head["hash"])
 
     def _await_block(self, seen_hashes: dict[int, str], limit: float, token: threading.Event) -> int:
-        """Wait for a new block that has been broadcast to the peers; return its height, or 0 at the limit."""
+        """Wait for a new block that has been broadcast to the peers. Return its height, or 0 on timeout."""
         deadline = boot_clock() + limit
         first_height = 0
         while boot_clock() < deadline and not token.is_set():
             head = self._p2p_head(seen_hashes)
-            # The header store shows a block just before its broadcast, so a second answer has to confirm it.
+            # The header store shows a block just before its broadcast, so a second response must confirm it.
             if first_height and head > first_height and self._p2p_head(seen_hashes) >= head:
                 return head
             first_height = first_height or head
@@ -262,7 +264,7 @@ class Machine:
         return 0
 
     def _p2p_head(self, seen_hashes: dict[int, str]) -> int:
-        """Return the height of the node's newest header, 0 if there is no answer; add its hash to ``seen_hashes``."""
+        """Return the height of the node's newest header, or 0 without a response. Add its hash to ``seen_hashes``."""
         try:
             head = self.client.p2p_head()
         except RpcError:
@@ -272,7 +274,7 @@ class Machine:
         return int(head["height"])
 
     def _stop_trouble(self) -> str:
-        """Wait until the node has stopped; return why its stop is not proven, or an empty string."""
+        """Wait until the node has stopped. Return why the stop could not be verified, or an empty string."""
         if self._stopping is None:
             return "the node was not stopped by this handover"
         try:
@@ -304,7 +306,8 @@ class Machine:
                 files.switch_link(settings.current, "follower")
             self.start_node()
             if settings.away and not settings.trust:
-                # A member that takes no part may lead, and have published a block that is only in this Raft log yet.
+                # The leader may be a member that is not taking part, and may have published a block that so far is only
+                # in this Raft log.
                 self._logged = newest_block(settings.state_dir, settings.unit)
         except HaError as exc:
             return Failed(exc.message)
@@ -313,7 +316,7 @@ class Machine:
     # -- block N
 
     def reach(self, n: int, digest: str, token: threading.Event) -> Reached | Failed:
-        """Hold block ``n`` and be ready for the commit; in a rollback participants also write their promise to disk."""
+        """Hold block ``n`` and prepare for the commit. In a rollback, participants also persist their promise."""
         settings = self.settings
         self._target = n
         try:
@@ -340,8 +343,8 @@ class Machine:
             return Failed(exc.message)
 
     def _await_height(self, n: int, digest: str, token: threading.Event) -> str:
-        """Wait until the node, a plain full node by now, is at block ``n``; return its hash."""
-        # A joiner follows already: if the last block does not arrive soon, it was lost on the way, and the chain waits.
+        """Wait until the node, a plain full node by now, is at block ``n``. Return that block's hash."""
+        # A joiner is already syncing: if the last block does not arrive soon, it was lost, and the chain is waiting.
         limit = self.settings.limits.agree / (4 if self.settings.to == CLUSTER else 1)
         deadline = boot_clock() + limit
         last_answer = "no answer yet"
@@ -364,11 +367,11 @@ class Machine:
         raise HostError("aborted")
 
     def _client_block(self, n: int) -> str:
-        """Return the hash of the execution client's block ``n``, or an empty string without a client.
+        """Return the hash of the execution client's block ``n``, or an empty string if there is no client.
 
-        On the way to a cluster the client has to be at ``n``: the next start would replay blocks on a client that is
-        behind its node, and roll back one that is ahead. On the way to a single sequencer it may be ahead, because a
-        leader may have executed a block on which the cluster never agreed.
+        In a cutover the client must be exactly at ``n``: the next start would replay blocks on a client that is behind
+        its node, and roll back one that is ahead. In a rollback it may be ahead, because a leader may have executed a
+        block that the cluster never committed.
         """
         if not self.settings.execution_rpc:
             return ""
@@ -385,7 +388,7 @@ class Machine:
     # -- the commit
 
     def commit(self, n: int, digest: str) -> Committed | Failed:
-        """Prove once more that no process on this host can make a block, then rename the mode link."""
+        """Verify once more that no process on this host can produce a block, then rename the mode link."""
         settings = self.settings
         try:
             trouble = self._stop_trouble() if settings.to == CLUSTER else ""
@@ -406,19 +409,19 @@ class Machine:
         return Committed()
 
     def end_old_nodes(self, *, spared: str = "") -> None:
-        """End the nodes beside the unit that have the store open, before any member hears of the commit.
+        """Kill stray nodes that have the block store open, before any member learns of the commit.
 
-        Somebody may have started one between the last proof and the rename, and it could go on making blocks. The
-        rename keeps every later one from finding the store. ``spared``: a unit whose processes go on.
+        One may have been started between the last check and the rename, and could keep producing blocks. The rename
+        prevents any later one from finding the store. The processes of the unit ``spared`` are left running.
         """
         for process in end_holders(self.settings.store_paths, spared=spared):
             self.journal("old_node_ended", {"process": process})
 
     def _take_back(self, mode: str, reason: str) -> Committed | Failed:
-        """Undo a rename that may not be on disk, and return once the disk has the old or the new mode for certain.
+        """Undo a rename that may not be durable. Return only once the old or the new mode is certain to be on disk.
 
-        No outcome may be sent before: the participants would act on an abort, and this host could still boot into the
-        new mode.
+        No outcome may be sent before that: the participants would act on an abort, while this host could still boot
+        into the new mode.
         """
         while True:
             with contextlib.suppress(HaError):
@@ -441,13 +444,13 @@ class Machine:
             self.start_node()
         except HaError as exc:
             return Started(exc.message)
-        # After a restart of this process the node may lead already, and a leader that is asked to stand steps down.
+        # After a restart of this process the node may already be the leader, which an election request would depose.
         if settings.leads and settings.to == CLUSTER and self._stopping:
             threading.Thread(target=lambda: self._elect(settings.member), daemon=True).start()
         return Started()
 
     def _elect(self, member: str, *, again: bool = False) -> None:
-        """Have ``member`` stand for election; with ``again`` only if no member has stood since the leader ended."""
+        """Trigger an election on ``member``; with ``again``, only if none has started since the leader exited."""
         addresses = self._raft_addresses()
         if election.lead(addresses.pop(member), list(addresses.values()), again=again):
             self.marks["stood"] = boot_clock()
@@ -457,12 +460,12 @@ class Machine:
         return {name: (address, port) for name, address in self.settings.members.items()}
 
     def keep_leading(self) -> None:
-        """Replace the first leader if its process ends before the cluster has made a block.
+        """Replace the first leader if its process exits before the cluster has produced a block.
 
         Its Raft log has every block that it sent to the other members. While that log is empty no other member can
-        lead, so the node is started again at once. Otherwise its store may lack the newest block of the log, and the
-        node would sign a second one at that height: it stays stopped for as long as its unit says, and the member with
-        the longest log is asked to stand.
+        lead, so the node is restarted immediately. Otherwise its store may lack the newest block of the log, and the
+        node would double-sign that height. It then stays stopped for its unit's restart delay, and an election is
+        triggered on the member with the longest log.
         """
         if not self._process:
             self._process = int(self.unit.facts().get("MainPID") or 0)
@@ -485,18 +488,19 @@ class Machine:
             threading.Thread(target=lambda: self._elect(successor, again=True), daemon=True).start()
 
     def _join(self, n: int, digest: str) -> None:
-        """Switch this participant to its new mode; it joins a cluster only if it holds block ``n``."""
+        """Switch this participant to its new mode. It joins a cluster only if it holds block ``n``."""
         settings = self.settings
         if settings.to == CLUSTER and self.mode() != "raft":
             if self._held != digest:
                 # This host was not connected when the others agreed on block N.
                 self._expect_block(n, digest)
             if settings.member == settings.server:
-                # This plain full node serves block N to the first leader: members of a new cluster do not answer yet.
+                # This full node serves block N to the first leader, because members of a new cluster do not respond
+                # yet.
                 self._catch_up(n + 1)
             systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
         while True:
-            # The coordinator does not repeat ``commit`` after ``done``, so a full disk has to be waited for here.
+            # The coordinator does not repeat ``commit`` after ``done``, so keep retrying here if the disk is full.
             try:
                 return self._switch()
             except HaError as exc:
@@ -511,7 +515,7 @@ class Machine:
         files.switch_link(settings.current, settings.after)
 
     def _expect_block(self, n: int, digest: str) -> None:
-        """Let the node follow until it holds block ``n`` with this hash; raise HostError at the limit."""
+        """Let the node sync until it holds block ``n`` with this hash. Raise HostError on timeout."""
         self.start_node()
         deadline = boot_clock() + self.settings.limits.agree
         last_answer = "no answer yet"
@@ -534,7 +538,7 @@ class Machine:
         trouble = ""
         try:
             if self._stopping is not None:
-                # A start during the stop would be lost, or would cancel the stop half-way.
+                # A start during the stop would be lost, or would cancel the stop halfway.
                 self._stop_trouble()
             mode_changed = self.mode() != settings.was
             if mode_changed:
@@ -552,10 +556,10 @@ class Machine:
         return Returned(trouble)
 
     def _await_level(self, height: int) -> str:
-        """Follow until this host has stored block ``height``; return a message if it has to join without that block.
+        """Sync until this host has stored block ``height``. Return a message if it must rejoin without that block.
 
-        A member whose store is behind its Raft log could lead, and make a second block at a height that others hold.
-        If the other members are a quorum, they go on without it and serve the missing blocks.
+        A member whose store is behind its Raft log could become the leader, and double-sign a height that others hold.
+        If the other members form a quorum, they continue without it and serve the missing blocks.
         """
         settings = self.settings
         other_addresses = [address for name, address in self._raft_addresses().items() if name != settings.member]
@@ -596,5 +600,5 @@ class Machine:
                 open_intake(self.settings.table, run=self.run)
                 self.marks["intake_opened"] = boot_clock()
             except HaError as exc:
-                # The handover does not fail: the run's next step opens the ports, or fails with the reason.
+                # Do not fail the handover: the run's next step opens the ports, or fails with the reason.
                 sys.stderr.write(f"{exc.message}\n")

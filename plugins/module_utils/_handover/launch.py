@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Starts a handover in a systemd unit, which outlives ssh, the controller and a reboot, and reads its receipt."""
+"""Start a handover in a systemd unit, which outlives SSH, the controller and a reboot, and read its receipt."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ if t.TYPE_CHECKING:
 
 
 class LaunchError(HaError):
-    """Raised when a handover cannot be started."""
+    """A handover cannot be started."""
 
 
 def restore_script(settings: Settings) -> str:
-    """Return the script that systemd runs whenever the handover's process ends, so that the node never stays stopped.
+    """Return the script that systemd runs whenever the handover process exits, so that the node never stays stopped.
 
-    It forces the mode link to disk, removes the fence, starts the node in the mode that the link names, and opens
-    clients' ports. A node that runs already goes on.
+    It flushes the mode link to disk, removes the fence, starts the node in the link's mode, and opens the client ports.
+    A node that is already running is not affected.
     """
     lines = [
         f"sync -- {shlex.quote(os.path.dirname(settings.current))} || exit 1",
@@ -51,7 +51,7 @@ def restore_script(settings: Settings) -> str:
 
 
 def unit_text(settings: Settings, python: str) -> str:
-    """Return the handover's unit. Reboots start it again, until it is removed because the outcome is known."""
+    """Return the handover's unit. It restarts after a reboot, until the outcome is known and it is removed."""
     return unit_writer.unit(
         {
             "Unit": [
@@ -71,7 +71,7 @@ def unit_text(settings: Settings, python: str) -> str:
                 ("NotifyAccess", "main"),
                 ("TimeoutStopSec", "10"),
                 ("UMask", "0077"),
-                # The process is short-lived, and the chain stands still while it works.
+                # The process is short-lived, and no blocks are produced while it works.
                 ("Nice", "-5"),
                 ("OOMScoreAdjust", "-900"),
             ],
@@ -87,9 +87,9 @@ def receipt(settings: Settings) -> dict[str, t.Any] | None:
 
 
 def end(state: TrustedPath, *, check: bool = False, run: Runner = _run) -> bool:
-    """Stop and remove the handover that an earlier run left in this state directory; return whether there was one.
+    """Stop and remove the handover that an earlier run left in this state directory. Return whether there was one.
 
-    With ``check`` it is only looked for. Call it with the run lock held.
+    With ``check``, nothing is changed. The caller must hold the run lock.
     """
     unfinished = under_way(state)
     if unfinished and not check:
@@ -99,7 +99,7 @@ def end(state: TrustedPath, *, check: bool = False, run: Runner = _run) -> bool:
 
 
 def start(settings: Settings, key: str, *, python: str = sys.executable, run: Runner = _run) -> bool:
-    """Start the handover; return False if this run has started it before. LaunchError while another is under way."""
+    """Start the handover. Return False if this run already has, and raise LaunchError if another is in progress."""
     unfinished = under_way(settings.state)
     if receipt(settings) is not None or (unfinished and unfinished.run == settings.run):
         return False
@@ -108,7 +108,7 @@ def start(settings: Settings, key: str, *, python: str = sys.executable, run: Ru
     end(settings.state, run=run)
     settings = dataclasses.replace(settings, was=_files.read_link(settings.current) or "")
     _files.make_dirs(settings.state, mode=0o700)
-    _files.remove_tree(settings.folder, ignore_errors=True)  # an interrupted ``remove_handover`` leaves a part of it
+    _files.remove_tree(settings.folder, ignore_errors=True)  # left by an interrupted ``remove_handover``
     _files.make_dirs(settings.folder, mode=0o700)
     files = {
         "handover.pyz": pack("_handover.program"),

@@ -3,10 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Messages between the members of a handover, and their authentication.
 
-A participant opens with its name and a nonce, the coordinator answers with its own nonce, and both derive one key per
-direction from the one-time key, the run, the name and both nonces. Each frame carries an HMAC-SHA256 over its number
-in that direction, its length and its content, so a frame that is forged, altered, repeated, left out, moved or taken
-from another connection or run ends the connection. Content is not secret: heights, hashes, digests, reasons.
+A participant opens the handshake with its name and a nonce, and the coordinator replies with its own nonce. Both derive
+one key per direction from the one-time key, the run, the name and both nonces. Each frame carries an HMAC-SHA256 over
+its sequence number in that direction, its length and its content. So a frame that is forged, altered, replayed,
+dropped, reordered or taken from another connection or run closes the connection. The content is not secret: heights,
+hashes, digests and reasons.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from .protocol import Ack, Done, Nack, Report, Told
 
 MAX_FRAME = 64 * 1024
 MAX_TEXT = 2000
-"""Longest text in a message, in characters: reasons quote a node's answers, which may be long."""
+"""Maximum characters of a string in a message. Reasons quote a node's responses, which may be long."""
 MAX_HEIGHT = 2**64 - 1
 NONCE = 32
 TAG = 32
@@ -32,7 +33,7 @@ _MAGIC = b"evnode-ha handover 1\n"
 
 
 class MessageError(HaError):
-    """Raised when a peer does not prove that it holds the key of this run, or sends an invalid message."""
+    """A peer failed to prove that it holds the key of this run, or sent an invalid message."""
 
 
 class Channel:
@@ -72,13 +73,13 @@ class Channel:
 
 
 def hello(key: bytes, run: str, member: str, nonce: bytes) -> bytes:
-    """Return a participant's opening: magic, name, nonce, and a tag that proves the key of this run."""
+    """Return a participant's handshake: magic, name, nonce, and a tag that proves the key of this run."""
     body = json.dumps({"run": run, "member": member, "nonce": nonce.hex()}, separators=(",", ":")).encode()
     return _MAGIC + _HEAD.pack(len(body)) + body + _mac(key, b"hello", body)
 
 
 def read_hello(key: bytes, run: str, data: bytes) -> tuple[str, bytes, int] | None:
-    """Return the member, its nonce and the opening's length in bytes, or None if ``data`` is incomplete."""
+    """Return the member, its nonce and the handshake's length in bytes, or None if ``data`` is incomplete."""
     if not (data.startswith(_MAGIC) or _MAGIC.startswith(data)):
         raise MessageError("the peer does not speak the handover protocol")
     offset = len(_MAGIC)
@@ -104,14 +105,14 @@ def read_hello(key: bytes, run: str, data: bytes) -> tuple[str, bytes, int] | No
 
 
 def welcome(key: bytes, run: str, member: str, participant_nonce: bytes, coordinator_nonce: bytes) -> bytes:
-    """Return the coordinator's answer to an opening: its nonce, and a tag over both nonces."""
+    """Return the coordinator's reply to a handshake: its nonce, and a tag over both nonces."""
     return coordinator_nonce + _mac(
         key, b"welcome", run.encode(), member.encode(), participant_nonce, coordinator_nonce
     )
 
 
 def read_welcome(key: bytes, run: str, member: str, participant_nonce: bytes, data: bytes) -> tuple[bytes, int] | None:
-    """Return the coordinator's nonce and the answer's length in bytes, or None if ``data`` is incomplete."""
+    """Return the coordinator's nonce and the reply's length in bytes, or None if ``data`` is incomplete."""
     if len(data) < NONCE + TAG:
         return None
     coordinator_nonce, tag = data[:NONCE], data[NONCE : NONCE + TAG]
@@ -136,7 +137,7 @@ def encode(message: Told | Report | Ack | Nack | Done) -> dict[str, t.Any]:
 
 
 def decode(raw: dict[str, t.Any], *, member: str) -> Told | Report | Ack | Nack | Done | None:
-    """Return the protocol message, or None for a sign of life. ``member`` is the authenticated peer that sent it."""
+    """Return the protocol message, or None for a heartbeat. ``member`` is the authenticated sender."""
     kind = raw.get("type")
     try:
         if kind == "alive":
@@ -179,6 +180,6 @@ def _tag(key: bytes, number: int, body: bytes) -> bytes:
 
 
 def _mac(key: bytes, *parts: bytes) -> bytes:
-    # Each part follows its length, so that two different lists of parts never give the same bytes.
+    # Each part is prefixed with its length, so that two different lists of parts never yield the same bytes.
     data = b"".join(_HEAD.pack(len(part)) + part for part in parts)
     return hmac.new(key, data, hashlib.sha256).digest()

@@ -40,11 +40,11 @@ STOPPED = ("inactive", "failed")
 
 
 class NodeError(HaError):
-    """Raised when systemd does not start or restart the unit."""
+    """systemd failed to start or restart the unit."""
 
 
 class NodeUnit:
-    """The node's unit. ``marks`` has the times at which the steps of its stop ended, on the boot clock."""
+    """The node's unit. ``marks`` has the boot clock times at which the steps of its stop finished."""
 
     def __init__(self, settings: Settings, run: Runner = _run) -> None:
         self.settings = settings
@@ -57,7 +57,7 @@ class NodeUnit:
         return systemd.show(self.settings.service, properties, run=self.run)
 
     def started_at(self) -> float | None:
-        """Return when the unit's process was started, in seconds of the real-time clock, to the microsecond."""
+        """Return when the unit's process started, as Unix time with microsecond precision."""
         stamp = systemd.show(self.settings.service, ["ExecMainStartTimestampMonotonic"], run=self.run)
         micros = int(stamp.get("ExecMainStartTimestampMonotonic") or 0)
         if not micros:
@@ -65,11 +65,11 @@ class NodeUnit:
         return time.time() - (time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6)
 
     def fence_trouble(self) -> str:
-        """Return why the node could not be stopped for good, or not be started in its new mode; empty if it can."""
+        """Return why the node could not be kept stopped, or started in its new mode; empty if nothing prevents it."""
         return self._unit_trouble() or self._port_trouble()
 
     def _port_trouble(self) -> str:
-        """Return which process has a port that nobody may have before the handover, or an empty string."""
+        """Return which process occupies a port that must be free before the handover, or an empty string."""
         settings = self.settings
         addresses = [settings.raft_address] if settings.to == CLUSTER else []
         addresses += ["{}:{}".format(*settings.address)] if settings.leads else []
@@ -121,14 +121,14 @@ class NodeUnit:
     def log(self, lines: int = 40) -> list[str]:
         """Return the newest log lines of the invocation that ``remember_start`` stored.
 
-        Each call reads the journal anew: a reader that follows it gets new lines up to 250 ms late.
+        Each call rereads the journal, because ``journalctl --follow`` delivers new lines up to 250 ms late.
         """
         match = f"_SYSTEMD_INVOCATION_ID={self._invocation}"
         done = self.run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--all", f"--lines={lines}", match])
         return [COLOUR.sub("", line) for line in done.stdout.splitlines()] if done.rc == 0 and self._invocation else []
 
     def await_halted(self, limit: float = 1.0) -> list[str]:
-        """Return the newest log lines once the one that ends a clean stop is among them; empty after ``limit``."""
+        """Return the newest log lines once they include the final line of a clean shutdown; empty on timeout."""
         deadline = boot_clock() + limit
         while True:
             lines = self.log()
@@ -141,12 +141,12 @@ class NodeUnit:
     # -- stopping
 
     def stop_proven(self) -> str:
-        """Stop the unit and prove that it stopped cleanly; return what is wrong, or an empty string."""
+        """Stop the unit and verify that it stopped cleanly. Return the problem, or an empty string."""
         systemd.stop(self.settings.service, timeout=self.settings.stop_limit, run=self.run)
         self.marks["stopped"] = boot_clock()
         facts = self.facts()
         clean = facts.get("Result") == "success" and facts.get("ExecMainStatus") == "0"
-        # After an unclean exit the log has to show a clean stop. Its last line may come after the process has ended.
+        # After an unclean exit, the log must show a clean shutdown. Its last line may arrive after the process exits.
         if not clean and not self.await_halted():
             return (
                 f"{self.settings.service} stopped with result {facts.get('Result')} and exit code "
@@ -158,7 +158,7 @@ class NodeUnit:
         return trouble
 
     def stopped_trouble(self, facts: dict[str, str] | None = None) -> str:
-        """Return what still runs, the unit or a process that has the store open, or an empty string."""
+        """Return what is still running, the unit or a process that has the store open, or an empty string."""
         facts = facts or self.facts()
         if facts.get("ActiveState") not in STOPPED or facts.get("MainPID", "0") != "0":
             return (
@@ -182,16 +182,15 @@ def holders(paths: Sequence[str]) -> list[str]:
 def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
     """Kill the processes that have a file in one of the directories open, and return them once none is left.
 
-    Those of the unit ``spared`` go on.
-
-    There is no time limit: the caller may not go on beside such a process.
+    Processes of the unit ``spared`` are left running. There is no timeout: the caller must not continue while such a
+    process exists.
     """
     ended: dict[str, None] = {}
     while processes := [
         pid for pid in open_files.holders(paths) if read_cgroup(join(PROC, str(pid), "cgroup")).name != spared
     ]:
         for pid in processes:
-            with contextlib.suppress(OSError, HaError):  # it has ended by itself
+            with contextlib.suppress(OSError, HaError):  # the process has already exited
                 ended[_named(str(pid))] = None
                 os.kill(pid, signal.SIGKILL)
         time.sleep(POLL)
@@ -201,8 +200,8 @@ def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
 class _Listener(t.NamedTuple):
     """A process that has a listening socket open: its account, and the unit or container that it runs in.
 
-    ``opened_by``: the account that opened the socket, which may have sent it to this process. ``same_version``: whether
-    the socket is of the IP version that was asked for.
+    ``opened_by``: the account that opened the socket, which may have passed it to this process. ``same_version``:
+    whether the socket has the requested IP version.
     """
 
     pid: int
@@ -217,7 +216,7 @@ class _Listener(t.NamedTuple):
 
 
 def free_the_ports(settings: Settings, *, run: Runner = _run) -> list[dict[str, t.Any]]:
-    """End the processes that have taken the addresses of the stopped node meanwhile, as ``end_listeners``."""
+    """Kill the processes that have taken the stopped node's addresses in the meantime (see ``end_listeners``)."""
     taken_addresses = [address for address in (*settings.listen, settings.raft_address) if not _is_free(address)]
     if not taken_addresses or systemd.active_state(settings.service, run=run) not in STOPPED:
         return []
@@ -225,14 +224,14 @@ def free_the_ports(settings: Settings, *, run: Runner = _run) -> list[dict[str, 
 
 
 def end_listeners(address: str, settings: Settings | None = None, *, run: Runner = _run) -> list[dict[str, t.Any]]:
-    """Kill the processes of the node's account or unit, except this one, that occupy ``host:port``; return them.
+    """Kill the other processes of the node's account or unit that occupy ``host:port``, and return them.
 
-    Without ``settings`` the account that opened the socket counts as the node's. What belongs to another service, to a
-    container or to another account goes on, and so does a service with the same port at another address of this host.
+    Without ``settings``, the account that opened the socket counts as the node's. Processes of another service, a
+    container or another account are left running, as is a service on the same port at another address of this host.
     """
     account_uid = _account_uid(settings, run) if settings else None
     ended: list[dict[str, t.Any]] = []
-    # A listener at all IPv6 addresses may leave IPv4 free, so listeners of the address's own IP version come first.
+    # A listener on all IPv6 addresses may leave IPv4 free, so start with those of the address's own IP version.
     for same_version in (True, False):
         for listener in [] if _is_free(address) else _listeners(address):
             if listener.same_version is not same_version:
@@ -242,7 +241,7 @@ def end_listeners(address: str, settings: Settings | None = None, *, run: Runner
             if not is_of_unit and (not is_of_account or _is_of_a_service(listener, run)):
                 sys.stderr.write(f"{address} is in use by {listener}, which was left running; stop it\n")
                 continue
-            with contextlib.suppress(OSError, HaError):  # the process has ended by itself
+            with contextlib.suppress(OSError, HaError):  # the process has already exited
                 ended.append({"process": _named(str(listener.pid)), "user": listener.uid})
                 os.kill(listener.pid, signal.SIGKILL)
         deadline = boot_clock() + 1
@@ -252,13 +251,13 @@ def end_listeners(address: str, settings: Settings | None = None, *, run: Runner
 
 
 def _account_uid(settings: Settings, run: Runner) -> int:
-    """Return the account of the node's unit; one without ``User=`` runs as root, like this process."""
+    """Return the UID of the node's unit. A unit without ``User=`` runs as root, like this process."""
     user = systemd.show(settings.service, ["User"], run=run).get("User", "")
     return int(user) if user.isdigit() else account(user, None, may_be_missing=True).uid
 
 
 def _is_of_a_service(listener: _Listener, run: Runner) -> bool:
-    """Tell whether a container or another unit runs this process. A job of cron has another account than cron."""
+    """Return whether a container or another unit runs this process. A cron job has a different account than cron."""
     if listener.pid == 1:
         return True  # a socket unit; systemd has the node's account if the node runs as root
     if listener.is_container or not listener.unit.endswith(".service"):
@@ -281,20 +280,20 @@ def _listeners(address: str) -> list[_Listener]:
             for pid, _inode in having_open([sock.inode]):
                 if pid == os.getpid():
                     continue
-                with contextlib.suppress(OSError):  # it has ended
+                with contextlib.suppress(OSError):  # the process has exited
                     listeners.append(_listener(pid, sock, same_version=sock.ip.version == host.version))
     return listeners
 
 
 def _listener(pid: int, sock: TcpSocket, *, same_version: bool) -> _Listener:
     cgroup = read_cgroup(join(PROC, str(pid), "cgroup"))
-    # Only a container has process ids of its own.
+    # Only a container has its own PID namespace.
     is_container = bool(cgroup.container_id) or os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
     return _Listener(pid, os.stat(f"/proc/{pid}").st_uid, cgroup.name, is_container, sock.uid, same_version)
 
 
 def _is_free(address: str) -> bool:
-    """Tell whether a program could listen at ``host:port`` now."""
+    """Return whether a process could listen on ``host:port`` now."""
     host, port = _split(address)
     with socket.socket(socket.AF_INET6 if host.version == 6 else socket.AF_INET) as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

@@ -4,8 +4,8 @@
 
 """The participant's state machine, on every member that takes part and is not the coordinator.
 
-A participant takes its new role for one reason: it received ``commit`` on a connection that proved the key of this run.
-No answer on a port, no silence and no time limit has that effect. It keeps its promise until it receives the outcome.
+A participant assumes its new role only if it receives ``commit`` on a connection that proved the key of this run. No
+response on a port, no silence and no timeout has that effect. It keeps its promise until it receives the outcome.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ OUT = "out"
 """It has left its cluster, and has not promised to stay out."""
 REACHING = "reaching"
 HOLDING = "holding"
-"""It has agreed on block N, and waits for the outcome without limit."""
+"""It has agreed on block N, and waits indefinitely for the outcome."""
 STARTING = "starting"
 RETURNING = "returning"
 DONE = "done"
@@ -85,19 +85,19 @@ def _begun(plan: p.Plan, state: State, event: p.Begin) -> Result:
     if event.before == "promised":
         return dataclasses.replace(state, phase=HOLDING), ()
     if event.before and plan.to == p.SINGLE:
-        # The cluster may have made blocks with this member since, so it takes no further part in this handover.
+        # The cluster may have produced blocks with this member since, so it takes no further part in this handover.
         return _return(
             state, "its host or its handover process was interrupted before it had confirmed the last block", ()
         )
     if event.before:
-        # It may have acknowledged block N before the interruption, so it waits for the outcome without limit.
+        # It may have acknowledged block N before the interruption, so it waits indefinitely for the outcome.
         return state, ()
     wait = plan.limits.arm + plan.limits.freeze
     return state, (p.Timer("arm", wait), p.Note("handover_open", (("role", "participant"), ("to", plan.to))))
 
 
 def _may_refuse(plan: p.Plan, state: State) -> bool:
-    """Return whether this member may go back to its cluster by itself, because it has not promised to stay out."""
+    """Return whether this member may rejoin its cluster on its own, because it has not promised to stay out."""
     return plan.to == p.SINGLE and state.phase in (READY, OUT, REACHING)
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The handover's process: continues from the state on disk, runs the state machine and writes the receipt."""
+"""The handover process: resumes from the state on disk, runs the state machine and writes the receipt."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ if t.TYPE_CHECKING:
 
 
 def main(argv: list[str]) -> int:
-    """Run the handover whose folder is the only argument. Its outcome is in the receipt, not in the exit code."""
+    """Run the handover whose directory is the only argument. The outcome is in the receipt, not in the exit code."""
     folder = from_unit(argv[0])
     with files.open_plain(join(folder, "settings.json")) as handle:
         settings = Settings.load(json.load(handle))
@@ -38,7 +38,7 @@ def main(argv: list[str]) -> int:
     try:
         asyncio.run(Handover(settings).serve(key))
     except (HaError, OSError) as exc:
-        # systemd starts the process again, and it continues from the record.
+        # systemd restarts the process, and it resumes from the record.
         sys.stderr.write(f"{exc}\n")
         return 1
     remove_handover(settings)
@@ -46,7 +46,7 @@ def main(argv: list[str]) -> int:
 
 
 def _repeats(earlier: Mapping[str, t.Any], run: str, end: Finish) -> int:
-    """Return how many handovers in a row were called off for this reason before, whatever numbers were in it."""
+    """Return how many consecutive earlier handovers were aborted for this reason, ignoring any numbers in it."""
     if earlier.get("run") == run:  # this process was interrupted
         return int(earlier.get("repeats") or 0)
     reasons = (re.sub(r"\d+", "", str(reason or "")) for reason in (earlier.get("reason"), end.reason))
@@ -86,13 +86,13 @@ class Handover:
             record.write(settings, record.OPEN)
             try:
                 self.machine.check()
-                # After the commit a boot has to start this member's node, in the mode that its link names.
+                # After the commit, a reboot must start this member's node, in the mode of its link.
                 systemd.enable(settings.service, run=self.machine.run)
             except HaError as exc:
                 trouble = exc.message
         elif settings.leads:
             if begin.before == record.COMMITTED and settings.to == CLUSTER:
-                # This process may have ended between its rename and its look for old nodes.
+                # This process may have died between the rename and the check for stray nodes.
                 self.machine.end_old_nodes(spared=settings.service)
             # Participants may be stopped until they receive the outcome through this port.
             for ended_process in end_listeners("{}:{}".format(*settings.address)):
@@ -111,10 +111,10 @@ class Handover:
         await self.runtime.serve(begin, trouble, self.ended)
 
     def ended(self, end: Finish) -> None:
-        """Write the outcome to the receipt at once, and later whether the chain goes on."""
+        """Write the outcome to the receipt immediately, and later whether block production continues."""
         stored_receipt = json.loads(files.read_bytes(self.settings.receipt) or b"{}")
         if stored_receipt.get("run") == self.settings.run and stored_receipt.get("final"):
-            return  # it ended before a restart: only other members still needed the outcome
+            return  # it finished before a restart, and only other members still needed the outcome
         state = self.runtime.driver.state
         self.receipt["repeats"] = _repeats(stored_receipt, self.settings.run, end)
         self.receipt.update(outcome=end.outcome, reason=end.reason, n=state.n or None, hash=state.hash or None)

@@ -2,14 +2,15 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Plan, events and actions of a handover's state machines, and the driver that runs their timers.
+"""The plan, events and actions of the handover's state machines, and the driver that runs their timers.
 
-A handover moves block production from a single sequencer to a cluster, or from a cluster to a single sequencer. The
-coordinator is the member that produces alone before or after it; all other members are participants.
+A handover moves block production from a single sequencer to a cluster (cutover), or from a cluster to a single
+sequencer (rollback). The coordinator is the member that is or becomes the single sequencer. All other members are
+participants.
 
 A state machine is a pure function ``step(plan, state, event) -> (state, actions)`` without a clock, randomness or I/O.
-Its state is hashable and compares by value, so that a model checker can search every schedule. Time comes in as ``Due``
-events, which ``Driver`` makes from ``Timer`` actions and the caller's clock.
+Its state is hashable and compares by value, so that a model checker can explore every schedule. Time enters as ``Due``
+events, which ``Driver`` generates from ``Timer`` actions and the caller's clock.
 """
 
 from __future__ import annotations
@@ -21,12 +22,12 @@ if t.TYPE_CHECKING:
     from collections.abc import Callable
 
 CLUSTER, SINGLE = "cluster", "single"
-"""What a handover leads to."""
+"""The target of a handover."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Limits:
-    """Time limits of a handover's parts, in seconds."""
+    """Timeouts for the phases of a handover, in seconds."""
 
     arm: float = 60.0
     """Until all participants are connected and ready."""
@@ -35,7 +36,7 @@ class Limits:
     agree: float = 20.0
     """From the stop until all members hold the same last block."""
     grace: float = 2.0
-    """How long a lost connection may take to come back between the stop and the commit."""
+    """How long a lost connection may take to reconnect between the stop and the commit."""
     silence: float = 5.0
     """How long a member that has left its cluster, and has not promised to stay out, waits for a lost coordinator."""
 
@@ -49,11 +50,11 @@ class Plan:
     first: str = ""
     """The participant that is asked for block N before the others: they stop at it, and this one serves it."""
     trust: bool = False
-    """Whether the operator has decided that the coordinator's store is valid, whatever the others hold."""
+    """Whether the operator has declared the coordinator's store valid, regardless of what the others hold."""
     floor: int = 0
     """The highest block known to exist. A rollback aborts if its members hold only lower ones."""
     clients: bool = False
-    """Whether every member has an execution client. Their blocks N have to be equal too."""
+    """Whether every member has an execution client. If so, the clients must agree on block N too."""
     intake: bool = False
     max_lag: int = 3
     block_time: float = 1.0
@@ -87,7 +88,7 @@ class Head(t.NamedTuple):
 
 
 class Report(t.NamedTuple):
-    """A participant describes itself: the first message of a connection, repeated until it is asked for block N.
+    """A participant's status: the first message on a connection, repeated until it is asked for block N.
 
     ``follows`` is false while it still acts as a member of the old cluster.
     """
@@ -100,9 +101,9 @@ class Report(t.NamedTuple):
 
 
 class Ack(t.NamedTuple):
-    """A participant holds block ``n`` with this hash, and its execution client the block ``client``.
+    """A participant holds block ``n`` with this hash, and its execution client holds the block ``client``.
 
-    On the way to a single sequencer this is a promise, written to disk first: it never acts in the old cluster again
+    In a rollback this is a promise, which is persisted first: the participant never acts in the old cluster again
     unless the coordinator aborts the handover.
     """
 
@@ -126,17 +127,17 @@ class Done(t.NamedTuple):
 
 
 class Lost(t.NamedTuple):
-    """The connection of a participant (for a participant: its own) is gone."""
+    """A participant's connection was lost. On a participant, that is its own connection."""
 
     member: str
 
 
 class Connected(t.NamedTuple):
-    """A participant's connection stands and is authenticated."""
+    """A participant's connection is established and authenticated."""
 
 
 class IntakeClosed(t.NamedTuple):
-    """Clients' ports are closed, and the transactions accepted before are in blocks."""
+    """The client ports are closed, and the transactions accepted before are in blocks."""
 
 
 class Frozen(t.NamedTuple):
@@ -159,7 +160,7 @@ class Reached(t.NamedTuple):
 
 
 class Failed(t.NamedTuple):
-    """An action could not be done; the node may or may not be stopped."""
+    """An action failed. The node may or may not be stopped."""
 
     reason: str
 
@@ -181,7 +182,7 @@ class Returned(t.NamedTuple):
 
 
 class Told(t.NamedTuple):
-    """Message of the coordinator: ``close`` (the intake), ``pause``, ``reach``, ``commit`` or ``abort``."""
+    """A message from the coordinator: ``close`` (the intake), ``pause``, ``reach``, ``commit`` or ``abort``."""
 
     kind: str
     n: int = 0
@@ -203,34 +204,34 @@ class Timer(t.NamedTuple):
 
 
 class Send(t.NamedTuple):
-    """Send to one peer, if its connection stands: ``member`` is the coordinator's id on a participant."""
+    """Send to one peer, if it is connected. On a participant, ``member`` is the coordinator's ID."""
 
     member: str
     message: Told | Report | Ack | Nack | Done
 
 
 class SendReport(t.NamedTuple):
-    """Describe this participant to the coordinator, now."""
+    """Send this participant's status to the coordinator now."""
 
 
 class CloseIntake(t.NamedTuple):
-    """Close the ports of clients and wait until accepted transactions are in blocks. Answer: IntakeClosed, Failed."""
+    """Close the client ports and wait until accepted transactions are in blocks. Result: IntakeClosed or Failed."""
 
 
 class Freeze(t.NamedTuple):
-    """Stop the single sequencer right after a block and fence it. Answer: Frozen or Failed."""
+    """Stop the single sequencer right after a block and fence it. Result: Frozen or Failed."""
 
 
 class Pause(t.NamedTuple):
-    """Leave the cluster once block ``n`` is stored, and follow as a plain full node. Answer: Paused or Failed."""
+    """Leave the cluster once block ``n`` is stored, and follow as a plain full node. Result: Paused or Failed."""
 
     n: int
 
 
 class Reach(t.NamedTuple):
-    """Hold block ``n`` and be ready for the commit: on the way to a single sequencer with the promise on disk.
+    """Hold block ``n`` and prepare for the commit. In a rollback, also persist the promise.
 
-    Answer: Reached or Failed.
+    Result: Reached or Failed.
     """
 
     n: int
@@ -238,25 +239,25 @@ class Reach(t.NamedTuple):
 
 
 class Cancel(t.NamedTuple):
-    """End the running action early, if that is still possible."""
+    """Cancel the running action, if that is still possible."""
 
 
 class Commit(t.NamedTuple):
-    """Prove once more that this host cannot make a block, then rename the mode link. Answer: Committed or Failed."""
+    """Verify again that this host cannot produce a block, then rename the mode link. Result: Committed or Failed."""
 
     n: int
     hash: str
 
 
 class Start(t.NamedTuple):
-    """Start this host's node in the role that the commit gives it. Answer: Started."""
+    """Start this host's node in the role that the commit gives it. Result: Started."""
 
     n: int
     hash: str
 
 
 class Return(t.NamedTuple):
-    """Return the node to its mode from before the handover. Answer: Returned."""
+    """Return the node to its mode from before the handover. Result: Returned."""
 
 
 class Note(t.NamedTuple):
@@ -290,10 +291,10 @@ def differing(expected: tuple[tuple[str, str], ...], actual: tuple[tuple[str, st
 
 
 class Driver(t.Generic[S]):
-    """A state machine with its state and timers; the caller passes the time.
+    """A state machine with its state and timers. The caller passes in the time.
 
-    ``handle`` delivers the timers that are due *before* the event: after a pause of the whole host an
-    acknowledgement that waited in a socket buffer must not beat the limit that ran out meanwhile.
+    ``handle`` delivers expired timers *before* the event: after the whole host was suspended, an acknowledgement that
+    waited in a socket buffer must not win against a timeout that expired in the meantime.
     """
 
     def __init__(self, step: Callable[[Plan, S, Event], tuple[S, tuple[Action, ...]]], plan: Plan, state: S) -> None:
@@ -316,7 +317,7 @@ class Driver(t.Generic[S]):
         return actions
 
     def next_due(self) -> float | None:
-        """Return when ``handle(None, …)`` has something to do, or None."""
+        """Return when the next timer expires, or None if none is running."""
         return min(self._timers.values(), default=None)
 
     def _advance(self, event: Event, now: float) -> list[Action]:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The handover's state on this host's disk, written before it is reported: a restart continues from it."""
+"""The handover's persistent state on this host. It is written before it is reported, and a restart resumes from it."""
 
 from __future__ import annotations
 
@@ -46,14 +46,14 @@ def begin(settings: Settings) -> Begin:
         state = COMMITTED if mode == settings.after else OPEN
     elif settings.after == "raft":
         state = COMMITTED if mode == "raft" else OPEN
-    # What was read may not be on disk yet, and other members rely on a commit or a promise.
+    # What was read may not be durable yet, and other members rely on a commit or a promise.
     for folder in (settings.folder, parent(settings.current)):
         files.fsync_dir(folder)
     return Begin(state, n, digest)
 
 
 def heard(settings: Settings, members: set[str]) -> set[str]:
-    """Record that ``members`` know the outcome, and return all that do: no restart waits for these again."""
+    """Record that ``members`` know the outcome, and return all that do. A restart does not wait for them again."""
     file = join(settings.folder, "heard.json")
     recorded = set(json.loads(files.read_bytes(file) or b"[]"))
     if members - recorded:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Remove what a handover that has ended left on its host."""
+"""Remove the unit and files of a finished handover from this host."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
 
 
 def remove_handover(settings: Settings, *, run: Runner = _run) -> None:
-    """Remove the handover's unit, then its folder: systemd must never start the unit without its program."""
+    """Remove the handover's unit, then its directory: systemd must never start the unit without its code."""
     run(["systemctl", "disable", "--quiet", "--no-reload", "--", settings.own_unit])
     files.remove_files([join(settings.units, settings.own_unit)])
     run(["systemctl", "daemon-reload"])

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Event loop of a handover's process: connections, timers and host actions. The state machine decides.
+"""The event loop of the handover process: connections, timers and host actions. The state machine decides.
 
-The event loop owns the state machine. Host actions (stop a unit, wait for a height) run one after the other on a thread
-of their own, and their results come back as events, so that messages and time limits are served meanwhile.
+The event loop owns the state machine. Host actions (stop a unit, wait for a height) run sequentially on a separate
+thread and deliver their results as events, so that messages and timeouts are handled in the meantime.
 """
 
 from __future__ import annotations
@@ -37,17 +37,17 @@ WATCH = 0.2
 RETRY = 0.1
 OPENING = 5.0
 LINGER = 300.0
-"""Seconds for which a participant that has ended tries to report it to a lost coordinator, whose host may boot."""
+"""How long a finished participant keeps trying to report to a lost coordinator, whose host may be rebooting."""
 REFUSALS = 900
-"""Refused connections, one every ``RETRY`` s, after which the coordinator counts as ended: a boot takes time."""
+"""Refused connections, one per ``RETRY_INTERVAL_S``, until the coordinator counts as finished. Allows for a reboot."""
 FAREWELL = 10.0
-"""Seconds for which the coordinator waits for participants that can go on without the outcome."""
+"""How long the coordinator waits for participants that can continue without the outcome."""
 MAX_STRANGERS = 32
-"""Most connections from one address that have not proven the key yet."""
+"""Maximum number of unauthenticated connections from one address."""
 
 
 def sign_of_life() -> None:
-    """Tell systemd's watchdog, if there is one, that the event loop runs."""
+    """Notify systemd's watchdog, if there is one, that the event loop is running."""
     address = os.environ.get("NOTIFY_SOCKET")
     if address:
         with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as link:
@@ -55,7 +55,7 @@ def sign_of_life() -> None:
 
 
 class _Runtime:
-    """Common part of the runtimes of coordinator and participant, which define what is not implemented here."""
+    """Base class of the coordinator's and the participant's runtime."""
 
     def __init__(
         self,
@@ -78,21 +78,21 @@ class _Runtime:
         self._watch = concurrent.futures.ThreadPoolExecutor(2, "watch")
         self._notes = concurrent.futures.ThreadPoolExecutor(1, "notes")
         self._token = threading.Event()
-        # Journal entries wait here while the node is being started, so that writing them does not delay it.
+        # Journal entries are held back here while the node is starting, so that writing them does not delay it.
         self._held_notes: list[p.Note] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._tasks: set[asyncio.Task[t.Any]] = set()
 
     async def _open(self) -> None:
-        """Begin to listen, or to connect."""
+        """Start listening or connecting."""
         raise NotImplementedError
 
     async def _linger(self) -> None:
-        """Go on after the end while another member may still need the outcome or the confirmation."""
+        """Keep running after the end, while another member may still need the outcome or the confirmation."""
         raise NotImplementedError
 
     def _send(self, action: p.Send) -> None:
-        """Send a message if its connection stands."""
+        """Send a message, if its recipient is connected."""
         raise NotImplementedError
 
     def _perform(self, action: p.Action) -> None:
@@ -128,9 +128,10 @@ class _Runtime:
             self._do(host.back, "returned", failed=p.Returned)
 
     async def serve(self, begin: p.Begin, trouble: str, done: Callable[[p.Finish], None]) -> None:
-        """Run the state machine to its end, and until no other member waits for this one.
+        """Run the state machine until it has finished and no other member is waiting for this one.
 
-        ``trouble`` says why this host cannot take part. ``done`` is called on a thread once it has ended here.
+        ``problem`` is why this host cannot take part, if any. ``done`` is called on a thread once the handover has
+        ended here.
         """
         self._loop = asyncio.get_running_loop()
         self._finished: asyncio.Future[p.Finish] = self._loop.create_future()
@@ -139,7 +140,7 @@ class _Runtime:
                 await self._open()
             except OSError as exc:
                 if begin.before:
-                    raise  # others wait for the outcome, so systemd has to start the process again
+                    raise  # others are waiting for the outcome, so systemd must restart the process
                 port = f"the handover port {self._address[1]} of {self.plan.me}"
                 trouble = trouble or f"{port} cannot be opened: {exc.strerror}; stop the process that listens on it"
             self.deliver(begin)
@@ -161,14 +162,14 @@ class _Runtime:
         """Close what ``_open`` opened."""
 
     def _note(self, event: str, facts: dict[str, t.Any]) -> None:
-        with contextlib.suppress(RuntimeError):  # the process is about to end
+        with contextlib.suppress(RuntimeError):  # the process is about to exit
             self._notes.submit(self._journal, event, facts)
 
     def mark(self, name: str) -> None:
         self.marks.setdefault(name, self._clock())
 
     def deliver(self, event: p.Event | None) -> None:
-        """Pass an event (None: only the time) to the state machine, and carry out the actions that it returns."""
+        """Pass an event to the state machine, or None to run only its timers, and perform the resulting actions."""
         if isinstance(event, p.Started):
             held_notes, self._held_notes = self._held_notes or [], None
             for note in held_notes:
@@ -201,17 +202,17 @@ class _Runtime:
         *,
         failed: Callable[[str], p.Event] = p.Failed,
     ) -> None:
-        """Queue an action for the host's thread, and deliver the event that it returns."""
+        """Queue an action for the worker thread, and deliver the event that it returns."""
 
         def guarded() -> p.Event:
             try:
                 return work()
-            except Exception as exc:  # the state machine needs an answer after a defect too
+            except Exception as exc:  # the state machine needs a result even after a bug
                 return failed(f"{type(exc).__name__}: {exc}")
 
         def finished(future: concurrent.futures.Future[p.Event]) -> None:
             now = self._clock()
-            with contextlib.suppress(RuntimeError):  # the loop may be closed, when no answer is needed any more
+            with contextlib.suppress(RuntimeError):  # the loop may be closed, and then no result is needed
                 self._loop.call_soon_threadsafe(arrived, future.result(), now)
 
         def arrived(event: p.Event, now: float) -> None:
@@ -226,7 +227,7 @@ class _Runtime:
         task.add_done_callback(self._tasks.discard)
 
     def _fresh(self) -> threading.Event:
-        """Return a new token, which ``Cancel`` sets to end the action that gets it."""
+        """Return a new cancellation token, which ``Cancel`` sets to stop the action that holds it."""
         self._token = threading.Event()
         return self._token
 
@@ -246,10 +247,10 @@ class _Connection:
 
 
 class CoordinatorRuntime(_Runtime):
-    """Listens until all participants know the outcome, also after this host's node was started."""
+    """Listens until all participants know the outcome, even after this host's node has been started."""
 
     def __init__(self, driver: p.Driver[t.Any], participants: Collection[str], **options: t.Any) -> None:
-        """``participants`` are the IP addresses that may connect, and only from source ports that root can use."""
+        """``participants`` are the IP addresses that may connect, and only from privileged source ports."""
         super().__init__(driver, **options)
         self._strangers = collections.Counter({ipaddress.ip_address(address): 0 for address in participants})
         self._turned_away = 0
@@ -272,9 +273,9 @@ class CoordinatorRuntime(_Runtime):
             peer.close()
 
     async def _linger(self) -> None:
-        """Serve the outcome until all participants that may be stopped know it, and to others for ``FAREWELL`` s.
+        """Serve the outcome until all participants that may be stopped know it, and to the others for a grace period.
 
-        If one of them never comes back, a later run ends this process.
+        If one of them never returns, a later run stops this process.
         """
         deadline = self._clock() + FAREWELL
         self._heard = await self._loop.run_in_executor(None, self._host.heard, set())
@@ -289,7 +290,7 @@ class CoordinatorRuntime(_Runtime):
             await asyncio.sleep(RETRY)
 
     async def _heads(self) -> None:
-        # Heights are not needed any more once the last block is known.
+        # Heights are no longer needed once the last block is known.
         while not self._finished.done() and not self.marks.keys() & {"frozen", "asked"}:
             height = await self._loop.run_in_executor(self._watch, self._host.head)
             if height is not None:
@@ -336,7 +337,7 @@ class CoordinatorRuntime(_Runtime):
                 writer.close()
 
     def _note_stranger(self, reason: str) -> None:
-        # Limited, because any account on a member's host can cause these entries.
+        # Capped, because any account on a member's host can cause these entries.
         if self._turned_away < MAX_STRANGERS:
             self._turned_away += 1
             self._note("stranger", {"reason": reason})
@@ -368,7 +369,7 @@ class CoordinatorRuntime(_Runtime):
         while True:
             for raw in peer.channel.feed(data):
                 if not is_live:
-                    # The first authentic frame proves a live peer: an opening alone could be a recorded one.
+                    # The first authentic frame proves a live peer: a handshake alone could be a replay.
                     is_live = True
                     self._replace(peer)
                 event = messages.decode(raw, member=peer.member)
@@ -392,15 +393,15 @@ class CoordinatorRuntime(_Runtime):
 
 
 class ParticipantRuntime(_Runtime):
-    """Connects to the coordinator, and again whenever the connection is lost."""
+    """Connects to the coordinator, and reconnects whenever the connection is lost."""
 
     def __init__(self, driver: p.Driver[t.Any], source_address: str, **options: t.Any) -> None:
-        """``source_address`` is the one by which the coordinator knows this host, which may have others."""
+        """``source_address`` is the address by which the coordinator knows this host, which may have others."""
         super().__init__(driver, **options)
         self._own = source_address
         self._link: _Connection | None = None
         self._noted = False
-        """Whether the coordinator has recorded on disk that this participant has ended."""
+        """Whether the coordinator has recorded on disk that this participant has finished."""
         self._refused = 0
 
     async def _open(self) -> None:

@@ -20,12 +20,12 @@ from .protocol import CLUSTER, SINGLE, Limits, Plan
 
 FOLDER = "handover"
 WATCHDOG = 15
-"""Seconds without a sign of life after which systemd kills the process."""
+"""Seconds without a watchdog notification after which systemd kills the process."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Settings:
-    """Has no secrets. ``members`` has the private address of each member that takes part, by node id."""
+    """Contains no secrets. ``members`` has the private address of each member that takes part, by node ID."""
 
     run: str
     to: str
@@ -33,13 +33,13 @@ class Settings:
     coordinator: str
     members: dict[str, str]
     port: int
-    """The port at which the coordinator listens: the Raft port that no cluster uses now."""
+    """The coordinator's port: the Raft port that no cluster currently uses."""
     unit: str
     rpc_address: str
     raft_address: str
     raft_dir: str
     cluster: int
-    """The number of the cluster that is made, or left."""
+    """The number of the cluster that is being created or left."""
     away: int = 0
     trust: bool = False
     floor: int = 0
@@ -48,7 +48,7 @@ class Settings:
     """Where this member's node listens for RPC and P2P, each as ``host:port`` with an IP address."""
     intake_ports: tuple[int, ...] = ()
     intake_required: bool = True
-    """Whether the operator named these ports; others are closed where that is possible."""
+    """Whether the operator configured these ports. Otherwise they are closed on a best-effort basis."""
     lazy: bool = False
     execution_rpc: str = ""
     scrape_interval: float = 1.0
@@ -103,9 +103,9 @@ class Settings:
 
     @property
     def server(self) -> str:
-        """The joiner that goes on following until the cluster has made a block, as a peer of the first leader.
+        """The joiner that stays a full node until the cluster has produced a block, as a peer of the first leader.
 
-        It is the one with the highest node id, the only peer that the first leader's configuration names.
+        It has the highest node ID, and is the only peer in the first leader's configuration.
         """
         return max(set(self.members) - {self.coordinator}, default="") if self.to == CLUSTER else ""
 
@@ -144,7 +144,7 @@ class Settings:
 
     @property
     def folder(self) -> TrustedPath:
-        """The directory with program, settings, key and record, for root only. It is removed after the handover."""
+        """The root-only directory with the code, settings, key and record. It is removed after the handover."""
         return join(self.state, FOLDER)
 
     @property
@@ -153,7 +153,7 @@ class Settings:
 
     @property
     def number(self) -> TrustedPath:
-        """The file with the number of the newest cluster that this host has been a member of."""
+        """The file with the number of the latest cluster that this host has been a member of."""
         return join(self.state, "cluster")
 
     @property
@@ -167,7 +167,7 @@ class Settings:
 
     @property
     def fence(self) -> TrustedPath:
-        """The file that keeps systemd from starting the node."""
+        """The file that prevents systemd from starting the node."""
         return fence_path(self.unit, self.run_dir)
 
     @property
@@ -176,13 +176,13 @@ class Settings:
 
 
 def under_way(state: TrustedPath) -> Settings | None:
-    """Return the settings of the handover that this state directory still has, or None."""
+    """Return the settings of the handover that is still in this state directory, or None."""
     data = files.read_bytes(join(state, FOLDER, "settings.json"))
     return Settings.load(json.loads(data)) if data else None
 
 
 def busy(state: TrustedPath) -> str:
-    """Return a message about the handover that is still under way on this host, or an empty string."""
+    """Return a message about the handover that is still in progress on this host, or an empty string."""
     handover = under_way(state)
     if not handover:
         return ""
