@@ -8,7 +8,7 @@
   reason: A limit or an interval at the top of a file, which is one larger.
 - defect: "*: *journal*(*) -> pass"
   reason: An entry for people is missing in the journal of a host. Nothing decides by it.
-- defect: "coordinator._due: timer == \"freeze\" and state.phase == FREEZING -> *or*"
+- defect: "coordinator._on_timer: timer == \"freeze\" and state.phase == FREEZING -> *or*"
   reason: This timer runs in that phase only, and no other one does.
 - defect: "coordinator.step: isinstance(event, p.Started) and state.phase == COMMITTED -> *or*"
   reason: The start of the node follows the commit only, and no other event reaches this line in that phase.

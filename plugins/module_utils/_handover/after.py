@@ -21,7 +21,7 @@ from .protocol import CLUSTER
 if t.TYPE_CHECKING:
     from .host import Machine
 
-POLL = 0.1
+POLL_INTERVAL_S = 0.1
 _RECENT_BLOCKS = 10
 
 
@@ -35,22 +35,22 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
     if not joined and not settings.leads:
         return {}  # the coordinator checks that block production continues
     deadline = boot_clock() + settings.health
-    last_answer, first_height = "no response yet", None
+    last_response, first_height = "no response yet", None
     while True:
         try:
             height = int(machine.client.state()["height"])
             raft = machine.client.raft_node() if joined else None
-            last_answer = f"height {height}" + (("" if raft else ", no Raft answer") if joined else "")
+            last_response = f"height {height}" + (("" if raft else ", no Raft answer") if joined else "")
             if outcome != "committed":
                 n = first_height = height if first_height is None else first_height
             if height > n and (raft or not joined):
                 machine.marks.setdefault("first_block", boot_clock())
                 fields = {"healthy": True, "height": height, "started_at": machine.unit.started_at()}
                 if outcome == "committed":
-                    return {**fields, **_next_block(machine, n, digest, height, raft or {})}
+                    return {**fields, **_check_next_block(machine, n, digest, height, raft or {})}
                 return {**fields, **_longest_gap(machine, height)}
         except RpcError as exc:
-            last_answer = exc.message
+            last_response = exc.message
         if joined and settings.leads:
             with contextlib.suppress(HaError):  # systemd restarts the node in any case
                 machine.keep_leading()
@@ -61,11 +61,11 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
             return {
                 "healthy": False,
                 "problem": f"{settings.member} saw no block above height {n} within {settings.health:g} s: "
-                f"{last_answer}, "
+                f"{last_response}, "
                 f"{state}",
                 "log": [COLOUR.sub("", line)[:300] for line in log],
             }
-        time.sleep(POLL)
+        time.sleep(POLL_INTERVAL_S)
 
 
 def _longest_gap(machine: Machine, height: int) -> dict[str, t.Any]:
@@ -79,7 +79,7 @@ def _longest_gap(machine: Machine, height: int) -> dict[str, t.Any]:
     return {"gap_s": round(max((later - earlier for earlier, later in zip(times, times[1:])), default=0) / 1e9, 1)}
 
 
-def _next_block(machine: Machine, n: int, digest: str, height: int, raft: dict[str, t.Any]) -> dict[str, t.Any]:
+def _check_next_block(machine: Machine, n: int, digest: str, height: int, raft: dict[str, t.Any]) -> dict[str, t.Any]:
     """Return the receipt's fields about the block after ``n``: its parent, block times, and this host's Raft role."""
     restarts = int(machine.unit.facts().get("NRestarts") or 0)
     fields: dict[str, t.Any] = {"leader": bool(raft.get("is_leader")), "restarts": restarts}

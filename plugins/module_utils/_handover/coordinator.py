@@ -68,36 +68,36 @@ def initial(plan: p.Plan) -> State:
 
 def step(plan: p.Plan, state: State, event: p.Event) -> Result:
     if isinstance(event, p.Begin):
-        return _begun(plan, state, event)
+        return _on_begin(plan, state, event)
     if isinstance(event, p.Report):
-        return _reported(plan, state, event)
+        return _on_report(plan, state, event)
     if isinstance(event, p.Lost):
-        return _lost(plan, state, event)
+        return _on_lost(plan, state, event)
     if isinstance(event, p.Head):
         state = dataclasses.replace(state, height=max(state.height, event.height))
         if state.phase == PAUSING and state.ready:
             return _choose_last_block(plan, dataclasses.replace(state, own_height=event.height))
-        return _seen(plan, state, ())
+        return _advance_if_ready(plan, state, ())
     if isinstance(event, p.Ack):
-        return _acked(plan, state, event)
+        return _on_ack(plan, state, event)
     if isinstance(event, p.Nack):
-        return _refused(state, event)
+        return _on_nack(state, event)
     if isinstance(event, p.Done):
-        return _ended(state, event)
+        return _on_done(state, event)
     if isinstance(event, p.Due):
-        return _due(plan, state, event.timer)
+        return _on_timer(plan, state, event.timer)
     if isinstance(event, p.Failed):
         return _abort(state, event.reason) if state.phase in BEFORE_THE_COMMIT else (state, ())
     if isinstance(event, p.IntakeClosed) and state.phase == CLOSING:
         return _freeze(plan, state, (p.Note("intake_closed"),))
     if isinstance(event, p.Frozen) and state.phase == FREEZING:
-        return _frozen(plan, state, event)
+        return _on_frozen(plan, state, event)
     if isinstance(event, p.Paused) and state.phase == PAUSING:
         return _choose_last_block(plan, dataclasses.replace(state, ready=True))
     if isinstance(event, p.Reached) and state.phase == AGREE:
-        return _reached(plan, state, event)
+        return _on_reached(plan, state, event)
     if isinstance(event, p.Committed) and state.phase == COMMITTING:
-        return _committed(state)
+        return _on_committed(state)
     if isinstance(event, p.Started) and state.phase == COMMITTED:
         return state, (p.Finish("committed", event.trouble),)
     if isinstance(event, p.Returned) and state.phase == RETURNING:
@@ -106,7 +106,7 @@ def step(plan: p.Plan, state: State, event: p.Event) -> Result:
     return state, ()
 
 
-def _begun(plan: p.Plan, state: State, event: p.Begin) -> Result:
+def _on_begin(plan: p.Plan, state: State, event: p.Begin) -> Result:
     if not event.before:
         return state, (
             p.Timer("arm", plan.limits.arm),
@@ -115,22 +115,22 @@ def _begun(plan: p.Plan, state: State, event: p.Begin) -> Result:
     # The restart lost track of which participants were asked to stop, so all of them must receive the outcome.
     state = dataclasses.replace(state, peers=tuple(peer._replace(waits=True) for peer in state.peers))
     if event.before == "committed":
-        return _committed(dataclasses.replace(state, n=event.n, hash=event.hash))
+        return _on_committed(dataclasses.replace(state, n=event.n, hash=event.hash))
     return _abort(state, f"the handover was interrupted on {plan.me} before the commit")
 
 
 # ---- arming -----------------------------------------------------------------------------------------------------
 
 
-def _reported(plan: p.Plan, state: State, event: p.Report) -> Result:
-    peer = _peer(state, event.member)
+def _on_report(plan: p.Plan, state: State, event: p.Report) -> Result:
+    peer = _find_peer(state, event.member)
     if peer is None:
         return state, ()
     difference = "" if event.trouble else p.differing(plan.fingerprints, event.fingerprints)
     updated = peer._replace(
         connected=True, trouble=event.trouble or difference, height=event.height, follows=event.follows
     )
-    state = _with(state, updated)
+    state = _replace_peer(state, updated)
     if state.phase == COMMITTED:
         return state, (p.Send(peer.id, p.Told("commit", state.n, state.hash)),)
     if state.phase in (RETURNING, DONE):
@@ -143,19 +143,19 @@ def _reported(plan: p.Plan, state: State, event: p.Report) -> Result:
         state, actions = _choose_last_block(plan, state)
         return state, (*pause_again, *actions)
     if state.phase == AGREE:
-        return state, (_ask(state, peer),) if updated in _asked(plan, state) else ()
+        return state, (_reach_message(state, peer),) if updated in _peers_to_ask(plan, state) else ()
     armed = state.phase == LISTEN and updated.trouble != peer.trouble and not updated.trouble
     note = (p.Note("member_armed", (("member", event.member), ("height", event.height))),) if armed else ()
     if plan.to == p.SINGLE:
         state = dataclasses.replace(state, height=max(state.height, event.height))
-    return _seen(plan, state, note)
+    return _advance_if_ready(plan, state, note)
 
 
-def _seen(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
+def _advance_if_ready(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
     """Advance once all participants are ready or, in ``freezing``, once the cluster has produced a new block."""
     if state.phase == FREEZING and plan.to == p.SINGLE and state.height > state.n:
         return _pause(plan, state, actions)
-    if state.phase != LISTEN or _unready(plan, state) or not (state.height or plan.to == p.SINGLE):
+    if state.phase != LISTEN or _describe_unready(plan, state) or not (state.height or plan.to == p.SINGLE):
         return state, actions
     members = tuple(peer.id for peer in state.peers)
     actions += (p.Timer("arm", None), p.Note("armed", (("members", members), ("height", state.height))))
@@ -165,13 +165,13 @@ def _seen(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
     return dataclasses.replace(state, phase=CLOSING), (*actions, *close_messages, p.CloseIntake())
 
 
-def _unready(plan: p.Plan, state: State) -> str:
+def _describe_unready(plan: p.Plan, state: State) -> str:
     """Return which participants are not ready and why, or an empty string if all are."""
-    troubles = [(peer.id, _trouble(plan, state, peer)) for peer in state.peers]
-    return "; ".join(f"{member}: {trouble}" for member, trouble in troubles if trouble)
+    problems = [(peer.id, _peer_problem(plan, state, peer)) for peer in state.peers]
+    return "; ".join(f"{member}: {problem}" for member, problem in problems if problem)
 
 
-def _trouble(plan: p.Plan, state: State, peer: Peer) -> str:
+def _peer_problem(plan: p.Plan, state: State, peer: Peer) -> str:
     if peer.trouble or not peer.connected:
         return peer.trouble or "not connected"
     lag = state.height - peer.height
@@ -184,7 +184,7 @@ def _trouble(plan: p.Plan, state: State, peer: Peer) -> str:
 
 
 def _freeze(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
-    unready = _unready(plan, state)
+    unready = _describe_unready(plan, state)
     if unready:
         return _abort(state, f"not all members were still ready: {unready}")
     if plan.to == p.CLUSTER:
@@ -213,15 +213,16 @@ def _choose_last_block(plan: p.Plan, state: State) -> Result:
         return state, ()
     newest_held = state.own_height if plan.trust else max(state.own_height, *(peer.height for peer in state.peers))
     if newest_held < max(plan.floor, state.n) and not plan.trust:
-        newest_made = max(plan.floor, state.n)
+        newest_produced = max(plan.floor, state.n)
         return _abort(
-            state, f"block {newest_made} was produced, but the newest block that a member still has is {newest_held}"
+            state,
+            f"block {newest_produced} was produced, but the newest block that a member still has is {newest_held}",
         )
     state = dataclasses.replace(state, phase=AGREE, n=newest_held, ready=False)
-    return _ask_all(plan, state, (p.Reach(newest_held, ""), p.Note("frozen", (("n", newest_held),))))
+    return _request_last_block(plan, state, (p.Reach(newest_held, ""), p.Note("frozen", (("n", newest_held),))))
 
 
-def _frozen(plan: p.Plan, state: State, event: p.Frozen) -> Result:
+def _on_frozen(plan: p.Plan, state: State, event: p.Frozen) -> Result:
     """Ask the joiners to confirm the last block of the single sequencer, which has stopped."""
     if event.n < state.height:
         return _abort(
@@ -230,48 +231,50 @@ def _frozen(plan: p.Plan, state: State, event: p.Frozen) -> Result:
     state = dataclasses.replace(state, phase=AGREE, n=event.n, hash=event.hash, ready=not plan.clients)
     hold_block: tuple[p.Action, ...] = (p.Reach(event.n, event.hash),) if plan.clients else ()
     note = p.Note("frozen", (("n", event.n), ("hash", event.hash)))
-    return _ask_all(plan, state, (*hold_block, p.Timer("agree", plan.limits.agree), note))
+    return _request_last_block(plan, state, (*hold_block, p.Timer("agree", plan.limits.agree), note))
 
 
-def _ask_all(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
+def _request_last_block(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
     """Ask the participants for block N. From now on their nodes may be stopped until they receive the outcome."""
     state = dataclasses.replace(state, peers=tuple(peer._replace(waits=True) for peer in state.peers))
-    return state, (*(_ask(state, peer) for peer in _asked(plan, state)), *actions)
+    return state, (*(_reach_message(state, peer) for peer in _peers_to_ask(plan, state)), *actions)
 
 
-def _asked(plan: p.Plan, state: State) -> tuple[Peer, ...]:
+def _peers_to_ask(plan: p.Plan, state: State) -> tuple[Peer, ...]:
     """Return the participants to ask for block N: ``plan.first`` alone until it has acknowledged the block."""
     return tuple(peer for peer in state.peers if peer.id == plan.first and not peer.acked) or state.peers
 
 
-def _ask(state: State, peer: Peer) -> p.Send:
+def _reach_message(state: State, peer: Peer) -> p.Send:
     return p.Send(peer.id, p.Told("reach", state.n, state.hash))
 
 
-def _acked(plan: p.Plan, state: State, event: p.Ack) -> Result:
-    peer = _peer(state, event.member)
+def _on_ack(plan: p.Plan, state: State, event: p.Ack) -> Result:
+    peer = _find_peer(state, event.member)
     if peer is None or event.n != state.n or state.phase != AGREE:
         return state, ()
     if not plan.trust:
         expected_hash = state.hash or event.hash
         if event.hash != expected_hash or not event.hash:
-            return _abort(state, _other_history(peer.id, state.n, event.hash, expected_hash))
+            return _abort(state, _fork_message(peer.id, state.n, event.hash, expected_hash))
         state = dataclasses.replace(state, hash=expected_hash)
-    state = _with(state, peer._replace(acked=True, client=event.client))
+    state = _replace_peer(state, peer._replace(acked=True, client=event.client))
     reach_messages = tuple(
-        _ask(state, participant) for participant in state.peers if peer.id == plan.first and not participant.acked
+        _reach_message(state, participant)
+        for participant in state.peers
+        if peer.id == plan.first and not participant.acked
     )
-    return _agree(plan, state, (*reach_messages, p.Note("acknowledged", (("member", peer.id),))))
+    return _commit_if_agreed(plan, state, (*reach_messages, p.Note("acknowledged", (("member", peer.id),))))
 
 
-def _reached(plan: p.Plan, state: State, event: p.Reached) -> Result:
+def _on_reached(plan: p.Plan, state: State, event: p.Reached) -> Result:
     expected_hash = state.hash or event.hash
     if event.hash != expected_hash:
-        return _abort(state, _other_history(plan.me, state.n, event.hash, expected_hash))
-    return _agree(plan, dataclasses.replace(state, ready=True, hash=expected_hash, client=event.client), ())
+        return _abort(state, _fork_message(plan.me, state.n, event.hash, expected_hash))
+    return _commit_if_agreed(plan, dataclasses.replace(state, ready=True, hash=expected_hash, client=event.client), ())
 
 
-def _agree(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
+def _commit_if_agreed(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
     """Request the commit once this host and all participants hold block N. No other function requests it."""
     if not state.ready or any(not peer.acked for peer in state.peers):
         return state, actions
@@ -287,7 +290,7 @@ def _agree(plan: p.Plan, state: State, actions: tuple[p.Action, ...]) -> Result:
     return dataclasses.replace(state, phase=COMMITTING), (*actions, *stop_timers, p.Commit(state.n, state.hash))
 
 
-def _committed(state: State) -> Result:
+def _on_committed(state: State) -> Result:
     state = dataclasses.replace(state, phase=COMMITTED)
     commit_messages = tuple(
         p.Send(peer.id, p.Told("commit", state.n, state.hash)) for peer in state.peers if peer.connected
@@ -302,12 +305,12 @@ def _committed(state: State) -> Result:
 # ---- losses, limits, abort --------------------------------------------------------------------------------------
 
 
-def _lost(plan: p.Plan, state: State, event: p.Lost) -> Result:
-    peer = _peer(state, event.member)
+def _on_lost(plan: p.Plan, state: State, event: p.Lost) -> Result:
+    peer = _find_peer(state, event.member)
     if peer is None or not peer.connected:
         return state, ()
     # An acknowledgement is valid only while its connection is open. The next connection starts with a new report.
-    state = _with(state, Peer(peer.id, trouble="connection lost", waits=peer.waits, ended=peer.ended))
+    state = _replace_peer(state, Peer(peer.id, trouble="connection lost", waits=peer.waits, ended=peer.ended))
     if state.phase in (CLOSING, FREEZING):
         return _abort(state, f"{peer.id}: connection lost")
     if state.phase in (PAUSING, AGREE):
@@ -315,25 +318,25 @@ def _lost(plan: p.Plan, state: State, event: p.Lost) -> Result:
     return state, ()
 
 
-def _refused(state: State, event: p.Nack) -> Result:
+def _on_nack(state: State, event: p.Nack) -> Result:
     if state.phase in BEFORE_THE_COMMIT and state.phase != COMMITTING:
         return _abort(state, f"{event.member}: {event.reason}")
     return state, (p.Note("refused", (("member", event.member), ("reason", event.reason))),)
 
 
-def _ended(state: State, event: p.Done) -> Result:
-    peer = _peer(state, event.member)
+def _on_done(state: State, event: p.Done) -> Result:
+    peer = _find_peer(state, event.member)
     if peer is None:
         return state, ()
-    state = _with(state, peer._replace(ended=True))
+    state = _replace_peer(state, peer._replace(ended=True))
     if state.phase in BEFORE_THE_COMMIT and state.phase != COMMITTING:
         return _abort(state, f"{event.member} was interrupted and returned to its previous mode")
     return state, ()
 
 
-def _due(plan: p.Plan, state: State, timer: str) -> Result:
+def _on_timer(plan: p.Plan, state: State, timer: str) -> Result:
     if timer == "arm" and state.phase == LISTEN:
-        unready = _unready(plan, state) or f"{plan.coordinator} did not report its height"
+        unready = _describe_unready(plan, state) or f"{plan.coordinator} did not report its height"
         return _abort(state, f"not all members were ready within {plan.limits.arm:g} s: {unready}")
     if timer == "freeze" and state.phase == FREEZING:
         return _pause(plan, state, ())
@@ -345,9 +348,8 @@ def _due(plan: p.Plan, state: State, timer: str) -> Result:
             else (state, ())
         )
     if timer == "agree" and state.phase in (PAUSING, AGREE):
-        return _abort(
-            state, f"not all members confirmed the last block within {plan.limits.agree:g} s: {_away(plan, state)}"
-        )
+        pending = _describe_unacknowledged(plan, state)
+        return _abort(state, f"not all members confirmed the last block within {plan.limits.agree:g} s: {pending}")
     return state, ()
 
 
@@ -360,23 +362,23 @@ def _abort(state: State, reason: str) -> Result:
     return state, (*stop_timers, *cancel, p.Return(), *abort_messages, p.Note("aborting", (("reason", reason),)))
 
 
-def _away(plan: p.Plan, state: State) -> str:
+def _describe_unacknowledged(plan: p.Plan, state: State) -> str:
     """Describe the state of each participant that was asked for block N and has not acknowledged it."""
-    peers = [peer for peer in _asked(plan, state) if not peer.acked]
+    peers = [peer for peer in _peers_to_ask(plan, state) if not peer.acked]
     peer_states = [f"{peer.id}: {peer.trouble or f'no answer, last at block {peer.height}'}" for peer in peers]
     return "; ".join(peer_states) or f"{plan.me} itself did not confirm it"
 
 
-def _other_history(member: str, n: int, actual_hash: str, expected_hash: str) -> str:
+def _fork_message(member: str, n: int, actual_hash: str, expected_hash: str) -> str:
     return (
         f"{member} has {actual_hash or 'no known hash'} at height {n}, but the others have {expected_hash}: the chain "
         "has forked"
     )
 
 
-def _peer(state: State, member: str) -> Peer | None:
+def _find_peer(state: State, member: str) -> Peer | None:
     return next((peer for peer in state.peers if peer.id == member), None)
 
 
-def _with(state: State, updated: Peer) -> State:
+def _replace_peer(state: State, updated: Peer) -> State:
     return dataclasses.replace(state, peers=tuple(updated if peer.id == updated.id else peer for peer in state.peers))

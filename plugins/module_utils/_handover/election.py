@@ -19,9 +19,9 @@ if t.TYPE_CHECKING:
 
     from .._node.raft_probe import RaftMember
 
-LONGEST = 30.0
+QUORUM_TIMEOUT_S = 30.0
 """How long to wait for a quorum, since a busy host starts its node slowly. Raft's own timeouts then take over."""
-LOOK = 0.02
+POLL_INTERVAL_S = 0.02
 
 
 def lead(candidate: tuple[str, int], voters: Sequence[tuple[str, int]], *, again: bool = False) -> bool:
@@ -32,22 +32,22 @@ def lead(candidate: tuple[str, int], voters: Sequence[tuple[str, int]], *, again
     prevents it, because another member has started an election. Responses are not authenticated: a wrong one costs one
     failed election, which is then repeated.
     """
-    deadline = time.monotonic() + LONGEST
+    deadline = time.monotonic() + QUORUM_TIMEOUT_S
     needed_votes = (len(voters) + 1) // 2
     first_term: int | None = None
     while time.monotonic() < deadline:
         with contextlib.suppress(HaError):
-            if _listens(candidate):
-                current_term = _ask(candidate).term
+            if _is_listening(candidate):
+                current_term = _query(candidate).term
                 first_term = current_term if first_term is None else first_term
                 if current_term != first_term or (
-                    again and current_term < max((answer.term for answer in _answers(voters)), default=0)
+                    again and current_term < max((answer.term for answer in _query_all(voters)), default=0)
                 ):
                     return False
                 if listening(voters) >= needed_votes:
-                    stand_for_election(_text(candidate))
+                    stand_for_election(_format_address(candidate))
                     return True
-        time.sleep(LOOK)
+        time.sleep(POLL_INTERVAL_S)
     return False
 
 
@@ -56,16 +56,16 @@ def most_advanced(members: Mapping[str, tuple[str, int]]) -> str:
     last_indexes = {}
     for name, address in members.items():
         with contextlib.suppress(HaError):
-            last_indexes[name] = _ask(address).last_index
+            last_indexes[name] = _query(address).last_index
     return max(last_indexes, key=lambda name: last_indexes[name], default="")
 
 
 def listening(members: Sequence[tuple[str, int]]) -> int:
     """Return how many members accept connections on their Raft port."""
-    return sum(map(_listens, members))
+    return sum(map(_is_listening, members))
 
 
-def _listens(address: tuple[str, int]) -> bool:
+def _is_listening(address: tuple[str, int]) -> bool:
     try:
         socket.create_connection(address, timeout=0.2).close()
     except OSError:
@@ -73,15 +73,15 @@ def _listens(address: tuple[str, int]) -> bool:
     return True
 
 
-def _answers(members: Sequence[tuple[str, int]]) -> Iterator[RaftMember]:
+def _query_all(members: Sequence[tuple[str, int]]) -> Iterator[RaftMember]:
     for address in members:
         with contextlib.suppress(HaError):
-            yield _ask(address)
+            yield _query(address)
 
 
-def _ask(address: tuple[str, int]) -> RaftMember:
-    return ask(_text(address), timeout=0.5)
+def _query(address: tuple[str, int]) -> RaftMember:
+    return ask(_format_address(address), timeout=0.5)
 
 
-def _text(address: tuple[str, int]) -> str:
+def _format_address(address: tuple[str, int]) -> str:
     return f"[{address[0]}]:{address[1]}" if ":" in address[0] else f"{address[0]}:{address[1]}"

@@ -37,8 +37,8 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .settings import Settings
 
-POLL = 0.02
-CATCH_UP = 3.0
+POLL_INTERVAL_S = 0.02
+CATCH_UP_TIMEOUT_S = 3.0
 """Seconds that a member waits for a missing block while the chain or its cluster is waiting for that member."""
 
 
@@ -64,15 +64,15 @@ class Machine:
         self._stopping: concurrent.futures.Future[str] | None = None
         self._target = 0
         """The block that the coordinator last asked this host to store."""
-        self._logged = 0
+        self._logged_height = 0
         """The newest block in this member's Raft log. Read only if the leader may be an absent member."""
-        self._held = ""
+        self._held_hash = ""
         """The hash of block N, once this host holds it."""
         self._logs_blocks = True
         """Whether the single sequencer logs the blocks that it produces."""
-        self._process = 0
+        self._leader_pid = 0
         """The PID of the first leader's node, once it is running."""
-        self._revivals = 3
+        self._restarts_left = 3
         self.behind = ""
         """A message about the blocks that this member lacked when it rejoined its cluster."""
 
@@ -84,7 +84,7 @@ class Machine:
     def head(self) -> int | None:
         """Return the newest height in this host's store or Raft log, or None if its node does not respond."""
         height = self._height()
-        return None if height is None else max(height, self._logged)
+        return None if height is None else max(height, self._logged_height)
 
     def _height(self) -> int | None:
         try:
@@ -100,7 +100,7 @@ class Machine:
         except RpcError as exc:
             # A member without a leader does not respond, but can still leave its cluster.
             return 0, follows, f"its node does not respond: {exc.message}" if self.settings.to == CLUSTER else ""
-        return max(height, self._logged), follows, ""
+        return max(height, self._logged_height), follows, ""
 
     def check(self) -> None:
         """Raise HostError with every reason why this host cannot take part."""
@@ -121,7 +121,7 @@ class Machine:
             if unfinished_copies
             else []
         )
-        problems += [trouble] if (trouble := self.unit.fence_trouble()) else []
+        problems += [problem] if (problem := self.unit.fence_trouble()) else []
         if settings.to == CLUSTER:
             seal = sealed_state(settings.state_dir, settings.unit, settings.raft_dir)
             problems += [] if seal.ok else [seal.reason]
@@ -156,7 +156,7 @@ class Machine:
             # transactions.
             if scraped_height is not None and height is not None and height >= scraped_height + 2:
                 return IntakeClosed()
-            time.sleep(POLL * 2)
+            time.sleep(POLL_INTERVAL_S * 2)
         # A cluster that produces no blocks accepts no transactions either, and an idle lazy chain had none to include.
         if (settings.to == SINGLE or settings.lazy) and not token.is_set():
             return IntakeClosed()
@@ -172,15 +172,15 @@ class Machine:
             return Failed(exc.message)
 
     def _freeze(self, token: threading.Event) -> Frozen | Failed:
-        limit = self.settings.limits.freeze
+        timeout = self.settings.limits.freeze
         self.unit.remember_start()
         logs_blocks = produced(self.unit.log(lines=400)) > 0
         seen_hashes: dict[int, str] = {}
-        block = self._await_block(seen_hashes, limit, token)
+        block = self._await_block(seen_hashes, timeout, token)
         if token.is_set():
             return Failed("aborted before the sequencer was stopped")
         if not block:
-            return Failed(f"no new block within {limit:g} s; last seen height {max(seen_hashes, default=0)}")
+            return Failed(f"no new block within {timeout:g} s; last seen height {max(seen_hashes, default=0)}")
         self.marks["block"] = boot_clock()
         self._logs_blocks = logs_blocks or produced(self.unit.log()) > 0
         missing = missing_files(self.settings.config_dir, self.settings.unit, "follower")
@@ -192,7 +192,7 @@ class Machine:
         # The joiners can stop while this host is still verifying its stop: ``commit`` waits for ``_stopping``.
         self._stopping = concurrent.futures.ThreadPoolExecutor(1, "stop").submit(self.unit.stop_proven)
         while not self._stopping.done() and self._p2p_head(seen_hashes):
-            time.sleep(POLL / 2)
+            time.sleep(POLL_INTERVAL_S / 2)
         return self._last_block(seen_hashes)
 
     def _last_block(self, seen_hashes: dict[int, str]) -> Frozen | Failed:
@@ -211,8 +211,8 @@ class Machine:
         n = produced(lines)
         if n and n >= newest:
             return Frozen(n, seen_hashes.get(n, ""))
-        if trouble := self._stop_trouble():
-            return Failed(trouble)
+        if problem := self._verify_stop():
+            return Failed(problem)
         n, digest = self._stored_block()
         if n < newest:
             return Failed(
@@ -232,27 +232,27 @@ class Machine:
         files.remove_files([settings.fence])
         self.start_node()
         deadline = boot_clock() + settings.limits.agree
-        last_answer = "no answer yet"
+        last_response = "no answer yet"
         while boot_clock() < deadline:
             try:
                 height, head = int(self.client.state()["height"]), self.client.p2p_head()
                 if height and height == head["height"] and head["hash"]:
                     break
-                last_answer = f"height {height}, header {head['height']}"
+                last_response = f"height {height}, header {head['height']}"
             except RpcError as exc:
-                last_answer = exc.message
-            time.sleep(POLL)
+                last_response = exc.message
+            time.sleep(POLL_INTERVAL_S)
         else:
-            raise HostError(f"{settings.service} did not report the last block in its block store: {last_answer}")
+            raise HostError(f"{settings.service} did not report the last block in its block store: {last_response}")
         self._raise_fence()
-        if trouble := self.unit.stop_proven():
-            raise HostError(trouble)
+        if problem := self.unit.stop_proven():
+            raise HostError(problem)
         files.switch_link(settings.current, settings.before)
         return height, str(head["hash"])
 
-    def _await_block(self, seen_hashes: dict[int, str], limit: float, token: threading.Event) -> int:
+    def _await_block(self, seen_hashes: dict[int, str], timeout: float, token: threading.Event) -> int:
         """Wait for a new block that has been broadcast to the peers. Return its height, or 0 on timeout."""
-        deadline = boot_clock() + limit
+        deadline = boot_clock() + timeout
         first_height = 0
         while boot_clock() < deadline and not token.is_set():
             head = self._p2p_head(seen_hashes)
@@ -260,7 +260,7 @@ class Machine:
             if first_height and head > first_height and self._p2p_head(seen_hashes) >= head:
                 return head
             first_height = first_height or head
-            time.sleep(POLL)
+            time.sleep(POLL_INTERVAL_S)
         return 0
 
     def _p2p_head(self, seen_hashes: dict[int, str]) -> int:
@@ -273,7 +273,7 @@ class Machine:
             seen_hashes[head["height"]] = head["hash"]
         return int(head["height"])
 
-    def _stop_trouble(self) -> str:
+    def _verify_stop(self) -> str:
         """Wait until the node has stopped. Return why the stop could not be verified, or an empty string."""
         if self._stopping is None:
             return "the node was not stopped by this handover"
@@ -295,9 +295,9 @@ class Machine:
         settings = self.settings
         self._target = n
         try:
-            deadline = boot_clock() + min(settings.block_time, CATCH_UP)
+            deadline = boot_clock() + min(settings.block_time, CATCH_UP_TIMEOUT_S)
             while boot_clock() < deadline and (height := self.head()) is not None and height < n:
-                time.sleep(POLL / 4)
+                time.sleep(POLL_INTERVAL_S / 4)
             self.marks["block"] = boot_clock()
             record.write(settings, record.OPEN, n)
             with fence.raised(settings.unit, settings.run_dir):
@@ -308,7 +308,7 @@ class Machine:
             if settings.away and not settings.trust:
                 # The leader may be a member that is not taking part, and may have published a block that so far is only
                 # in this Raft log.
-                self._logged = newest_block(settings.state_dir, settings.unit)
+                self._logged_height = newest_block(settings.state_dir, settings.unit)
         except HaError as exc:
             return Failed(exc.message)
         return Paused()
@@ -335,9 +335,9 @@ class Machine:
             elif settings.member != settings.server:
                 if settings.leads:
                     self._raise_fence()
-                if trouble := self.unit.stop_proven():
-                    return Failed(trouble)
-            self._held = block_hash
+                if problem := self.unit.stop_proven():
+                    return Failed(problem)
+            self._held_hash = block_hash
             return Reached(n, block_hash, client_hash or self._client_block(n))
         except HaError as exc:
             return Failed(exc.message)
@@ -345,25 +345,25 @@ class Machine:
     def _await_height(self, n: int, digest: str, token: threading.Event) -> str:
         """Wait until the node, a plain full node by now, is at block ``n``. Return that block's hash."""
         # A joiner is already syncing: if the last block does not arrive soon, it was lost, and the chain is waiting.
-        limit = self.settings.limits.agree / (4 if self.settings.to == CLUSTER else 1)
-        deadline = boot_clock() + limit
-        last_answer = "no answer yet"
+        timeout = self.settings.limits.agree / (4 if self.settings.to == CLUSTER else 1)
+        deadline = boot_clock() + timeout
+        last_response = "no answer yet"
         while not token.is_set():
             try:
                 height, head = int(self.client.state()["height"]), self.client.p2p_head()
-                last_answer = f"height {height}, header {head['height']}"
+                last_response = f"height {height}, header {head['height']}"
                 if height > n or head["height"] > n:
-                    raise HostError(f"its node is at {last_answer}, which is beyond the last block, {n}")
+                    raise HostError(f"its node is at {last_response}, which is beyond the last block, {n}")
                 if height == n and head["height"] == n:
                     block_hash = str(head["hash"] or "")
                     if digest and block_hash != digest:
                         raise HostError(f"its node has block {n} with hash {block_hash} instead of {digest}")
                     return block_hash
             except RpcError as exc:
-                last_answer = exc.message
+                last_response = exc.message
             if boot_clock() >= deadline:
-                raise HostError(f"its node did not reach block {n} within {limit:g} s: {last_answer}")
-            time.sleep(POLL / 4)
+                raise HostError(f"its node did not reach block {n} within {timeout:g} s: {last_response}")
+            time.sleep(POLL_INTERVAL_S / 4)
         raise HostError("aborted")
 
     def _client_block(self, n: int) -> str:
@@ -391,19 +391,19 @@ class Machine:
         """Verify once more that no process on this host can produce a block, then rename the mode link."""
         settings = self.settings
         try:
-            trouble = self._stop_trouble() if settings.to == CLUSTER else ""
-            if not trouble and not os.path.exists(settings.fence):
-                trouble = f"the fence file {settings.fence} was removed during the handover"
+            problem = self._verify_stop() if settings.to == CLUSTER else ""
+            if not problem and not os.path.exists(settings.fence):
+                problem = f"the fence file {settings.fence} was removed during the handover"
             mode = self.mode()
             expected_mode = "single" if settings.to == CLUSTER else "follower"
-            if not trouble and mode != expected_mode:
-                trouble = f"{settings.current} points at {mode} instead of {expected_mode}"
-            if trouble := trouble or self.unit.stopped_trouble():
-                return Failed(trouble)
+            if not problem and mode != expected_mode:
+                problem = f"{settings.current} points at {mode} instead of {expected_mode}"
+            if problem := problem or self.unit.stopped_trouble():
+                return Failed(problem)
             record.write(settings, record.COMMITTED, n, digest)
             self._switch()
         except HaError as exc:
-            return self._take_back(expected_mode, exc.message)
+            return self._revert_commit(expected_mode, exc.message)
         if settings.to == CLUSTER:
             self.end_old_nodes()
         return Committed()
@@ -417,7 +417,7 @@ class Machine:
         for process in end_holders(self.settings.store_paths, spared=spared):
             self.journal("old_node_ended", {"process": process})
 
-    def _take_back(self, mode: str, reason: str) -> Committed | Failed:
+    def _revert_commit(self, mode: str, reason: str) -> Committed | Failed:
         """Undo a rename that may not be durable. Return only once the old or the new mode is certain to be on disk.
 
         No outcome may be sent before that: the participants would act on an abort, while this host could still boot
@@ -429,7 +429,7 @@ class Machine:
             with contextlib.suppress(OSError):
                 files.fsync_dir(parent(self.settings.current))
                 break
-            time.sleep(POLL)
+            time.sleep(POLL_INTERVAL_S)
         return Committed() if self.mode() == self.settings.after else Failed(f"the commit was not written: {reason}")
 
     # -- after the commit or an abort
@@ -467,12 +467,12 @@ class Machine:
         node would double-sign that height. It then stays stopped for its unit's restart delay, and an election is
         triggered on the member with the longest log.
         """
-        if not self._process:
-            self._process = int(self.unit.facts().get("MainPID") or 0)
+        if not self._leader_pid:
+            self._leader_pid = int(self.unit.facts().get("MainPID") or 0)
             return
-        if os.path.exists(f"/proc/{self._process}") or not self._revivals:
+        if os.path.exists(f"/proc/{self._leader_pid}") or not self._restarts_left:
             return
-        self._process, self._revivals = 0, self._revivals - 1
+        self._leader_pid, self._restarts_left = 0, self._restarts_left - 1
         proposed = newest_block(self.settings.state_dir, self.settings.unit)
         self.journal("leader_ended", {"proposed": proposed})
         if not proposed:
@@ -483,7 +483,7 @@ class Machine:
                 name: address for name, address in self._raft_addresses().items() if name != self.settings.member
             }
             successor = election.most_advanced(other_addresses)
-            self._revivals = 0
+            self._restarts_left = 0
         if successor:
             threading.Thread(target=lambda: self._elect(successor, again=True), daemon=True).start()
 
@@ -491,7 +491,7 @@ class Machine:
         """Switch this participant to its new mode. It joins a cluster only if it holds block ``n``."""
         settings = self.settings
         if settings.to == CLUSTER and self.mode() != "raft":
-            if self._held != digest:
+            if self._held_hash != digest:
                 # This host was not connected when the others agreed on block N.
                 self._expect_block(n, digest)
             if settings.member == settings.server:
@@ -505,7 +505,7 @@ class Machine:
                 return self._switch()
             except HaError as exc:
                 sys.stderr.write(f"{exc.message}\n")
-            time.sleep(POLL * 10)
+            time.sleep(POLL_INTERVAL_S * 10)
 
     def _switch(self) -> None:
         """Switch the mode link to the new mode. A member of a new cluster stores the cluster's number first."""
@@ -518,32 +518,32 @@ class Machine:
         """Let the node sync until it holds block ``n`` with this hash. Raise HostError on timeout."""
         self.start_node()
         deadline = boot_clock() + self.settings.limits.agree
-        last_answer = "no answer yet"
+        last_response = "no answer yet"
         while boot_clock() < deadline:
             try:
                 block_hash = self.client.hash_of(n)
                 if block_hash == digest:
                     return
-                last_answer = f"block {n} with hash {block_hash}" if block_hash else f"no block {n}"
+                last_response = f"block {n} with hash {block_hash}" if block_hash else f"no block {n}"
             except RpcError as exc:
-                last_answer = exc.message
-            time.sleep(POLL * 5)
+                last_response = exc.message
+            time.sleep(POLL_INTERVAL_S * 5)
         raise HostError(
-            f"the cluster continues from block {n} with hash {digest}, but this member's node has {last_answer}"
+            f"the cluster continues from block {n} with hash {digest}, but this member's node has {last_response}"
         )
 
     def back(self) -> Returned:
         """Return the node to its mode from before the handover, and start it."""
         settings = self.settings
-        trouble = ""
+        problem = ""
         try:
             if self._stopping is not None:
                 # A start during the stop would be lost, or would cancel the stop halfway.
-                self._stop_trouble()
+                self._verify_stop()
             mode_changed = self.mode() != settings.was
             if mode_changed:
-                if settings.was == "raft" and not self._held:
-                    trouble = self.behind = self._await_level(max(self._target, record.begin(settings).n))
+                if settings.was == "raft" and not self._held_hash:
+                    problem = self.behind = self._await_caught_up(max(self._target, record.begin(settings).n))
                 systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
                 files.switch_link(settings.current, settings.was)
             files.remove_files([settings.fence])
@@ -551,11 +551,11 @@ class Machine:
             if mode_changed:
                 record.write(settings, record.OPEN)
         except (HaError, OSError) as exc:
-            trouble = str(exc)
+            problem = str(exc)
         self.open_intake()
-        return Returned(trouble)
+        return Returned(problem)
 
-    def _await_level(self, height: int) -> str:
+    def _await_caught_up(self, height: int) -> str:
         """Sync until this host has stored block ``height``. Return a message if it must rejoin without that block.
 
         A member whose store is behind its Raft log could become the leader, and double-sign a height that others hold.
@@ -567,19 +567,21 @@ class Machine:
         began = boot_clock()
         while (stored := self._height() or 0) < height:
             waited = boot_clock() - began
-            if waited >= settings.limits.agree or (waited >= CATCH_UP and election.listening(other_addresses) < quorum):
+            if waited >= settings.limits.agree or (
+                waited >= CATCH_UP_TIMEOUT_S and election.listening(other_addresses) < quorum
+            ):
                 self.journal("behind", {"height": stored, "expected": height})
                 return (
                     f"{settings.member} rejoined the cluster with its block store at block {stored}, although block "
                     f"{height} was produced: make sure that it catches up before it becomes the leader"
                 )
-            time.sleep(POLL)
+            time.sleep(POLL_INTERVAL_S)
         return ""
 
     def _catch_up(self, height: int) -> None:
-        deadline = boot_clock() + CATCH_UP
+        deadline = boot_clock() + CATCH_UP_TIMEOUT_S
         while boot_clock() < deadline and (self._height() or 0) < height:
-            time.sleep(POLL)
+            time.sleep(POLL_INTERVAL_S)
 
     def heard(self, members: set[str]) -> set[str]:
         """Record that ``members`` know the outcome, and return all participants that do."""
@@ -590,8 +592,8 @@ class Machine:
 
         Processes of the node's account or unit that have taken its ports are killed first.
         """
-        for ended_process in free_the_ports(self.settings, run=self.run):
-            self.journal("port_freed", ended_process)
+        for killed_process in free_the_ports(self.settings, run=self.run):
+            self.journal("port_freed", killed_process)
         self.unit.start()
 
     def open_intake(self) -> None:

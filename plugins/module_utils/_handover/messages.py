@@ -68,7 +68,7 @@ class Channel:
                 raise MessageError(f"frame {self._received} failed authentication")
             self._received += 1
             self._buffer = self._buffer[end:]
-            messages.append(_object(body))
+            messages.append(_parse_object(body))
         return messages
 
 
@@ -94,13 +94,13 @@ def read_hello(key: bytes, run: str, data: bytes) -> tuple[str, bytes, int] | No
     body, tag = data[offset : offset + length], data[offset + length : offset + length + TAG]
     if not hmac.compare_digest(tag, _mac(key, b"hello", body)):
         raise MessageError("the peer uses a different handover key")
-    opening = _object(body)
+    handshake = _parse_object(body)
     try:
-        member, nonce = str(opening["member"]), bytes.fromhex(opening["nonce"])
+        member, nonce = str(handshake["member"]), bytes.fromhex(handshake["nonce"])
     except (KeyError, TypeError, ValueError) as exc:
         raise MessageError("a handshake lacks the member name or the nonce") from exc
-    if opening.get("run") != run or len(nonce) != NONCE:
-        raise MessageError(f"{member} belongs to run {opening.get('run')}, but this handover belongs to run {run}")
+    if handshake.get("run") != run or len(nonce) != NONCE:
+        raise MessageError(f"{member} belongs to run {handshake.get('run')}, but this handover belongs to run {run}")
     return member, nonce, offset + length + TAG
 
 
@@ -143,13 +143,13 @@ def decode(raw: dict[str, t.Any], *, member: str) -> Told | Report | Ack | Nack 
         if kind == "alive":
             return None
         if kind == "told":
-            return Told(str(raw["kind"]), _height(raw["n"]), str(raw["hash"]), str(raw["reason"]))
+            return Told(str(raw["kind"]), _parse_height(raw["n"]), str(raw["hash"]), str(raw["reason"]))
         if kind == "report":
-            prints = tuple((str(name), str(value)) for name, value in raw["fingerprints"])
-            height, trouble = _height(raw["height"]), str(raw["trouble"])
-            return Report(member, height, raw["follows"] is True, prints, trouble)
+            fingerprints = tuple((str(name), str(value)) for name, value in raw["fingerprints"])
+            height, problem = _parse_height(raw["height"]), str(raw["trouble"])
+            return Report(member, height, raw["follows"] is True, fingerprints, problem)
         if kind == "ack":
-            return Ack(member, _height(raw["n"]), str(raw["hash"]), str(raw["client"]))
+            return Ack(member, _parse_height(raw["n"]), str(raw["hash"]), str(raw["client"]))
         if kind == "nack":
             return Nack(member, str(raw["reason"]))
         if kind == "done":
@@ -159,13 +159,13 @@ def decode(raw: dict[str, t.Any], *, member: str) -> Told | Report | Ack | Nack 
     raise MessageError(f"a message has the unknown type {kind}")
 
 
-def _height(value: t.Any) -> int:
+def _parse_height(value: t.Any) -> int:
     if isinstance(value, bool) or not isinstance(value, int) or not 0 <= value <= MAX_HEIGHT:
         raise ValueError("a height is not a number, or is out of range")
     return value
 
 
-def _object(body: bytes) -> dict[str, t.Any]:
+def _parse_object(body: bytes) -> dict[str, t.Any]:
     try:
         parsed = json.loads(body)
     except (ValueError, RecursionError) as exc:

@@ -34,7 +34,7 @@ if t.TYPE_CHECKING:
     from .._system.procfs import TcpSocket
     from .settings import Settings
 
-POLL = 0.005
+POLL_INTERVAL_S = 0.005
 HALTED = "full node halted successfully"
 STOPPED = ("inactive", "failed")
 
@@ -66,15 +66,15 @@ class NodeUnit:
 
     def fence_trouble(self) -> str:
         """Return why the node could not be kept stopped, or started in its new mode; empty if nothing prevents it."""
-        return self._unit_trouble() or self._port_trouble()
+        return self._unit_problem() or self._port_problem()
 
-    def _port_trouble(self) -> str:
+    def _port_problem(self) -> str:
         """Return which process occupies a port that must be free before the handover, or an empty string."""
         settings = self.settings
         addresses = [settings.raft_address] if settings.to == CLUSTER else []
         addresses += ["{}:{}".format(*settings.address)] if settings.leads else []
         for address in addresses:
-            for listener in [] if _is_free(address) else _listeners(address):
+            for listener in [] if _is_free(address) else _find_listeners(address):
                 return (
                     f"{address} is in use by {listener}; stop that process, or move it to another port. For a new "
                     "cluster, you can instead set evnode_raft_port to another port. That port and the next one must "
@@ -82,7 +82,7 @@ class NodeUnit:
                 )
         return ""
 
-    def _unit_trouble(self) -> str:
+    def _unit_problem(self) -> str:
         """Return why the loaded unit does not use the mode link and the fence, or an empty string if it does."""
         settings = self.settings
         properties = systemd.show(settings.service, ["EnvironmentFiles", "NeedDaemonReload", "LoadState"], run=self.run)
@@ -136,7 +136,7 @@ class NodeUnit:
                 return lines
             if boot_clock() >= deadline:
                 return []
-            time.sleep(POLL)
+            time.sleep(POLL_INTERVAL_S)
 
     # -- stopping
 
@@ -153,9 +153,9 @@ class NodeUnit:
                 f"{facts.get('ExecMainStatus')}, and did not log '{HALTED}': its last writes may be missing from the "
                 "block store"
             )
-        trouble = self.stopped_trouble(facts)
+        problem = self.stopped_trouble(facts)
         self.marks["proven"] = boot_clock()
-        return trouble
+        return problem
 
     def stopped_trouble(self, facts: dict[str, str] | None = None) -> str:
         """Return what is still running, the unit or a process that has the store open, or an empty string."""
@@ -176,7 +176,7 @@ class NodeUnit:
 
 def holders(paths: Sequence[str]) -> list[str]:
     """Return the processes that have a file in one of the directories open, as ``pid (command)``."""
-    return [_named(str(pid)) for pid in open_files.holders(paths)]
+    return [_describe_process(str(pid)) for pid in open_files.holders(paths)]
 
 
 def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
@@ -185,16 +185,16 @@ def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
     Processes of the unit ``spared`` are left running. There is no timeout: the caller must not continue while such a
     process exists.
     """
-    ended: dict[str, None] = {}
+    killed: dict[str, None] = {}
     while processes := [
         pid for pid in open_files.holders(paths) if read_cgroup(join(PROC, str(pid), "cgroup")).name != spared
     ]:
         for pid in processes:
             with contextlib.suppress(OSError, HaError):  # the process has already exited
-                ended[_named(str(pid))] = None
+                killed[_describe_process(str(pid))] = None
                 os.kill(pid, signal.SIGKILL)
-        time.sleep(POLL)
-    return list(ended)
+        time.sleep(POLL_INTERVAL_S)
+    return list(killed)
 
 
 class _Listener(t.NamedTuple):
@@ -212,7 +212,7 @@ class _Listener(t.NamedTuple):
     same_version: bool
 
     def __str__(self) -> str:
-        return f"{_named(str(self.pid))} of {self.unit}"
+        return f"{_describe_process(str(self.pid))} of {self.unit}"
 
 
 def free_the_ports(settings: Settings, *, run: Runner = _run) -> list[dict[str, t.Any]]:
@@ -230,10 +230,10 @@ def end_listeners(address: str, settings: Settings | None = None, *, run: Runner
     container or another account are left running, as is a service on the same port at another address of this host.
     """
     account_uid = _account_uid(settings, run) if settings else None
-    ended: list[dict[str, t.Any]] = []
+    killed: list[dict[str, t.Any]] = []
     # A listener on all IPv6 addresses may leave IPv4 free, so start with those of the address's own IP version.
     for same_version in (True, False):
-        for listener in [] if _is_free(address) else _listeners(address):
+        for listener in [] if _is_free(address) else _find_listeners(address):
             if listener.same_version is not same_version:
                 continue
             is_of_account = listener.uid == (listener.opened_by if account_uid is None else account_uid)
@@ -242,12 +242,12 @@ def end_listeners(address: str, settings: Settings | None = None, *, run: Runner
                 sys.stderr.write(f"{address} is in use by {listener}, which was left running; stop it\n")
                 continue
             with contextlib.suppress(OSError, HaError):  # the process has already exited
-                ended.append({"process": _named(str(listener.pid)), "user": listener.uid})
+                killed.append({"process": _describe_process(str(listener.pid)), "user": listener.uid})
                 os.kill(listener.pid, signal.SIGKILL)
         deadline = boot_clock() + 1
-        while ended and not _is_free(address) and boot_clock() < deadline:
-            time.sleep(POLL)
-    return ended
+        while killed and not _is_free(address) and boot_clock() < deadline:
+            time.sleep(POLL_INTERVAL_S)
+    return killed
 
 
 def _account_uid(settings: Settings, run: Runner) -> int:
@@ -269,9 +269,9 @@ def _is_of_a_service(listener: _Listener, run: Runner) -> bool:
         return True
 
 
-def _listeners(address: str) -> list[_Listener]:
+def _find_listeners(address: str) -> list[_Listener]:
     """Return the processes, except this one, with a socket that occupies ``host:port``."""
-    host, port = _split(address)
+    host, port = _split_address(address)
     listeners = []
     for sock in tcp_sockets():
         if sock.state != LISTEN or sock.port != port:
@@ -281,11 +281,11 @@ def _listeners(address: str) -> list[_Listener]:
                 if pid == os.getpid():
                     continue
                 with contextlib.suppress(OSError):  # the process has exited
-                    listeners.append(_listener(pid, sock, same_version=sock.ip.version == host.version))
+                    listeners.append(_read_listener(pid, sock, same_version=sock.ip.version == host.version))
     return listeners
 
 
-def _listener(pid: int, sock: TcpSocket, *, same_version: bool) -> _Listener:
+def _read_listener(pid: int, sock: TcpSocket, *, same_version: bool) -> _Listener:
     cgroup = read_cgroup(join(PROC, str(pid), "cgroup"))
     # Only a container has its own PID namespace.
     is_container = bool(cgroup.container_id) or os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
@@ -294,7 +294,7 @@ def _listener(pid: int, sock: TcpSocket, *, same_version: bool) -> _Listener:
 
 def _is_free(address: str) -> bool:
     """Return whether a process could listen on ``host:port`` now."""
-    host, port = _split(address)
+    host, port = _split_address(address)
     with socket.socket(socket.AF_INET6 if host.version == 6 else socket.AF_INET) as probe:
         probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
@@ -304,11 +304,11 @@ def _is_free(address: str) -> bool:
     return True
 
 
-def _split(address: str) -> tuple[ipaddress.IPv4Address | ipaddress.IPv6Address, int]:
+def _split_address(address: str) -> tuple[ipaddress.IPv4Address | ipaddress.IPv6Address, int]:
     host, _colon, port = address.rpartition(":")
     return ipaddress.ip_address(host.strip("[]")), int(port)
 
 
-def _named(pid: str) -> str:
+def _describe_process(pid: str) -> str:
     name = files.read_bytes(join(PROC, str(pid), "comm")) or b"?"
     return f"{pid} ({name.decode(errors='replace').strip()})"

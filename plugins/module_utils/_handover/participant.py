@@ -48,18 +48,18 @@ def initial(plan: p.Plan) -> State:
 
 def step(plan: p.Plan, state: State, event: p.Event) -> Result:
     if state.phase == DONE:
-        return state, _farewell(plan, state) if isinstance(event, (p.Connected, p.Told)) else ()
+        return state, _final_messages(plan, state) if isinstance(event, (p.Connected, p.Told)) else ()
     if isinstance(event, p.Begin):
-        return _begun(plan, state, event)
+        return _on_begin(plan, state, event)
     if isinstance(event, p.Connected):
         return dataclasses.replace(state, connected=True), (p.Timer("silence", None), p.SendReport())
     if isinstance(event, p.Lost):
         state = dataclasses.replace(state, connected=False)
         return state, (p.Timer("silence", plan.limits.silence),) if _may_refuse(plan, state) else ()
     if isinstance(event, p.Told):
-        return _take_message(plan, state, event)
+        return _on_message(plan, state, event)
     if isinstance(event, p.Due):
-        return _due(plan, state, event.timer)
+        return _on_timer(plan, state, event.timer)
     if isinstance(event, p.Paused) and state.phase == LEAVING:
         state = dataclasses.replace(state, phase=OUT)
         silent = () if state.connected else (p.Timer("silence", plan.limits.silence),)
@@ -72,13 +72,13 @@ def step(plan: p.Plan, state: State, event: p.Event) -> Result:
         state = dataclasses.replace(state, refused=event.reason)
         return _return(state, event.reason, (p.Send(plan.coordinator, p.Nack(plan.me, event.reason)),))
     if isinstance(event, p.Started) and state.phase == STARTING:
-        return _ended(plan, state, "committed", event.trouble)
+        return _finish(plan, state, "committed", event.trouble)
     if isinstance(event, p.Returned) and state.phase == RETURNING:
-        return _ended(plan, state, "aborted", state.reason + (f"; and {event.trouble}" if event.trouble else ""))
+        return _finish(plan, state, "aborted", state.reason + (f"; and {event.trouble}" if event.trouble else ""))
     return state, ()
 
 
-def _begun(plan: p.Plan, state: State, event: p.Begin) -> Result:
+def _on_begin(plan: p.Plan, state: State, event: p.Begin) -> Result:
     state = dataclasses.replace(state, n=event.n, hash=event.hash)
     if event.before == "committed":
         return _start(state, event.n, event.hash)
@@ -101,7 +101,7 @@ def _may_refuse(plan: p.Plan, state: State) -> bool:
     return plan.to == p.SINGLE and state.phase in (READY, OUT, REACHING)
 
 
-def _take_message(plan: p.Plan, state: State, event: p.Told) -> Result:
+def _on_message(plan: p.Plan, state: State, event: p.Told) -> Result:
     if event.kind == "close" and state.phase == READY:
         return state, (p.CloseIntake(),)
     if event.kind == "pause" and state.phase == READY:
@@ -122,7 +122,7 @@ def _ack(plan: p.Plan, state: State) -> tuple[p.Action, ...]:
     return (p.Send(plan.coordinator, p.Ack(plan.me, state.n, state.hash, state.client)),)
 
 
-def _due(plan: p.Plan, state: State, timer: str) -> Result:
+def _on_timer(plan: p.Plan, state: State, timer: str) -> Result:
     if timer == "silence" and _may_refuse(plan, state) and not state.connected:
         return _return(
             state,
@@ -149,11 +149,11 @@ def _return(state: State, reason: str, refusal: tuple[p.Action, ...]) -> Result:
     return state, (*refusal, *cancel, p.Return(), *stop_timers, p.Note("returning", (("reason", reason),)))
 
 
-def _ended(plan: p.Plan, state: State, outcome: str, reason: str) -> Result:
+def _finish(plan: p.Plan, state: State, outcome: str, reason: str) -> Result:
     state = dataclasses.replace(state, phase=DONE, reason=reason)
-    return state, (*_farewell(plan, state), p.Finish(outcome, reason))
+    return state, (*_final_messages(plan, state), p.Finish(outcome, reason))
 
 
-def _farewell(plan: p.Plan, state: State) -> tuple[p.Action, ...]:
+def _final_messages(plan: p.Plan, state: State) -> tuple[p.Action, ...]:
     refusal = (p.Send(plan.coordinator, p.Nack(plan.me, state.refused)),) if state.refused else ()
     return (*refusal, p.Send(plan.coordinator, p.Done(plan.me)))

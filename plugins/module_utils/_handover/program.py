@@ -31,10 +31,10 @@ if t.TYPE_CHECKING:
 
 def main(argv: list[str]) -> int:
     """Run the handover whose directory is the only argument. The outcome is in the receipt, not in the exit code."""
-    folder = from_unit(argv[0])
-    with files.open_plain(join(folder, "settings.json")) as handle:
+    directory = from_unit(argv[0])
+    with files.open_plain(join(directory, "settings.json")) as handle:
         settings = Settings.load(json.load(handle))
-    key = files.read_bytes(join(folder, "key")) or b""
+    key = files.read_bytes(join(directory, "key")) or b""
     try:
         asyncio.run(Handover(settings).serve(key))
     except (HaError, OSError) as exc:
@@ -45,7 +45,7 @@ def main(argv: list[str]) -> int:
     return 0
 
 
-def _repeats(earlier: Mapping[str, t.Any], run: str, end: Finish) -> int:
+def _count_repeated_aborts(earlier: Mapping[str, t.Any], run: str, end: Finish) -> int:
     """Return how many consecutive earlier handovers were aborted for this reason, ignoring any numbers in it."""
     if earlier.get("run") == run:  # this process was interrupted
         return int(earlier.get("repeats") or 0)
@@ -80,7 +80,7 @@ class Handover:
 
     async def serve(self, key: bytes) -> None:
         """Run the handover until it has ended here and no other member waits for the outcome."""
-        settings, trouble = self.settings, ""
+        settings, problem = self.settings, ""
         begin = record.begin(settings)
         if not begin.before:
             record.write(settings, record.OPEN)
@@ -89,14 +89,14 @@ class Handover:
                 # After the commit, a reboot must start this member's node, in the mode of its link.
                 systemd.enable(settings.service, run=self.machine.run)
             except HaError as exc:
-                trouble = exc.message
+                problem = exc.message
         elif settings.leads:
             if begin.before == record.COMMITTED and settings.to == CLUSTER:
                 # This process may have died between the rename and the check for stray nodes.
                 self.machine.end_old_nodes(spared=settings.service)
             # Participants may be stopped until they receive the outcome through this port.
-            for ended_process in end_listeners("{}:{}".format(*settings.address)):
-                self.journal("port_freed", ended_process)
+            for killed_process in end_listeners("{}:{}".format(*settings.address)):
+                self.journal("port_freed", killed_process)
         module: t.Any = coordinator if settings.leads else participant
         driver: Driver[t.Any] = Driver(module.step, settings.plan, module.initial(settings.plan))
         options: dict[str, t.Any] = {
@@ -108,7 +108,7 @@ class Handover:
             if settings.leads
             else ParticipantRuntime(driver, local_address, **options)
         )
-        await self.runtime.serve(begin, trouble, self.ended)
+        await self.runtime.serve(begin, problem, self.ended)
 
     def ended(self, end: Finish) -> None:
         """Write the outcome to the receipt immediately, and later whether block production continues."""
@@ -116,7 +116,7 @@ class Handover:
         if stored_receipt.get("run") == self.settings.run and stored_receipt.get("final"):
             return  # it finished before a restart, and only other members still needed the outcome
         state = self.runtime.driver.state
-        self.receipt["repeats"] = _repeats(stored_receipt, self.settings.run, end)
+        self.receipt["repeats"] = _count_repeated_aborts(stored_receipt, self.settings.run, end)
         self.receipt.update(outcome=end.outcome, reason=end.reason, n=state.n or None, hash=state.hash or None)
         self.receipt["parts"] = self.parts()
         if self.machine.behind:

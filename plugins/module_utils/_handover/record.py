@@ -47,8 +47,8 @@ def begin(settings: Settings) -> Begin:
     elif settings.after == "raft":
         state = COMMITTED if mode == "raft" else OPEN
     # What was read may not be durable yet, and other members rely on a commit or a promise.
-    for folder in (settings.folder, parent(settings.current)):
-        files.fsync_dir(folder)
+    for directory in (settings.folder, parent(settings.current)):
+        files.fsync_dir(directory)
     return Begin(state, n, digest)
 
 

@@ -31,27 +31,27 @@ if t.TYPE_CHECKING:
 
     from .host import Machine
 
-BEAT = 0.5
-SILENCE = 3.0
-WATCH = 0.2
-RETRY = 0.1
-OPENING = 5.0
-LINGER = 300.0
+HEARTBEAT_INTERVAL_S = 0.5
+PEER_TIMEOUT_S = 3.0
+POLL_INTERVAL_S = 0.2
+RETRY_INTERVAL_S = 0.1
+HANDSHAKE_TIMEOUT_S = 5.0
+LINGER_TIMEOUT_S = 300.0
 """How long a finished participant keeps trying to report to a lost coordinator, whose host may be rebooting."""
-REFUSALS = 900
+MAX_REFUSALS = 900
 """Refused connections, one per ``RETRY_INTERVAL_S``, until the coordinator counts as finished. Allows for a reboot."""
-FAREWELL = 10.0
+GRACE_PERIOD_S = 10.0
 """How long the coordinator waits for participants that can continue without the outcome."""
-MAX_STRANGERS = 32
+MAX_UNAUTHENTICATED = 32
 """Maximum number of unauthenticated connections from one address."""
 
 
-def sign_of_life() -> None:
+def notify_watchdog() -> None:
     """Notify systemd's watchdog, if there is one, that the event loop is running."""
     address = os.environ.get("NOTIFY_SOCKET")
     if address:
-        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as link:
-            link.sendto(b"WATCHDOG=1", "\0" + address[1:] if address.startswith("@") else address)
+        with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sock:
+            sock.sendto(b"WATCHDOG=1", "\0" + address[1:] if address.startswith("@") else address)
 
 
 class _Runtime:
@@ -100,34 +100,34 @@ class _Runtime:
         if isinstance(action, p.Send):
             self._send(action)
         elif isinstance(action, p.CloseIntake):
-            token = self._fresh()
-            self._do(lambda: host.close_intake(token), "intake_closed")
+            token = self._new_token()
+            self._submit(lambda: host.close_intake(token), "intake_closed")
         elif isinstance(action, p.Freeze):
             self.mark("freeze")
-            token = self._fresh()
-            self._do(lambda: host.freeze(token), "frozen")
+            token = self._new_token()
+            self._submit(lambda: host.freeze(token), "frozen")
         elif isinstance(action, p.Pause):
             n = action.n
             self.mark("freeze")
-            token = self._fresh()
-            self._do(lambda: host.pause(n, token), "paused")
+            token = self._new_token()
+            self._submit(lambda: host.pause(n, token), "paused")
         elif isinstance(action, p.Reach):
             n, digest = action
             self.mark("asked")
-            token = self._fresh()
-            self._do(lambda: host.reach(n, digest, token), "reached")
+            token = self._new_token()
+            self._submit(lambda: host.reach(n, digest, token), "reached")
         elif isinstance(action, p.Commit):
             n, digest = action
             self.mark("agreed")
-            self._do(lambda: host.commit(n, digest), "committed")
+            self._submit(lambda: host.commit(n, digest), "committed")
         elif isinstance(action, p.Start):
             n, digest = action
             self.mark("told")
-            self._do(lambda: host.start(n, digest), "started", failed=p.Started)
+            self._submit(lambda: host.start(n, digest), "started", failed=p.Started)
         elif isinstance(action, p.Return):
-            self._do(host.back, "returned", failed=p.Returned)
+            self._submit(host.back, "returned", failed=p.Returned)
 
-    async def serve(self, begin: p.Begin, trouble: str, done: Callable[[p.Finish], None]) -> None:
+    async def serve(self, begin: p.Begin, problem: str, done: Callable[[p.Finish], None]) -> None:
         """Run the state machine until it has finished and no other member is waiting for this one.
 
         ``problem`` is why this host cannot take part, if any. ``done`` is called on a thread once the handover has
@@ -142,10 +142,10 @@ class _Runtime:
                 if begin.before:
                     raise  # others are waiting for the outcome, so systemd must restart the process
                 port = f"the handover port {self._address[1]} of {self.plan.me}"
-                trouble = trouble or f"{port} cannot be opened: {exc.strerror}; stop the process that listens on it"
+                problem = problem or f"{port} cannot be opened: {exc.strerror}; stop the process that listens on it"
             self.deliver(begin)
-            if trouble:
-                self.deliver(p.Failed(trouble))
+            if problem:
+                self.deliver(p.Failed(problem))
             after = self._loop.run_in_executor(None, done, await self._finished)
             await self._linger()
             await after
@@ -154,7 +154,7 @@ class _Runtime:
                 # Repeated, because wait_for may lose a cancellation before Python 3.12.
                 for task in self._tasks:
                     task.cancel()
-                await asyncio.wait(self._tasks, timeout=RETRY)
+                await asyncio.wait(self._tasks, timeout=RETRY_INTERVAL_S)
             self._close()
             self._notes.shutdown(wait=True)
 
@@ -195,7 +195,7 @@ class _Runtime:
         if due is not None:
             self._timer = self._loop.call_later(max(0.0, due - self._clock()), self.deliver, None)
 
-    def _do(
+    def _submit(
         self,
         work: Callable[[], p.Event],
         mark: str,
@@ -226,7 +226,7 @@ class _Runtime:
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    def _fresh(self) -> threading.Event:
+    def _new_token(self) -> threading.Event:
         """Return a new cancellation token, which ``Cancel`` sets to stop the action that holds it."""
         self._token = threading.Event()
         return self._token
@@ -252,8 +252,8 @@ class CoordinatorRuntime(_Runtime):
     def __init__(self, driver: p.Driver[t.Any], participants: Collection[str], **options: t.Any) -> None:
         """``participants`` are the IP addresses that may connect, and only from privileged source ports."""
         super().__init__(driver, **options)
-        self._strangers = collections.Counter({ipaddress.ip_address(address): 0 for address in participants})
-        self._turned_away = 0
+        self._unauthenticated = collections.Counter({ipaddress.ip_address(address): 0 for address in participants})
+        self._rejections = 0
         self._peers: dict[str, _Connection] = {}
         self._heard: set[str] = set()
         """The participants that know the outcome, as recorded on disk."""
@@ -263,8 +263,8 @@ class CoordinatorRuntime(_Runtime):
         self._server = await asyncio.start_server(
             self._accept, self._address[0], self._address[1], reuse_address=True, backlog=64
         )
-        self._spawn(self._heads())
-        self._spawn(self._beat())
+        self._spawn(self._poll_height())
+        self._spawn(self._send_heartbeats())
 
     def _close(self) -> None:
         if self._server:
@@ -277,7 +277,7 @@ class CoordinatorRuntime(_Runtime):
 
         If one of them never returns, a later run stops this process.
         """
-        deadline = self._clock() + FAREWELL
+        deadline = self._clock() + GRACE_PERIOD_S
         self._heard = await self._loop.run_in_executor(None, self._host.heard, set())
         while True:
             peers = self.driver.state.peers
@@ -285,25 +285,25 @@ class CoordinatorRuntime(_Runtime):
             if ended - self._heard:
                 self._heard = await self._loop.run_in_executor(None, self._host.heard, ended)
             if not any(peer.id not in self._heard and (peer.waits or self._clock() < deadline) for peer in peers):
-                self._tell_that_it_lives()
+                self._broadcast_alive()
                 return
-            await asyncio.sleep(RETRY)
+            await asyncio.sleep(RETRY_INTERVAL_S)
 
-    async def _heads(self) -> None:
+    async def _poll_height(self) -> None:
         # Heights are no longer needed once the last block is known.
         while not self._finished.done() and not self.marks.keys() & {"frozen", "asked"}:
             height = await self._loop.run_in_executor(self._watch, self._host.head)
             if height is not None:
                 self.deliver(p.Head(height))
-            await asyncio.sleep(WATCH / 4 if self.marks.get("freeze") else WATCH)
+            await asyncio.sleep(POLL_INTERVAL_S / 4 if self.marks.get("freeze") else POLL_INTERVAL_S)
 
-    async def _beat(self) -> None:
+    async def _send_heartbeats(self) -> None:
         while True:
-            sign_of_life()
-            self._tell_that_it_lives()
-            await asyncio.sleep(BEAT)
+            notify_watchdog()
+            self._broadcast_alive()
+            await asyncio.sleep(HEARTBEAT_INTERVAL_S)
 
-    def _tell_that_it_lives(self) -> None:
+    def _broadcast_alive(self) -> None:
         for peer in list(self._peers.values()):
             peer.send({"type": "alive", "heard": peer.member in self._heard})
 
@@ -311,24 +311,24 @@ class CoordinatorRuntime(_Runtime):
         peer: _Connection | None = None
         address, port = (writer.get_extra_info("peername") or ("::", 0))[:2]
         source = ipaddress.ip_address(address)
-        is_member = source in self._strangers
-        if not is_member or port >= root_port.PORTS.stop or self._strangers[source] >= MAX_STRANGERS:
+        is_member = source in self._unauthenticated
+        if not is_member or port >= root_port.PORTS.stop or self._unauthenticated[source] >= MAX_UNAUTHENTICATED:
             if is_member:
-                limit = f"a source port below {root_port.PORTS.stop} and at most {MAX_STRANGERS} connections"
-                self._note_stranger(f"rejected a connection from {address}, port {port}: a member needs {limit}")
+                limit = f"a source port below {root_port.PORTS.stop} and at most {MAX_UNAUTHENTICATED} connections"
+                self._note_rejection(f"rejected a connection from {address}, port {port}: a member needs {limit}")
             writer.close()
             return
-        self._strangers[source] += 1
+        self._unauthenticated[source] += 1
         try:
             try:
-                connection, received = await asyncio.wait_for(self._authenticate(reader, writer), OPENING)
+                connection, received = await asyncio.wait_for(self._authenticate(reader, writer), HANDSHAKE_TIMEOUT_S)
             finally:
-                self._strangers[source] -= 1
+                self._unauthenticated[source] -= 1
             peer = connection
             await self._listen(connection, reader, received)
         except (MessageError, OSError, asyncio.TimeoutError, asyncio.IncompleteReadError) as exc:
             if peer is None:
-                self._note_stranger(str(exc) or type(exc).__name__)
+                self._note_rejection(str(exc) or type(exc).__name__)
         finally:
             if peer and self._peers.get(peer.member) is peer:
                 del self._peers[peer.member]
@@ -336,10 +336,10 @@ class CoordinatorRuntime(_Runtime):
             with contextlib.suppress(OSError, RuntimeError):
                 writer.close()
 
-    def _note_stranger(self, reason: str) -> None:
+    def _note_rejection(self, reason: str) -> None:
         # Capped, because any account on a member's host can cause these entries.
-        if self._turned_away < MAX_STRANGERS:
-            self._turned_away += 1
+        if self._rejections < MAX_UNAUTHENTICATED:
+            self._rejections += 1
             self._note("stranger", {"reason": reason})
 
     async def _authenticate(
@@ -351,10 +351,10 @@ class CoordinatorRuntime(_Runtime):
             if not chunk:
                 raise MessageError("the peer closed the connection before it identified itself")
             data += chunk
-            opening = messages.read_hello(self._key, self._run, data)
-            if opening:
+            handshake = messages.read_hello(self._key, self._run, data)
+            if handshake:
                 break
-        member, participant_nonce, hello_size = opening
+        member, participant_nonce, hello_size = handshake
         if member not in self.plan.participants:
             raise MessageError(f"{member} is not a participant in this handover")
         coordinator_nonce = secrets.token_bytes(messages.NONCE)
@@ -375,7 +375,7 @@ class CoordinatorRuntime(_Runtime):
                 event = messages.decode(raw, member=peer.member)
                 if event is not None and self._peers.get(peer.member) is peer:
                     self.deliver(event)
-            data = await asyncio.wait_for(reader.read(65536), SILENCE)
+            data = await asyncio.wait_for(reader.read(65536), PEER_TIMEOUT_S)
             if not data:
                 return
 
@@ -398,40 +398,40 @@ class ParticipantRuntime(_Runtime):
     def __init__(self, driver: p.Driver[t.Any], source_address: str, **options: t.Any) -> None:
         """``source_address`` is the address by which the coordinator knows this host, which may have others."""
         super().__init__(driver, **options)
-        self._own = source_address
-        self._link: _Connection | None = None
-        self._noted = False
+        self._source_address = source_address
+        self._connection: _Connection | None = None
+        self._is_acknowledged = False
         """Whether the coordinator has recorded on disk that this participant has finished."""
         self._refused = 0
 
     async def _open(self) -> None:
         self._spawn(self._connect())
-        self._spawn(self._reports())
-        self._spawn(self._beat())
+        self._spawn(self._send_reports())
+        self._spawn(self._send_heartbeats())
 
     def _close(self) -> None:
-        if self._link:
-            self._link.close()
+        if self._connection:
+            self._connection.close()
 
     async def _linger(self) -> None:
-        deadline, self._refused = self._clock() + LINGER, 0
-        while not self._noted and self._refused < REFUSALS and self._clock() < deadline:
-            await asyncio.sleep(RETRY)
+        deadline, self._refused = self._clock() + LINGER_TIMEOUT_S, 0
+        while not self._is_acknowledged and self._refused < MAX_REFUSALS and self._clock() < deadline:
+            await asyncio.sleep(RETRY_INTERVAL_S)
 
     async def _connect(self) -> None:
         while True:
             try:
-                await self._talk()
+                await self._run_connection()
             except (MessageError, OSError, asyncio.TimeoutError) as exc:
                 self._refused += isinstance(exc, ConnectionRefusedError)
-            if self._link:
-                self._link.close()
-                self._link = None
+            if self._connection:
+                self._connection.close()
+                self._connection = None
                 self.deliver(p.Lost(self.plan.me))
-            await asyncio.sleep(RETRY)
+            await asyncio.sleep(RETRY_INTERVAL_S)
 
-    async def _talk(self) -> None:
-        reader, writer = await asyncio.wait_for(self._dial(), SILENCE)
+    async def _run_connection(self) -> None:
+        reader, writer = await asyncio.wait_for(self._dial(), PEER_TIMEOUT_S)
         try:
             sock = writer.get_extra_info("socket")
             if sock is not None:
@@ -440,7 +440,7 @@ class ParticipantRuntime(_Runtime):
             writer.write(messages.hello(self._key, self._run, self.plan.me, participant_nonce))
             data = b""
             while True:
-                chunk = await asyncio.wait_for(reader.read(65536), SILENCE)
+                chunk = await asyncio.wait_for(reader.read(65536), PEER_TIMEOUT_S)
                 if not chunk:
                     raise MessageError(f"{self.plan.coordinator} closed the connection")
                 data += chunk
@@ -451,54 +451,54 @@ class ParticipantRuntime(_Runtime):
             channel = messages.channel(
                 self._key, self._run, self.plan.me, (participant_nonce, coordinator_nonce), coordinator=False
             )
-            self._link = link = _Connection(self.plan.coordinator, channel, writer)
+            self._connection = connection = _Connection(self.plan.coordinator, channel, writer)
             self.deliver(p.Connected())
             data = data[welcome_size:]
             while True:
-                for raw in link.channel.feed(data):
-                    self._noted = self._noted or raw.get("heard") is True
+                for raw in connection.channel.feed(data):
+                    self._is_acknowledged = self._is_acknowledged or raw.get("heard") is True
                     event = messages.decode(raw, member=self.plan.coordinator)
                     if event is not None:
                         self.deliver(event)
-                data = await asyncio.wait_for(reader.read(65536), SILENCE)
+                data = await asyncio.wait_for(reader.read(65536), PEER_TIMEOUT_S)
                 if not data:
                     return
         finally:
             writer.close()
 
     async def _dial(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        link = root_port.bind(self._own)
+        sock = root_port.bind(self._source_address)
         try:
-            link.setblocking(False)
-            await self._loop.sock_connect(link, self._address)
-            return await asyncio.open_connection(sock=link)
+            sock.setblocking(False)
+            await self._loop.sock_connect(sock, self._address)
+            return await asyncio.open_connection(sock=sock)
         except BaseException:
-            link.close()
+            sock.close()
             raise
 
-    async def _reports(self) -> None:
+    async def _send_reports(self) -> None:
         while not self._finished.done():
-            await asyncio.sleep(WATCH / 4 if self.marks.get("paused") else WATCH)
-            if self._link and self.driver.state.phase in ("ready", "out"):
+            await asyncio.sleep(POLL_INTERVAL_S / 4 if self.marks.get("paused") else POLL_INTERVAL_S)
+            if self._connection and self.driver.state.phase in ("ready", "out"):
                 await self._report()
 
     async def _report(self) -> None:
-        link = self._link
-        height, follows, trouble = await self._loop.run_in_executor(self._watch, self._host.describe)
-        if link and link is self._link:
-            report = p.Report(self.plan.me, height, follows, self.plan.fingerprints, trouble)
-            link.send(messages.encode(report))
+        connection = self._connection
+        height, follows, problem = await self._loop.run_in_executor(self._watch, self._host.describe)
+        if connection and connection is self._connection:
+            report = p.Report(self.plan.me, height, follows, self.plan.fingerprints, problem)
+            connection.send(messages.encode(report))
 
-    async def _beat(self) -> None:
+    async def _send_heartbeats(self) -> None:
         while True:
-            sign_of_life()
-            if self._link:
-                self._link.send({"type": "alive"})
-            await asyncio.sleep(BEAT)
+            notify_watchdog()
+            if self._connection:
+                self._connection.send({"type": "alive"})
+            await asyncio.sleep(HEARTBEAT_INTERVAL_S)
 
     def _send(self, action: p.Send) -> None:
-        if self._link:
-            self._link.send(messages.encode(action.message))
+        if self._connection:
+            self._connection.send(messages.encode(action.message))
 
     def _perform(self, action: p.Action) -> None:
         if isinstance(action, p.SendReport):

@@ -117,12 +117,15 @@ def test_who_was_to_go_on_after_an_abort_is_asked_for_a_new_block(tmp_path, goes
 def test_what_ended_two_handovers_in_a_row_is_counted():
     earlier = {"run": "r1", "outcome": "aborted", "reason": "node-3: at 17 of 20"}
     ended = Finish("aborted", "node-3: at 31 of 34")
-    assert program._repeats(earlier, "r2", ended) == 1
-    assert program._repeats({**earlier, "repeats": 1}, "r2", ended) == 2
-    assert program._repeats({**earlier, "repeats": 1}, "r1", ended) == 1, "this process was started again"
-    assert program._repeats({**earlier, "repeats": 1}, "r2", Finish("aborted", "node-2: connection lost")) == 0
-    assert program._repeats({**earlier, "outcome": "committed"}, "r2", ended) == 0
-    assert program._repeats({}, "r2", ended) == 0
+    assert program._count_repeated_aborts(earlier, "r2", ended) == 1
+    assert program._count_repeated_aborts({**earlier, "repeats": 1}, "r2", ended) == 2
+    assert program._count_repeated_aborts({**earlier, "repeats": 1}, "r1", ended) == 1, "this process was started again"
+    assert (
+        program._count_repeated_aborts({**earlier, "repeats": 1}, "r2", Finish("aborted", "node-2: connection lost"))
+        == 0
+    )
+    assert program._count_repeated_aborts({**earlier, "outcome": "committed"}, "r2", ended) == 0
+    assert program._count_repeated_aborts({}, "r2", ended) == 0
 
 
 def test_nobody_waits_for_a_member_that_only_follows(tmp_path):

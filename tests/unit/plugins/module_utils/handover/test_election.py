@@ -39,7 +39,7 @@ def test_the_first_leader_stands_as_soon_as_a_quorum_listens(raft):
 
 @pytest.mark.parametrize("lacking", ["a-quorum", "the-membership"])
 def test_without_it_the_members_are_left_to_their_time_outs(raft, monkeypatch, lacking):
-    monkeypatch.setattr(election, "LONGEST", 0.2)
+    monkeypatch.setattr(election, "QUORUM_TIMEOUT_S", 0.2)
     (own, asked), (other, _heard) = raft(last_index=int(lacking == "a-quorum")), raft()
     assert not election.lead(own, [NOT_LISTENING if lacking == "a-quorum" else other, NOT_LISTENING])
     assert 3 not in asked

@@ -525,7 +525,7 @@ def test_the_last_joiner_serves_the_last_block_until_the_cluster_has_made_one(sc
 
 
 def test_the_last_joiner_joins_too_where_the_cluster_makes_no_block_without_it(scene, monkeypatch):
-    monkeypatch.setattr(host, "CATCH_UP", 0.05)
+    monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.05)
     it = scene("node-3", block_time=1000)
     it.host.reach(20, "h20", GO_ON)
     assert it.host.start(20, "h20") == Started()
@@ -615,7 +615,7 @@ def raft_ports():
 
 
 def test_a_member_that_lags_follows_until_it_is_level_while_the_others_are_a_quorum(scene, monkeypatch, raft_ports):
-    monkeypatch.setattr(host, "CATCH_UP", 0.0)
+    monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.0)
     it = scene("node-2", "single", block_time=1000, raft_address=f"127.0.0.2:{raft_ports}")
     n = it.leave()
     it.node.follows, it.node.height = False, n - 2
@@ -630,7 +630,7 @@ def test_a_member_that_lags_follows_until_it_is_level_while_the_others_are_a_quo
 
 
 def test_a_member_that_lags_and_is_needed_says_that_it_went_back_so(scene, monkeypatch):
-    monkeypatch.setattr(host, "CATCH_UP", 0.0)
+    monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.0)
     it = scene("node-2", "single", block_time=1000)
     n = it.leave()
     it.node.follows, it.node.height = False, n - 2

@@ -165,8 +165,8 @@ def test_only_who_listens_at_an_address_is_found_there():
     port = free_port()
     with subprocess.Popen([sys.executable, "-c", LISTEN, "127.0.0.1", str(port)], stdout=subprocess.PIPE) as process:
         assert process.stdout.readline()
-        assert [listener.pid for listener in _node._listeners(f"127.0.0.1:{port}")] == [process.pid]
-        assert _node._listeners(f"127.0.0.1:{free_port()}") == []
+        assert [listener.pid for listener in _node._find_listeners(f"127.0.0.1:{port}")] == [process.pid]
+        assert _node._find_listeners(f"127.0.0.1:{free_port()}") == []
         process.kill()
 
 

@@ -28,8 +28,8 @@ BOTH_WAYS = pytest.mark.parametrize("to", ["cluster", "single"])
 
 @pytest.fixture(autouse=True)
 def short_farewells(monkeypatch):
-    monkeypatch.setattr(runtime, "LINGER", 1.0)
-    monkeypatch.setattr(runtime, "FAREWELL", 0.3)
+    monkeypatch.setattr(runtime, "LINGER_TIMEOUT_S", 1.0)
+    monkeypatch.setattr(runtime, "GRACE_PERIOD_S", 0.3)
 
 
 def outcomes(receipts):
@@ -143,8 +143,8 @@ def test_a_coordinator_that_was_restarted_does_not_wait_for_who_had_heard_it(tmp
 
 
 def test_who_is_not_told_that_it_was_heard_ends_once_the_coordinator_has(tmp_path, monkeypatch):
-    monkeypatch.setattr(runtime, "LINGER", 60.0)
-    monkeypatch.setattr(runtime, "REFUSALS", 5)
+    monkeypatch.setattr(runtime, "LINGER_TIMEOUT_S", 60.0)
+    monkeypatch.setattr(runtime, "MAX_REFUSALS", 5)
     fleet = Fleet(tmp_path)
 
     async def boot():
@@ -197,7 +197,7 @@ def test_a_coordinator_waits_for_the_members_that_it_has_stopped(tmp_path):
 
     async def be_away():
         await commit_alone(fleet, wire, go_on)
-        done, _pending = await asyncio.wait([fleet.tasks["node-1"]], timeout=5 * runtime.FAREWELL)
+        done, _pending = await asyncio.wait([fleet.tasks["node-1"]], timeout=5 * runtime.GRACE_PERIOD_S)
         assert not done
         wire.cut = False
 
@@ -229,7 +229,10 @@ def test_both_sides_go_on_saying_that_they_live(tmp_path):
     async def listen():
         await until(lambda: "node-2" in fleet.programs and fleet.state("node-2").connected)
         await until(lambda: "node-2" in fleet.programs["node-1"].runtime._peers)
-        ends = {"down": fleet.programs["node-1"].runtime._peers["node-2"], "up": fleet.programs["node-2"].runtime._link}
+        ends = {
+            "down": fleet.programs["node-1"].runtime._peers["node-2"],
+            "up": fleet.programs["node-2"].runtime._connection,
+        }
         said = {way: [] for way in ends}
         for way, end in ends.items():
             end.send = said[way].append
@@ -247,7 +250,7 @@ def test_the_watchdog_of_systemd_hears_from_the_event_loop(tmp_path, monkeypatch
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(name.replace("@", "\0"))
         monkeypatch.setenv("NOTIFY_SOCKET", name)
-        runtime.sign_of_life()
+        runtime.notify_watchdog()
         assert systemd.recv(64) == b"WATCHDOG=1"
 
 
@@ -262,7 +265,7 @@ def test_a_host_does_one_thing_after_the_other_and_tells_it_in_this_order(tmp_pa
         await until(lambda: fleet.state("node-2").connected)
         program = fleet.programs["node-2"].runtime
         for work in (first, lambda: order.append("second")):
-            program._do(work, "mark")
+            program._submit(work, "mark")
         journal, program._journal = program._journal, first
         program._note("event", {})
         # The handover itself writes entries meanwhile.
