@@ -139,6 +139,7 @@ from ..module_utils._handover.settings import Settings
 from ..module_utils._member.member import profile_of
 from ..module_utils._member.store import member_path
 from ..module_utils._system.errors import HaError
+from ..module_utils._system.host_port import join_address, split_address
 
 SPEC: dict[str, dict[str, t.Any]] = {
     "to": {"type": "str", "choices": ["cluster", "single"], "required": True},
@@ -204,8 +205,8 @@ def listen_addresses(node: dict[str, t.Any], *, of_sequencer: str, of_member: st
     ``node`` is the sequencer's profile. The address of the sequencer's host in it is replaced with the member's own.
     """
     rpc, p2p = (str(node["effective"][key]["value"]) for key in ("rpc.address", "p2p.listen_address"))
-    host, _colon, port = rpc.rpartition(":")
-    endpoints = [({"": "0.0.0.0", "localhost": "127.0.0.1"}.get(host, host.strip("[]")), port)]
+    host, port = split_address(rpc)
+    endpoints = [({"": "0.0.0.0", "localhost": "127.0.0.1"}.get(host, host), port)]
     _root, _family, p2p_host, transport, p2p_port, *_rest = f"{p2p}/////".split("/")
     if transport == "tcp":
         endpoints.append((p2p_host, p2p_port))
@@ -214,7 +215,7 @@ def listen_addresses(node: dict[str, t.Any], *, of_sequencer: str, of_member: st
         with contextlib.suppress(ValueError):  # a host name, which only the node resolves
             ipaddress.ip_address(host)
             host = of_member if host == of_sequencer else host
-            addresses.append(f"[{host}]:{port}" if ":" in host else f"{host}:{port}")
+            addresses.append(join_address(host, port))
     return addresses
 
 

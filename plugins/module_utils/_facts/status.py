@@ -20,6 +20,7 @@ from .._node.flags import execution_url
 from .._node.raft_probe import RaftProbeError, ask
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
+from .._system.host_port import join_address
 from .._system.paths import CONFIG_DIR
 from .._system.process import run as _run
 from .._system.procfs import listening_at
@@ -97,11 +98,10 @@ def find(questions: Questions, *, run: Runner = _run) -> Questions:
     external: list[str] = []
     wildcard: list[str] = []
     for listener in listening_at(pid) if pid != "0" else []:
-        host = f"[{listener.ip}]" if listener.ip.version == 6 else str(listener.ip)
         if listener.ip.is_unspecified:
             wildcard.append(f"127.0.0.1:{listener.port}")
         else:
-            (loopback if listener.ip.is_loopback else external).append(f"{host}:{listener.port}")
+            (loopback if listener.ip.is_loopback else external).append(join_address(str(listener.ip), listener.port))
     addresses, deadline = [*loopback, *external, *wildcard, *published], time.monotonic() + _FIND_S
 
     def first(candidates: Sequence[str], replies: Callable[[str], bool]) -> str | None:

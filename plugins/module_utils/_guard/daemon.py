@@ -24,6 +24,7 @@ from .._node.raft_store import Newest, RaftStoreError, blocks, changes, last_wri
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
+from .._system.host_port import port_number
 from .._system.paths import LOGGED, UNGUARDED, start_question
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock
@@ -65,7 +66,7 @@ class Guarded(t.NamedTuple):
 
     @property
     def raft_port(self) -> int:
-        return int(self.raft_address.rpartition(":")[2])
+        return port_number(self.raft_address)
 
 
 class Others:
@@ -325,7 +326,7 @@ def main(arguments: t.Sequence[str]) -> int:
     member = Guarded(**json.loads(arguments[0]))  # type: ignore[unchecked-path]
     process = NodeProcess(member.raft_port, member.service)
     kill_check = KillCheck(member.raft_port, process.find_killable, member.directory)
-    guard, halting = Guard(member, process=process), Halting(int(member.rpc_address.rpartition(":")[2]), process)
+    guard, halting = Guard(member, process=process), Halting(port_number(member.rpc_address), process)
     threading.Thread(target=_answer_starts, args=(member,), daemon=True).start()
     alive_at = -math.inf
     while True:

@@ -17,6 +17,7 @@ import typing as t
 import urllib.parse
 
 from .._system.errors import printable
+from .._system.host_port import join_address
 from .._system.json_text import parse_json
 from . import http_client
 from .flags import HIDDEN
@@ -94,7 +95,7 @@ class _Client:
             raise _ProbeError(CANNOT_SUBMIT, "da.address is not a valid URL") from None
         if url.scheme not in _HTTP_SCHEMES or not url.hostname:
             raise _ProbeError(CANNOT_SUBMIT, "da.address is not an http://, https://, ws:// or wss:// URL with a host")
-        self.node = printable(f"[{url.hostname}]:{port}" if ":" in url.hostname else f"{url.hostname}:{port}")
+        self.node = printable(join_address(url.hostname, port))
         self._token = settings.token
         secrets = [settings.token.strip(), url.username, url.password, url.query, *url.path.split("/")]
         self._secrets = sorted((text for text in secrets if text and len(text) >= _MIN_SECRET_LENGTH), key=len)

@@ -16,6 +16,7 @@ import time
 import typing as t
 
 from .._system.errors import HaError, printable
+from .._system.host_port import host_of, port_number
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable
@@ -100,8 +101,7 @@ def has_no_leader(address: str, node_id: str, *, timeout: float = 1.0) -> bool:
 
 
 def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float) -> dict[str, t.Any]:
-    host, _colon, port = address.rpartition(":")
-    socket_address = (host.strip("[]"), int(port))
+    socket_address = (host_of(address), port_number(address))
     deadline = time.monotonic() + timeout
 
     def take(count: int) -> bytes:

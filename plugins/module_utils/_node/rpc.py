@@ -17,6 +17,7 @@ import re
 import typing as t
 
 from .._system.errors import HaError, printable
+from .._system.host_port import join_address, split_address
 from .._system.json_text import parse_json
 from . import http_client
 
@@ -64,10 +65,8 @@ class NodeClient:
 
     def __init__(self, address: str, *, timeout: float = 2.0, total: float = math.inf) -> None:
         """``address`` is host:port; a request may take ``timeout`` seconds, all requests together ``total``."""
-        host, _colon, port = address.rpartition(":")
-        host = host.strip("[]")
         self.address = address
-        url = f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
+        url = f"http://{join_address(*split_address(address))}"
         self._server = http_client.Server(url, timeout=timeout, total=total)
 
     @_checked

@@ -24,6 +24,7 @@ from .._node.raft_probe import RaftProbeError, ask
 from .._system import files as _files
 from .._system import systemd, unit_writer
 from .._system.errors import HaError, printable
+from .._system.host_port import host_of, port_number
 from .._system.intake import delete_table, load_rules, opening, replacing
 from .._system.paths import CONFIG_DIR, MARK, UNITS
 from .._system.process import run as _run
@@ -110,11 +111,11 @@ class Peer(t.NamedTuple):
 
     @property
     def host(self) -> str:
-        return self.raft_address.rpartition(":")[0].strip("[]")
+        return host_of(self.raft_address)
 
     @property
     def port(self) -> int:
-        return int(self.raft_address.rpartition(":")[2])
+        return port_number(self.raft_address)
 
     @property
     def accepted(self) -> set[str]:

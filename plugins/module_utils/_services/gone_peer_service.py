@@ -16,6 +16,7 @@ import typing as t
 
 from .._member.raft_record import state_directory
 from .._system import unit_writer
+from .._system.host_port import bracket_host, port_number
 from .._system.paths import MARK
 from .._system.trusted_path import join, parent
 from .._system.unit_writer import Command
@@ -59,8 +60,8 @@ def _path_text(member: Member) -> str:
 
 def _service_text(member: Member) -> str:
     p2p = str((member.profile.get("ports") or {}).get("p2p") or 0)
-    raft = member.me["raft_address"].rpartition(":")[2]
-    others = [word for other in member.others for word in (other["node_id"], _literal(other["address"]))]
+    raft = str(port_number(member.me["raft_address"]))
+    others = [word for other in member.others for word in (other["node_id"], bracket_host(other["address"]))]
     return unit_writer.unit(
         {
             "Unit": [
@@ -84,7 +85,3 @@ def _service_text(member: Member) -> str:
 
 def _file(member: Member) -> str:
     return f"/var/lib/private/{state_directory(member.unit)}/{FILE}"
-
-
-def _literal(address: str) -> str:
-    return f"[{address}]" if ":" in address else address

@@ -19,6 +19,7 @@ from .._node.flags import HIDDEN
 from .._node.http_client import HttpError, request
 from .._system import systemd, unit_writer
 from .._system.errors import HaError
+from .._system.host_port import join_address
 from .._system.packed import pack
 from .._system.paths import MARK
 from .._system.process import run as _run
@@ -112,7 +113,7 @@ def _cluster(member: Member) -> dict[str, t.Any] | None:
 
 def _await_answer(member: Member, service: str, run: Runner, clock: Clock) -> None:
     address, port = member.me["address"], member.watch_port
-    url = f"http://{f'[{address}]' if ':' in address else address}:{port}/leader"
+    url = f"http://{join_address(address, str(port))}/leader"
 
     def ask() -> str:
         try:

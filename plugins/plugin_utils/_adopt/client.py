@@ -20,6 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_f
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import program_root, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Command, Units, Words
 
 from .network import Network
@@ -309,7 +310,7 @@ class _Planner:
         for address_flag, port_flag, default in (*LISTENERS, PEERS_PORT):
             # reth has one flag for both: --metrics 0.0.0.0:9001
             joined = values.get(address_flag.partition(".")[0], "") if address_flag else ""
-            port = _port_of(values.get(port_flag) or joined.rpartition(":")[2], default)
+            port = _port_of(values.get(port_flag) or split_address(joined)[1], default)
             if port not in open_ports:
                 continue
             open_ports.remove(port)

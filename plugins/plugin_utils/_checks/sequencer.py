@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 import typing as t
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
+
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
 from .._node_config.problems import rule_of
 from .evidence import is_loopback, value
@@ -169,7 +171,7 @@ def _settings(evidence: Evidence, name: str) -> Iterator[Verdict]:
     if limit not in ("0", ""):
         yield PENDING_LIMIT(name, "no limit of pending headers", limit)
     yield from _forced_inclusion(evidence, name)
-    rpc = str(value(profile, "rpc.address") or "").rpartition(":")[0].strip("[]")
+    rpc = host_of(str(value(profile, "rpc.address") or ""))
     if rpc and not is_loopback(rpc):
         yield RPC_EXPOSED(name, "an RPC on loopback", rpc)
 

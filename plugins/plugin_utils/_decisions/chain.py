@@ -13,11 +13,11 @@ from datetime import datetime, timezone
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.mode import LOST
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import join_address
 
 from .._checks.evidence import DA, host_and_port, value
 from .._model import members as _members
 from .._model.hosts import Host, hosts_from
-from .._node_config.member_files import host_port
 from .._node_config.problems import CHAIN_STALLED
 from .._node_config.secret_files import secret_files, sources
 from .._settings.inventory import cluster_suffix, unreadable
@@ -223,7 +223,7 @@ def cluster(inventory: Inventory, number: int) -> Cluster:
                 "name": name,
                 "node_id": f"{ids[name]}{suffix}",
                 "address": addresses[name],
-                "raft_address": host_port(addresses[name], port),
+                "raft_address": join_address(addresses[name], port),
                 "sequencer": name in inventory.sequencers,
             }
             for name in inventory.names

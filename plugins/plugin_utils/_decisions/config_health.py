@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
+
 from .._model.health import DEGRADED, NOTICE, Reason, reason
 from .._settings.inventory import reason_of
 from .config import config_states, override_errors
@@ -64,8 +66,4 @@ def _pending_restart(name: str, status: Status, state: ConfigState | None, remed
 def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:
     """Return each member's IP address. ``status`` runs no discovery, so the inventory may only know its host name."""
     memberships = {name: (status.get("profile") or {}).get("membership") for name, status in members.items()}
-    return {
-        name: next(iter(membership.values())).rpartition(":")[0].strip("[]")
-        for name, membership in memberships.items()
-        if membership
-    }
+    return {name: host_of(next(iter(membership.values()))) for name, membership in memberships.items() if membership}

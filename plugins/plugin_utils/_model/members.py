@@ -14,6 +14,7 @@ import json
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.mode import LOST
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
 
 from .hosts import Host
 
@@ -232,8 +233,8 @@ def regroup_obstacle(hosts: Mapping[str, Host], sequencer: str, left_out: Sequen
 
 def _canonical(address: str) -> str:
     """Return a ``host:port`` in a normal form, so that two spellings of an IP address compare equal."""
-    host, _colon, port = address.rpartition(":")
+    host, port = split_address(address)
     try:
-        return f"{ipaddress.ip_address(host.strip('[]'))} {port}"
+        return f"{ipaddress.ip_address(host)} {port}"
     except ValueError:
         return address

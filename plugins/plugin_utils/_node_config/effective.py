@@ -12,6 +12,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import BOOLEAN_FLAGS, LIST_FLAGS
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
@@ -169,7 +170,7 @@ def port_of(address: str, key: str) -> int:
             if part in ("tcp", "udp") and parts[at + 1].isdigit():
                 return int(parts[at + 1])
     else:
-        port = address.rpartition(":")[2]
+        port = split_address(address)[1]
         if port.isdigit() and ":" in address:
             return int(port)
     raise SettingError(f"{key} has no valid port: {address!r}; correct it")
@@ -177,9 +178,9 @@ def port_of(address: str, key: str) -> int:
 
 def on_loopback(address: str) -> str:
     """Return the address at which a host reaches its own listener: loopback if it listens on a wildcard address."""
-    host, _colon, port = address.rpartition(":")
+    host, port = split_address(address)
     if host in ("", "0.0.0.0", "localhost"):
         return f"127.0.0.1:{port}"
-    if host.strip("[]") == "::":
+    if host == "::":
         return f"[::1]:{port}"
     return address

@@ -27,6 +27,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_addr
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import join_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
     ELECTED_S,
     FIRST_LEADER,
@@ -200,11 +201,6 @@ def address_problem(address: str) -> str | None:
     if parsed.is_multicast or (parsed.version == 6 and parsed.is_link_local):
         return f"{address}, which is a multicast or link-local address"
     return None
-
-
-def host_port(address: str, port: int) -> str:
-    """Return ``host:port``, with brackets around an IPv6 address."""
-    return f"[{address}]:{port}" if ":" in address else f"{address}:{port}"
 
 
 def multiaddr(member: Member, listen_address: str) -> str:
@@ -405,10 +401,10 @@ class _Builder:
             "raft.enable": True,
             "db_path": member_path(self.request.profile["db_path"]),
             "raft.node_id": self.me.node_id,
-            "raft.raft_addr": host_port(self.me.address, request.raft_port),
+            "raft.raft_addr": join_address(self.me.address, request.raft_port),
             "raft.raft_dir": request.raft_dir,
             "raft.peers": ",".join(
-                f"{member.node_id}@{host_port(member.address, request.raft_port)}" for member in other_members
+                f"{member.node_id}@{join_address(member.address, request.raft_port)}" for member in other_members
             ),
             "raft.send_timeout": timings["send_timeout"],
             "raft.heartbeat_timeout": timings["heartbeat_timeout"],

@@ -13,6 +13,7 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operators_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import MARK, ORIGINAL_CONFIG, STATE_DIR
 
 from . import node_yaml
@@ -124,7 +125,7 @@ def without_generated(source: Original, addresses: Collection[str], extra_peers:
     node_yaml.load(source.yaml)  # a file that cannot be parsed must not be recorded as an empty one
     settings = Snapshot(source.yaml, source.arguments, {}).settings()
     raft_peers = str(settings.get("raft.peers") or "").split(",")
-    members = {*addresses, *(peer.partition("@")[2].rpartition(":")[0].strip("[]") for peer in raft_peers)}
+    members = {*addresses, *(host_of(peer.partition("@")[2]) for peer in raft_peers)}
     peers = []
     for peer in filter(None, str(settings.get("p2p.peers") or "").split(",")):
         address = [*peer.split("/"), "", ""][2]

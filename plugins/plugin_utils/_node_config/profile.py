@@ -16,6 +16,7 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operators_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import port_number, split_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
     CONFIG_DIR,
     FIRST_START,
@@ -471,9 +472,9 @@ class Reading:
         for key, default in (("prometheus_listen_addr", ":26660"), ("pprof_listen_addr", ":6060")):
             setting = self.settings.get(f"instrumentation.{key}")
             node_ports.add(
-                int("0" + re.sub(r"[^0-9]", "", str(setting.value if setting else default).rpartition(":")[2]))
+                int("0" + re.sub(r"[^0-9]", "", split_address(str(setting.value if setting else default))[1]))
             )
-        node_ports |= {int(address.rpartition(":")[2]) for address in self._membership().values()}
+        node_ports |= {port_number(address) for address in self._membership().values()}
         return [port for port in (self.raw.get("process") or {}).get("open_ports") or [] if port not in node_ports]
 
     def _db_path(self) -> str:

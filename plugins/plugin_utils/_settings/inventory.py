@@ -13,6 +13,8 @@ from types import MappingProxyType
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
+
 from .addresses import found_on_hosts, is_address
 from .connection_errors import readable
 from .specs import MOVED, PASSED_ON, SettingError, misspelt, moved_overrides, outdated, specs, typed
@@ -236,7 +238,7 @@ class Inventory:
         membership, suffix = profile.get("membership") or {}, cluster_suffix(int(profile.get("cluster") or 1))
         for name in hosts.keys() - ip_addresses.keys():
             # A member keeps its address in the cluster as long as its host has it, or cannot be read.
-            address = str(membership.get(f"{self.ids[name]}{suffix}") or "").rpartition(":")[0].strip("[]")
+            address = host_of(str(membership.get(f"{self.ids[name]}{suffix}") or ""))
             host_addresses = [interface.partition("/")[0] for interface in interfaces[name]]
             if address and (address in host_addresses or not host_addresses):
                 ip_addresses[name] = address
