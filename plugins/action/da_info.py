@@ -49,6 +49,7 @@ def _probe_arguments(inventory: Inventory, name: str, mode: str) -> dict[str, ob
     arguments: dict[str, object] = {}
     if da_settings.address:  # another check reports a missing address
         arguments["settings"] = base64.b64encode(json.dumps(da_settings._asdict()).encode()).decode()
+        arguments["service"] = chain["sequencer"].get("unit")
     if mode == "raft":
         override = str(settings.get("da.start_height"))
         start_height = int(override) if override.isdigit() else 0

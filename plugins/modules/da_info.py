@@ -20,11 +20,16 @@ options:
   mode:
     description:
       - Test the configuration with which this host's node would start in this mode. The action plugin derives
-        O(settings) and O(start_height) from it, after the sequencer's configuration has been read.
+        O(settings), O(service) and O(start_height) from it, after the sequencer's configuration has been read.
     type: str
     choices: [raft, single]
   settings:
     description: The DA node's C(address), the C(token) and the paying accounts, as base64-encoded JSON.
+    type: str
+  service:
+    description:
+      - The node's systemd unit. O(settings) are tested as its account, or as C(nobody) if the unit does not exist on
+        this host or runs as root.
     type: str
   unit:
     description: The systemd unit of a cluster member. If the test fails, its configuration on disk is tested too.
@@ -87,8 +92,8 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.da import probe_member, wait_for_submission
-from ..module_utils._node.da_client import OK, DaSettings, probe
+from ..module_utils._facts.da import probe_member, probe_unprivileged, wait_for_submission
+from ..module_utils._node.da_client import OK, DaSettings
 from ..module_utils._node.da_progress import read_progress
 from ..module_utils._node.rpc import NodeClient, RpcError
 
@@ -100,6 +105,7 @@ def main() -> None:
         argument_spec={
             "mode": {"type": "str", "choices": ["raft", "single"]},
             "settings": {"type": "str", "no_log": True},
+            "service": {"type": "str"},
             "unit": {"type": "str"},
             "start_height": {"type": "int"},
             "rpc_address": {"type": "str"},
@@ -115,7 +121,7 @@ def main() -> None:
     if params["settings"]:
         # One opaque string: Ansible would mask each value of a no_log dictionary in the result, such as an account.
         settings = DaSettings(**json.loads(base64.b64decode(params["settings"])))
-        result["access"] = probe(settings, start_height=params["start_height"])
+        result["access"] = probe_unprivileged(settings, params["service"], params["start_height"])
         if params["unit"] and result["access"]["result"] != OK:
             result["current_access"] = probe_member(params["unit"])
     if params["rpc_address"]:

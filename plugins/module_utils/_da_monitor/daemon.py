@@ -15,8 +15,9 @@ import logging
 import time
 import typing as t
 
-from .._facts.da import probe_member
+from .._member.da_config import read_da_settings
 from .._node import da_client
+from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.json_text import parse_json
 from .._system.trusted_path import TrustedPath, join
@@ -54,7 +55,10 @@ def main(arguments: t.Sequence[str]) -> int:
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     unit, previous = arguments[0], None
     while True:
-        access = probe_member(unit)
+        try:
+            access = da_client.probe(read_da_settings(unit))
+        except HaError as exc:
+            access = da_client.unchecked(exc.message)
         record(runtime_directory(unit), access)
         if access["result"] != previous:
             logger.info("DA access: %s", ": ".join(filter(None, (access["result"], access["node"], access["reason"]))))

@@ -6,13 +6,16 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 
 from .._member.da_config import read_da_settings
 from .._node import da_client
 from .._node.da_progress import read_progress, submitted_height
 from .._node.rpc import NodeClient, RpcError
+from .._system.as_account import NOBODY, as_account
 from .._system.errors import HaError
+from .._system.service_account import unit_account
 from .._system.wait import SYSTEM_CLOCK, wait_until
 
 if t.TYPE_CHECKING:
@@ -20,6 +23,7 @@ if t.TYPE_CHECKING:
 
 _NODE_TIMEOUT_S = 10.0
 _POLL_INTERVAL_S = 0.5
+_PROBE_TIMEOUT_S = 40.0  # the probe has a shorter one, but the account can suspend its process
 
 
 def read_da_status(rpc_address: str, member_unit: str | None) -> dict[str, t.Any]:
@@ -33,9 +37,31 @@ def read_da_status(rpc_address: str, member_unit: str | None) -> dict[str, t.Any
 def probe_member(unit: str) -> dict[str, t.Any]:
     """Probe the DA node with the address and token in the configuration of this cluster member."""
     try:
-        return da_client.probe(read_da_settings(unit))
+        return probe_unprivileged(read_da_settings(unit), unit)
     except HaError as exc:
-        return {"node": "", "result": da_client.UNCHECKED, "reason": exc.message}
+        return da_client.unchecked(exc.message)
+
+
+def probe_unprivileged(
+    settings: da_client.DaSettings, unit: str | None, start_height: int | None = None
+) -> dict[str, t.Any]:
+    """Probe the DA node as the account of a unit, or as nobody if this host has no such unit or it runs as root.
+
+    The address and the token come from the sequencer's evnode.yaml, which its account may be able to write. As root,
+    the request would reach services that a firewall reserves for root.
+    """
+    if os.geteuid() != 0:
+        return da_client.probe(settings, start_height=start_height)
+    "".encode("idna")  # load the codec now: the account may be unable to read this Python's library
+    try:
+        account = unit_account(unit) if unit else NOBODY
+        return as_account(
+            account if account.uid != 0 else NOBODY,
+            lambda: da_client.probe(settings, start_height=start_height),
+            limit=_PROBE_TIMEOUT_S,
+        )
+    except (HaError, OSError) as exc:
+        return da_client.unchecked(f"the test could not run as the node's account ({exc})")
 
 
 def wait_for_submission(rpc_address: str, timeout: float, clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:

@@ -165,6 +165,11 @@ def probe(settings: DaSettings, *, start_height: int | None = None) -> dict[str,
     return access
 
 
+def unchecked(reason: str) -> dict[str, t.Any]:
+    """Return the result of a probe that could not be started."""
+    return {"node": "", "result": UNCHECKED, "reason": reason}
+
+
 def _identify(client: _Client, access: dict[str, t.Any]) -> None:
     """Read the DA network and the node's account. Only Celestia nodes have one, and only they get further calls."""
     try:

@@ -86,6 +86,7 @@ BY_AN_ACTION = {
     "backup.manifest",
     "backup.run",
     "da_info.rpc_address",
+    "da_info.service",
     "da_info.settings",
     "da_info.start_height",
     "secret_files.store",
