@@ -16,18 +16,18 @@ CHECKOUT = Path(__file__).parents[2]
 
 
 def run(folder: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
-    """Run a playbook in a folder on the hosts of its inventory ``hosts``."""
-    argv, options = _process(folder, playbook, arguments, environment)
+    """Run a playbook in a directory, with the inventory ``hosts`` in that directory."""
+    argv, options = _popen_arguments(folder, playbook, arguments, environment)
     return subprocess.run(argv, capture_output=True, timeout=600, check=False, **options)
 
 
 def start(folder: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.Popen[str]:
-    """Start the same, with errors in its output. It ends with a ``with`` block."""
-    argv, options = _process(folder, playbook, arguments, environment)
+    """Like ``run``, but without waiting, and with stderr merged into stdout. Use it as a context manager."""
+    argv, options = _popen_arguments(folder, playbook, arguments, environment)
     return subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
 
 
-def _process(
+def _popen_arguments(
     folder: Path, playbook: str, arguments: Sequence[str], environment: Mapping[str, str]
 ) -> tuple[list[str], dict[str, Any]]:
     argv = [str(Path(sys.executable).parent / "ansible-playbook"), playbook, "-i", "hosts", *arguments]

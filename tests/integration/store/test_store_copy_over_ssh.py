@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A real one-time sshd on loopback that runs as the store's account: what a reader gets, and what nobody gets.
+"""A real one-time sshd on loopback that runs as the store's account: what a reader can fetch, and what no one can.
 
-Needs root, who gives it a password file and a /tmp of its own, as systemd does.
+The tests need root, to give the server its own password file and /tmp, as systemd does.
 """
 
 from __future__ import annotations
@@ -33,24 +33,24 @@ from tests.unit.plugins.module_utils.store_copy.test_store_copy import Node
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can start a server as another account")
 ADDRESS = "127.0.0.1"
-# A host may have several addresses. Without being told, the kernel would connect from the source's.
+# A host may have several addresses. Unless bound to this one, the kernel would connect from the source's address.
 READER = "127.0.0.2"
 
 
 def run(argv: t.Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
-    """Every unit is stopped; other commands are the real ones."""
+    """Report every unit as stopped, and run all other commands for real."""
     return Result(0, "ActiveState=inactive\n", "") if argv[0] == "systemctl" else run_command(argv, timeout=timeout)
 
 
 class Share:
-    """A server that answers, and the other side of it."""
+    """A running server, and a client for it."""
 
     def __init__(self, base: Path) -> None:
         self.store = base / "there"
         (self.store / "chain").mkdir(parents=True)
         (self.store / "chain/000001.sst").write_bytes(os.urandom(1_000_000))
         subprocess.run(["chown", "--recursive", "daemon:daemon", self.store], check=True)
-        # Of root, beside the store and in it.
+        # A file of root's inside the store.
         (self.store / "chain/secret").write_text("secret")
         (self.store / "chain/secret").chmod(0o600)
         self.key, self.state = str(base / "key/copy_key"), str(base / "state")
@@ -78,9 +78,9 @@ class Share:
         key, source = key or self.key, source or self.source
         return transfer.copy(target, source, READER, key, self.state, 60, changed=changed, run=run)
 
-    def ssh(self, *words: str, key: str = "", user: str = "daemon") -> subprocess.CompletedProcess[bytes]:
+    def ssh(self, *command: str, key: str = "", user: str = "daemon") -> subprocess.CompletedProcess[bytes]:
         argv = transfer._ssh(self.source._replace(user=user), READER, key or self.key, "")[:-1]
-        return subprocess.run([*argv, *words], stdin=subprocess.DEVNULL, capture_output=True, timeout=20, check=False)
+        return subprocess.run([*argv, *command], stdin=subprocess.DEVNULL, capture_output=True, timeout=20, check=False)
 
 
 @pytest.fixture(scope="module")
@@ -89,7 +89,7 @@ def share() -> t.Iterator[Share]:
         base = Path(tempfile.mkdtemp(dir="/var/tmp"))
         base.chmod(0o755)
         patch.setattr(transfer, "RUN_DIR", str(base))
-        # The one that runs the tests may lie where the store's account cannot execute it.
+        # The store's account may be unable to execute the interpreter that runs the tests.
         patch.setattr(sys, "executable", shutil.which("python3", path="/usr/bin:/usr/local/bin") or sys.executable)
         running = Share(base)
         yield running
@@ -100,77 +100,77 @@ def share() -> t.Iterator[Share]:
 
 
 @pytest.fixture
-def here(share: Share) -> Path:
-    """A place for the copy."""
+def target_dir(share: Share) -> Path:
+    """The destination of the copy."""
     folder = Path(tempfile.mkdtemp(dir=share.store.parent))
     shutil.chown(folder, "daemon", "daemon")
     return folder / "data"
 
 
-def test_a_reader_gets_the_store_and_then_what_has_changed(share: Share, here: Path) -> None:
-    assert share.copy(here) > 1_000_000
+def test_reader_gets_the_store_and_then_its_changes(share: Share, target_dir: Path) -> None:
+    assert share.copy(target_dir) > 1_000_000
     served = time.time_ns()
     (share.store / "chain/000002.sst").write_text("two")
     node = Node(share.store)
     checkpoint.make([share.directory._replace(unit="chain")], served, 60, run=node)
     node(["systemctl", "stop", "--", "chain.service"])
-    share.copy(here, changed=True)
-    assert {"000001.sst", "000002.sst"} < {path.name for path in (here / "chain").iterdir()}
-    assert (here / "chain/000001.sst").read_bytes() == (share.store / "chain/000001.sst").read_bytes()
-    assert (here / "chain/000001.sst").owner() == "daemon"
+    share.copy(target_dir, changed=True)
+    assert {"000001.sst", "000002.sst"} < {path.name for path in (target_dir / "chain").iterdir()}
+    assert (target_dir / "chain/000001.sst").read_bytes() == (share.store / "chain/000001.sst").read_bytes()
+    assert (target_dir / "chain/000001.sst").owner() == "daemon"
 
 
-def test_a_store_may_be_a_file_system_of_its_own(share: Share, here: Path) -> None:
+def test_store_may_be_a_separate_file_system(share: Share, target_dir: Path) -> None:
     """A new ext4 file system has a directory that only root can read."""
-    for store in (share.store, here):
+    for store in (share.store, target_dir):
         (store / "lost+found").mkdir(mode=0o700, parents=True)
-    shutil.chown(here, "daemon", "daemon")
+    shutil.chown(target_dir, "daemon", "daemon")
     try:
-        assert share.copy(here) > 1_000_000
+        assert share.copy(target_dir) > 1_000_000
     finally:
         (share.store / "lost+found").rmdir()
 
 
-def test_a_reader_can_run_nothing_else(share: Share) -> None:
-    for words in ((), ("cat /etc/passwd",), ("everything; id",), ("changed", "--to-command=id")):
-        answer = share.ssh(*words)
-        assert (answer.returncode, answer.stdout) == (2, b""), words
-        assert b"only everything and changed are served here" in answer.stderr
+def test_reader_cannot_run_other_commands(share: Share) -> None:
+    for command in ((), ("cat /etc/passwd",), ("everything; id",), ("changed", "--to-command=id")):
+        result = share.ssh(*command)
+        assert (result.returncode, result.stdout) == (2, b""), command
+        assert b"only everything and changed are served here" in result.stderr
     tunnel = share.ssh("-W", f"{ADDRESS}:{share.port}")
     assert tunnel.returncode != 0 and b"SSH-2.0" not in tunnel.stdout
 
 
-def test_nobody_else_gets_in(share: Share, here: Path) -> None:
+def test_other_keys_and_users_are_rejected(share: Share, target_dir: Path) -> None:
     stranger = str(Path(share.key).parent / "stranger")
     transfer.make_key(stranger)
     with pytest.raises(StoreError, match=r"could not be read on 127\.0\.0\.1: .*Permission denied"):
-        share.copy(here, key=stranger)
+        share.copy(target_dir, key=stranger)
     assert share.ssh("everything", user="root").returncode == 255
 
 
-def test_idle_connections_of_others_keep_no_reader_out(share: Share, here: Path) -> None:
-    """Of another host, and of an account that is not root on a reader's host."""
+def test_idle_connections_do_not_block_a_reader(share: Share, target_dir: Path) -> None:
+    """The connections come from another host, and from an unprivileged account on a reader's host."""
     with contextlib.ExitStack() as stack:
         for number in range(240):
             origin = (READER if number % 2 else "127.0.0.9", 0)
             stack.enter_context(socket.create_connection((ADDRESS, share.port), 10, origin))
-        assert share.copy(here) > 1_000_000
+        assert share.copy(target_dir) > 1_000_000
 
 
-def test_a_server_with_another_host_key_is_not_believed(share: Share, here: Path) -> None:
+def test_server_with_another_host_key_is_rejected(share: Share, target_dir: Path) -> None:
     with pytest.raises(StoreError, match=r"could not be read on 127\.0\.0\.1"):
-        share.copy(here, share.source._replace(host_key=Path(f"{share.key}.pub").read_text().strip()))
+        share.copy(target_dir, share.source._replace(host_key=Path(f"{share.key}.pub").read_text().strip()))
 
 
-def test_the_server_can_read_no_more_than_the_stores_account(share: Share, here: Path) -> None:
+def test_the_server_can_read_no_more_than_the_stores_account(share: Share, target_dir: Path) -> None:
     folder = transfer.folder_of("test")
-    # As if it had not been left out by its name.
+    # Remove the exclusion by name, so that only the permissions protect the file.
     script = Path(f"{folder}/send")
     before = script.read_text()
     script.write_text(before.replace("--exclude=secret", ""))
     try:
         with pytest.raises(StoreError, match=r"secret: Cannot open: Permission denied"):
-            share.copy(here)
+            share.copy(target_dir)
     finally:
         script.write_text(before)
-    assert not (here / "chain/secret").exists()
+    assert not (target_dir / "chain/secret").exists()

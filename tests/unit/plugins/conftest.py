@@ -2,8 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the unit tests share: a clock that needs no waiting, scripted commands, a node that repeats recorded answers,
-and another account of the host."""
+"""Shared fixtures: a fake clock, scripted commands, a node that replays recorded responses, and a second account."""
 
 from __future__ import annotations
 
@@ -31,8 +30,8 @@ USER, GROUP = getpass.getuser(), grp.getgrgid(os.getegid()).gr_name
 """The account that runs the tests."""
 
 
-def write_program(path: Path, text: str, interpreter: str = "/bin/sh") -> Path:
-    """Write a script that every account can run."""
+def write_script(path: Path, text: str, interpreter: str = "/bin/sh") -> Path:
+    """Write a script that every account can execute."""
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(f"#!{interpreter}\n{text}\n")
     path.chmod(0o755)
@@ -44,7 +43,7 @@ def write_process(
     groups: str = "", parent: int = 1, terminal: int = 0, started: int = 1000, cgroup: str = "",
     environment: Sequence[str] = (), exe: str | Path = "", cwd: str | Path = "/", root: str | Path = "/",
 ) -> Path:  # fmt: skip
-    """Write what /proc tells of a process, and return its directory there."""
+    """Write the /proc entries of a fake process, and return its directory."""
     folder, name = proc / str(pid), name or os.path.basename(command[0])
     (folder / "fd").mkdir(parents=True)
     uid, gid = os.getuid() if uid is None else uid, os.getgid() if gid is None else gid
@@ -63,7 +62,7 @@ def write_process(
 
 
 def journal(path: str | Path) -> list[dict[str, t.Any]]:
-    """The entries of a member's journal; a line that a power cut left torn is passed over."""
+    """Return the entries of a member's journal, skipping a line that a power cut left incomplete."""
     entries = []
     for line in Path(path).read_text(encoding="utf-8").splitlines():
         with contextlib.suppress(ValueError):
@@ -72,7 +71,7 @@ def journal(path: str | Path) -> list[dict[str, t.Any]]:
 
 
 class FakeClock:
-    """Time that moves only when somebody sleeps."""
+    """A clock that advances only when the code under test sleeps."""
 
     def __init__(self) -> None:
         self.now = 0.0
@@ -81,7 +80,7 @@ class FakeClock:
         return self.now
 
     def sleep(self, seconds: float) -> None:
-        self.now += max(seconds, 1e-6)  # less may be lost in rounding, and a clock always moves
+        self.now += max(seconds, 1e-6)  # a smaller step may be lost in rounding, and the clock must advance
 
 
 @pytest.fixture
@@ -95,45 +94,45 @@ UNIT: dict[str, t.Any] = {
     "StandardOutput": "journal", "StandardError": "inherit",
     "FragmentPath": "", "DropInPaths": [], "Environment": [], "EnvironmentFiles": [], "ExecStart": [],
 }  # fmt: skip
-"""What systemd tells of a unit of which its files say nothing."""
+"""The properties that systemd reports for a unit whose files set nothing."""
 
 
-def systemd_tells(argv: Sequence[str], unit: Mapping[str, t.Any]) -> Result:
-    """Answer a question for all properties of a unit, or for some."""
+def systemd_reply(argv: Sequence[str], unit: Mapping[str, t.Any]) -> Result:
+    """Return systemd's reply to a query for all or some properties of a unit."""
     if argv[0] == "busctl":
-        told = {name: {"type": "?", "data": value} for name, value in {**UNIT, **unit}.items()}
-        return Result(0, json.dumps({"type": "a{sv}", "data": [told]}), "")
+        properties = {name: {"type": "?", "data": value} for name, value in {**UNIT, **unit}.items()}
+        return Result(0, json.dumps({"type": "a{sv}", "data": [properties]}), "")
     return Result(0, "".join(f"{name}={value}\n" for name, value in {**UNIT, **unit}.items()), "")
 
 
 class Commands:
-    """Answers commands by the longest prefix that was scripted, and remembers what was asked."""
+    """A fake command runner that replies by the longest scripted prefix, and records the calls."""
 
     def __init__(self) -> None:
         self.asked: list[list[str]] = []
         self._answers: list[tuple[list[str], Callable[[list[str]], Result]]] = []
 
     def answer(self, prefix: Sequence[str], stdout: str = "", *, rc: int = 0, stderr: str = "") -> None:
-        """Answer commands that begin so; the newest of two equally long ones counts."""
+        """Script the result for commands with this prefix. Of two equally long prefixes, the later one wins."""
         self.answer_with(prefix, lambda _argv: Result(rc, stdout, stderr))
 
     def answer_with(self, prefix: Sequence[str], reply: Callable[[list[str]], Result]) -> None:
-        """Answer commands that begin so by calling ``reply``."""
+        """Reply to commands with this prefix by calling ``reply``."""
         self._answers.append((list(prefix), reply))
 
     def __call__(self, argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
         self.asked.append(list(argv))
-        fitting = [
+        matching = [
             (len(prefix), index, reply)
             for index, (prefix, reply) in enumerate(self._answers)
             if list(argv)[: len(prefix)] == prefix
         ]
-        if not fitting:
-            pytest.fail(f"nobody said what {argv} answers")
-        return max(fitting, key=lambda entry: entry[:2])[2](list(argv))
+        if not matching:
+            pytest.fail(f"no reply is scripted for {argv}")
+        return max(matching, key=lambda entry: entry[:2])[2](list(argv))
 
     def starting_with(self, *prefix: str) -> list[list[str]]:
-        """Return what was asked with this beginning."""
+        """Return the recorded commands that start with this prefix."""
         return [argv for argv in self.asked if argv[: len(prefix)] == list(prefix)]
 
 
@@ -143,7 +142,7 @@ def commands() -> Commands:
 
 
 class RecordedNode:
-    """A node on loopback that repeats what a real one answered; ``answers`` can be changed while it runs."""
+    """A node on loopback that replays the responses of a real one. ``answers`` can be changed while it runs."""
 
     def __init__(self, name: str) -> None:
         self.answers: dict[tuple[str, str, str], dict[str, t.Any]] = {}
@@ -159,7 +158,7 @@ class RecordedNode:
                 outer.asked.append((self.command, self.path))
                 answer = outer.find(self.command, self.path, request)
                 if "status" not in answer:
-                    # What a panic in the node's handler looks like: the connection ends without a word.
+                    # Like a panic in the node's handler: the connection is closed without a response.
                     self.close_connection = True
                     return
                 body = answer["body"].encode()
@@ -180,11 +179,11 @@ class RecordedNode:
         self._thread.start()
 
     def put(self, method: str, path: str, request: object, answer: dict[str, t.Any]) -> None:
-        """Answer a request so from now on."""
+        """Set the response to a request."""
         self.answers[method, path, json.dumps(request, sort_keys=True)] = answer
 
     def find(self, method: str, path: str, request: object) -> dict[str, t.Any]:
-        """Return the answer to a request; an unknown block is what the real node says of one."""
+        """Return the response to a request. An unknown block gets the real node's error."""
         known = self.answers.get((method, path, json.dumps(request, sort_keys=True)))
         if known is None and path.endswith("/GetBlock"):
             message = "failed to retrieve block data: load block header: datastore: key not found"
@@ -200,7 +199,7 @@ class RecordedNode:
 
 @pytest.fixture
 def recorded_node() -> Iterator[Callable[[str], RecordedNode]]:
-    """Start nodes that repeat the answers of ``single``, ``follower`` or ``raft``."""
+    """Start nodes that replay the responses of ``single``, ``follower`` or ``raft``."""
     with contextlib.ExitStack() as stack:
 
         def start(name: str) -> RecordedNode:
@@ -212,7 +211,7 @@ def recorded_node() -> Iterator[Callable[[str], RecordedNode]]:
 
 
 class Server:
-    """Replies to each connection with the pieces that ``reply`` returns for a request, and keeps the requests."""
+    """Replies to each connection with the chunks that ``reply`` returns for the request, and records the requests."""
 
     def __init__(self, reply: Callable[[bytes], Iterable[bytes]]) -> None:
         self._reply = reply
@@ -231,7 +230,7 @@ class Server:
                     for piece in self._reply(self.requests[-1]):
                         connection.sendall(piece)
                     connection.shutdown(socket.SHUT_WR)
-                    # A request that was not read to its end would make the close a reset, which overtakes the reply.
+                    # Closing with unread data would send a reset, which can overtake the reply.
                     while connection.recv(65536):
                         pass
 
@@ -244,7 +243,7 @@ class Server:
 
 @pytest.fixture
 def serve() -> Iterator[Callable[..., Server]]:
-    """Start servers that reply with these pieces, or with those that ``reply`` returns for a request."""
+    """Start servers that reply with these chunks, or with those that ``reply`` returns for a request."""
     with contextlib.ExitStack() as stack:
 
         def start(*pieces: bytes, reply: Callable[[bytes], Iterable[bytes]] | None = None) -> Server:
@@ -256,7 +255,7 @@ def serve() -> Iterator[Callable[..., Server]]:
 
 
 class ModuleRun(t.Protocol):
-    """How a test calls a module."""
+    """The signature of the ``run_module`` fixture."""
 
     def __call__(
         self, module: t.Any, arguments: dict[str, t.Any], *, check: bool = False, no_log: bool = False
@@ -264,9 +263,9 @@ class ModuleRun(t.Protocol):
 
 
 def received(output: str) -> dict[str, t.Any]:
-    """The result of a module as the controller passes it on."""
+    """Parse the result of a module as the controller passes it on."""
     result: dict[str, t.Any] = json.loads(output)
-    # What to mask, from ansible-core 2.22 on: the controller takes it out.
+    # From ansible-core 2.22 on, this lists the values to mask. The controller removes it.
     result.pop("_ansible_new_secrets", None)
     return result
 
@@ -278,7 +277,7 @@ def run_module(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[st
     def call(
         module: t.Any, arguments: dict[str, t.Any], *, check: bool = False, no_log: bool = False
     ) -> dict[str, t.Any]:
-        # Not at the top: what runs on members is tested where there is no Ansible.
+        # Imported here, because host code is also tested in an environment without Ansible.
         from ansible.module_utils import basic
 
         internal = {
@@ -287,8 +286,8 @@ def run_module(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[st
             "_ansible_remote_tmp": str(tmp_path),
             "_ansible_tmpdir": str(tmp_path),
         }
-        given = json.dumps({"ANSIBLE_MODULE_ARGS": {**arguments, **internal}}).encode()
-        monkeypatch.setattr(basic, "_ANSIBLE_ARGS", given)
+        payload = json.dumps({"ANSIBLE_MODULE_ARGS": {**arguments, **internal}}).encode()
+        monkeypatch.setattr(basic, "_ANSIBLE_ARGS", payload)
         monkeypatch.setattr(basic, "_ANSIBLE_PROFILE", "legacy", raising=False)
         capsys.readouterr()
         with pytest.raises(SystemExit):
@@ -299,12 +298,12 @@ def run_module(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[st
 
 
 CHAIN_USER = "daemon"
-"""Plays the service account that somebody else controls: every Linux host has it, and it owns nothing of the tests."""
+"""Plays the compromised service account. It exists on every Linux host, and owns none of the tests' files."""
 
 
 @pytest.fixture
 def public_dir() -> Iterator[Path]:
-    """A directory of root that every account can enter; tests that take the part of another account need root."""
+    """A directory of root's that every account can enter. Tests that act as another account need root."""
     if os.geteuid() != 0:
         pytest.skip("needs root, to take the part of another account")
     with tempfile.TemporaryDirectory(prefix="evnode-ha-test-") as name:
@@ -323,7 +322,7 @@ def as_chain() -> Callable[[Sequence[str | Path]], None]:
     return run
 
 
-# The interpreter may lie where no other account gets at it, so the rights are given up once it runs.
+# Other accounts may be unable to reach the interpreter, so privileges are dropped after it has started.
 _BECOME = """
 import os, pwd, socket, sys, time
 who = pwd.getpwnam(sys.argv[1])

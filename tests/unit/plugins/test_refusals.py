@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a later stage refuses, preflight says first, or a reason stands beside it why preflight cannot know.
+"""Preflight reports whatever a later stage refuses, or the test states why preflight cannot detect it.
 
-Each test plants one fault on a host or in an inventory, has the later stage refuse it, and shows the same host or
-inventory to preflight. Both sides are the product's own code, so neither can change without the other.
+Each test plants one fault on a host or in an inventory, lets the later stage refuse it, and shows the same host or
+inventory to preflight. Both sides are the collection's own code, so neither can change without the other.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ MEMBERS: list[dict[str, t.Any]] = [
 
 
 class Host:
-    """A joiner with real files below a directory; systemd and the network are made up."""
+    """A joiner with real files below a directory. systemd and the network are faked."""
 
     def __init__(self, folder: Path, commands: Commands) -> None:
         self.folder, self.commands = folder, commands
@@ -69,23 +69,23 @@ class Host:
         return Member(self.node, cluster, "node-2", **places)
 
     def set_mode(self, name: str) -> None:
-        """Have an earlier run left the host in this mode."""
+        """Put the host in this mode, as if an earlier run had left it so."""
         (self.folder / "etc" / "chain" / "current").symlink_to(name)
 
     def reported(self) -> set[str]:
-        """Return what preflight reports of this host."""
+        """Return the checks that fail for this host."""
         wanted = _host.Wanted(
             unit="chain", home=str(self.home), db_path=str(self.home / "data"), raft_dir=str(self.raft),
             binary=str(self.folder / "node"), user=USER, group=GROUP, config_dir=str(self.folder / "etc"),
             state_dir=str(self.folder / "lib"), role="joiner", node=self.node,
         )  # fmt: skip
         facts = _host.collect(wanted, run=self.commands, proc=str(self.folder / "proc"))
-        # How fast a disk is changes from one moment to the next.
+        # The speed of a disk varies from one moment to the next.
         return reported(hosts={"node-2": {**facts, "sync_ms": None, "free_bytes": None}})
 
 
 def reported(**parts: t.Any) -> set[str]:
-    """Return what preflight reports of hosts and an inventory that differ from a good start in these parts."""
+    """Return the checks that fail for hosts and an inventory that differ from a healthy setup in these parts."""
     evidence: dict[str, t.Any] = {
         "sequencer": {"unit": "chain", "problems": []}, "hosts": {}, "members": MEMBERS, "sequencers": ["node-1"],
         "joiners": NAMES[1:], "rtt": {}, "ports": {}, "options": {"state": "single"},
@@ -98,37 +98,37 @@ def host(public_dir: Path, commands: Commands) -> Host:
     return Host(public_dir, commands)
 
 
-# ---- what stands on a host ------------------------------------------------------------------------------------------
+# ---- faults on a host -----------------------------------------------------------------------------------------------
 
-Later = Callable[[], object]
+LaterStage = Callable[[], object]
 
 
-def raft_log_of_a_cluster(host: Host) -> Later:
+def raft_log_of_a_cluster(host: Host) -> LaterStage:
     (host.raft / "snapshots" / "2-1047-1").mkdir(parents=True)
     return lambda: seal.seal(host.member)
 
 
-def member_of_a_cluster(host: Host) -> Later:
+def member_of_a_cluster(host: Host) -> LaterStage:
     host.set_mode("raft")
     return lambda: seal.seal(host.member)
 
 
-def copy_that_was_broken_off(host: Host) -> Later:
+def interrupted_copy(host: Host) -> LaterStage:
     half_copy.mark(str(host.state), str(host.home / "data"))
     return lambda: mode.switch(host.member.config_dir, "chain", "follower", state_dir=host.member.state_dir)
 
 
-def file_where_a_directory_belongs(host: Host) -> Later:
+def file_where_a_directory_belongs(host: Host) -> LaterStage:
     host.raft.write_text("notes")
     return lambda: as_account.make_dir(ME, str(host.raft), mode=0o700)
 
 
-def home_that_leads_nowhere(host: Host) -> Later:
+def home_is_a_dangling_symlink(host: Host) -> LaterStage:
     host.home.symlink_to("/nowhere/else")
     return lambda: as_account.make_dir(ME, str(host.home), mode=0o750)
 
 
-def key_of_another_account(host: Host) -> Later:
+def key_of_another_account(host: Host) -> LaterStage:
     host.key.write_text("of somebody else")
     os.chown(host.key, 61002, 61002)
     return lambda: _secret_files.put(_secret_files.Secret(str(host.key), b"new", ME))
@@ -139,14 +139,14 @@ def key_of_another_account(host: Host) -> Later:
     [
         (raft_log_of_a_cluster, "raft-dir-not-empty"),
         (member_of_a_cluster, "old-member"),
-        (copy_that_was_broken_off, "half-copied"),
+        (interrupted_copy, "half-copied"),
         (file_where_a_directory_belongs, "directory-refused"),
-        (home_that_leads_nowhere, "directory-refused"),
+        (home_is_a_dangling_symlink, "directory-refused"),
         (key_of_another_account, "file-refused"),
     ],
 )
 def test_preflight_refuses_the_host_that_a_later_stage_refuses(
-    host: Host, fault: Callable[[Host], Later], verdict: str
+    host: Host, fault: Callable[[Host], LaterStage], verdict: str
 ) -> None:
     assert verdict not in host.reported()
     later = fault(host)
@@ -155,7 +155,7 @@ def test_preflight_refuses_the_host_that_a_later_stage_refuses(
     assert verdict in host.reported()
 
 
-# ---- what stands in the inventory -----------------------------------------------------------------------------------
+# ---- faults in the inventory ----------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -169,7 +169,7 @@ def test_preflight_refuses_the_host_that_a_later_stage_refuses(
         ({"peer_id": "P1"}, "duplicate-peer-id"),
     ],
 )
-def test_preflight_refuses_the_member_that_a_configuration_cannot_have(change: dict[str, str], verdict: str) -> None:
+def test_preflight_refuses_an_invalid_member(change: dict[str, str], verdict: str) -> None:
     _member_files.members_from(MEMBERS)
     assert verdict not in reported()
     members = [MEMBERS[0], {**MEMBERS[1], **change}, MEMBERS[2]]
@@ -181,7 +181,7 @@ def test_preflight_refuses_the_member_that_a_configuration_cannot_have(change: d
 @pytest.mark.parametrize(
     ("sequencers", "verdict"), [([], "no-sequencer"), (["node-1", "node-2"], "several-sequencers")]
 )
-def test_preflight_refuses_all_but_one_sequencer(sequencers: list[str], verdict: str) -> None:
+def test_preflight_requires_exactly_one_sequencer(sequencers: list[str], verdict: str) -> None:
     members = [{**member, "sequencer": member["name"] in sequencers} for member in MEMBERS]
     with pytest.raises(HaError):
         _member_files.members_from(members)
@@ -198,7 +198,7 @@ def test_preflight_refuses_all_but_one_sequencer(sequencers: list[str], verdict:
         {"node.light": True},
     ],
 )
-def test_preflight_refuses_the_settings_that_a_configuration_cannot_have(overrides: dict[str, t.Any]) -> None:
+def test_preflight_refuses_invalid_overrides(overrides: dict[str, t.Any]) -> None:
     def build(**settings: t.Any) -> object:
         profile = {"unit": "chain", "home": "/srv/n", "db_path": "/srv/n/data", "yaml_path": "/srv/n/evnode.yaml"}
         base, members = b"{da: {address: 'http://da', namespace: n}}", _member_files.members_from(MEMBERS)
@@ -213,7 +213,7 @@ def test_preflight_refuses_the_settings_that_a_configuration_cannot_have(overrid
     assert "config-override" in reported(options={"state": "single", "overrides": overrides})
 
 
-def test_preflight_refuses_the_timings_that_a_member_does_not_start_with() -> None:
+def test_preflight_refuses_invalid_raft_timings() -> None:
     overrides = {"raft.leader_lease_timeout": "9s"}
     with pytest.raises(HaError):
         _timings.timings(1.0, overrides)
@@ -223,17 +223,17 @@ def test_preflight_refuses_the_timings_that_a_member_does_not_start_with() -> No
     assert "raft-timings" in reported(hosts=hosts, rtt=rtt, options=options)
 
 
-# ---- what preflight cannot know -------------------------------------------------------------------------------------
+# ---- faults that preflight cannot detect ----------------------------------------------------------------------------
 
 
-def node_key_that_is_torn(host: Host) -> Later:
+def truncated_node_key(host: Host) -> LaterStage:
     key = host.home / "config" / "node_key.json"
     key.parent.mkdir(parents=True)
     key.write_text('{"pub_key": "')
     return lambda: peer_id.peer_id_in(str(key))
 
 
-def handover_that_has_begun(host: Host) -> Later:
+def handover_in_progress(host: Host) -> LaterStage:
     run_dir = str(host.folder / "run")
     fence_file = Path(fence_path("chain", run_dir))
     fence_file.parent.mkdir(parents=True)
@@ -242,32 +242,32 @@ def handover_that_has_begun(host: Host) -> Later:
     return lambda: fence.lift("chain", host.member.config_dir, run_dir, run=host.commands)
 
 
-def lock_that_is_torn(host: Host) -> Later:
+def truncated_lock(host: Host) -> LaterStage:
     host.state.mkdir(parents=True)
     (host.state / "lock").write_text("{")
     return lambda: lock.read(str(host.state / "lock"))
 
 
-def membership_that_was_never_sealed(host: Host) -> Later:
+def unsealed_membership(host: Host) -> LaterStage:
     return lambda: mode.switch(host.member.config_dir, "chain", "raft", raft_dir=str(host.raft))
 
 
-def mode_without_its_files(host: Host) -> Later:
+def mode_without_its_files(host: Host) -> LaterStage:
     return lambda: mode.switch(host.member.config_dir, "chain", "follower")
 
 
 @pytest.mark.parametrize(
     ("fault", "reason"),
     [
-        (handover_that_has_begun, "A handover may begin at any later moment; the run lock keeps other runs away."),
-        (lock_that_is_torn, "Another run may begin or end at any later moment."),
-        (membership_that_was_never_sealed, "The stage raft_bootstrap writes the membership."),
-        (node_key_that_is_torn, "The stage peer_ids reads every key, long before anything stops."),
+        (handover_in_progress, "A handover may begin at any later moment; the run lock keeps other runs away."),
+        (truncated_lock, "Another run may begin or end at any later moment."),
+        (unsealed_membership, "The stage raft_bootstrap writes the membership."),
+        (truncated_node_key, "The stage peer_ids reads every key, long before anything stops."),
         (mode_without_its_files, "The stage config writes these files."),
     ],
 )
-def test_a_refusal_that_preflight_cannot_know_names_its_remedy(
-    host: Host, fault: Callable[[Host], Later], reason: str
+def test_refusal_that_preflight_cannot_predict_has_a_remedy(
+    host: Host, fault: Callable[[Host], LaterStage], reason: str
 ) -> None:
     before, later = host.reported(), fault(host)
     with pytest.raises(HaError, match=r"(?s).+[;.:] ?.+"):

@@ -27,9 +27,9 @@ def play(
     begin: bool = False,
     collections: Path = CHECKOUT / "collections",
 ) -> str:
-    """Run tasks on hosts with these variables, the first of which is the sequencer; return what was printed.
+    """Run tasks on hosts with these variables, and return the output. The first host is the sequencer.
 
-    ``begin``: as a run of the collection begins, with its checks and the role discovery.
+    ``begin``: start like a run of the collection, with its checks and the role discovery.
     """
     (first, own), *others = hosts.items()
     groups = {
@@ -53,13 +53,13 @@ def play(
 
 
 def role(name: str, tasks_from: str = "main", **variables: Any) -> dict[str, Any]:
-    """A task that includes a role."""
+    """Return a task that includes a role."""
     included = {"name": f"evnode.sequencer_ha.{name}", "tasks_from": tasks_from, "rolespec_validate": False}
     return {"include_role": included, "vars": variables}
 
 
-def level_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str, Any]], dict[str, dict[str, Any]]]:
-    """Three members of a cluster that are level: their variables, and what modules answer about them."""
+def synced_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str, Any]], dict[str, dict[str, Any]]]:
+    """Return the variables of three cluster members that are in sync, and the module results for them."""
     names = ["node-1", "node-2", "node-3"]
     sequencer = {"unit": "chain", "provisioned": False, "client_ports": [9090]}
     cluster = {"members": [{"name": name} for name in names], "quorum": 2, "port": 5001}
@@ -67,8 +67,8 @@ def level_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str, 
         "state": "cluster", "sequencer": sequencer, "cluster": cluster, "joining": [], "endpoints": [], "run": "a-run",
         "execution_rpc": {}, "peer_ids": dict.fromkeys(names, "12D3"),
     }  # fmt: skip
-    level = {"raft": True, "raft_index": 13, "height": 4}
-    readings = {name: {"status": {**level, "leader": name == leader, "read_at": 9}, "hanging": ""} for name in names}
+    in_sync = {"raft": True, "raft_index": 13, "height": 4}
+    readings = {name: {"status": {**in_sync, "leader": name == leader, "read_at": 9}, "hanging": ""} for name in names}
     return {name: {"discovery_chain": chain, **settings} for name in names}, {
         "node_status_info": readings,
         "member": {"changed": True},

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the sequencer is set to arrives at the modules that go by it."""
+"""The sequencer's settings reach the modules that depend on them."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ PROFILE = {
 }
 
 
-def told(folder: Path, sequencer: dict[str, Any], name: str, tasks_from: str) -> str:
-    """Run tasks of a role in check mode on a sequencer like this; return what the modules were given and answered."""
+def run_tasks(folder: Path, sequencer: dict[str, Any], name: str, tasks_from: str) -> str:
+    """Run tasks of a role in check mode on such a sequencer. Return the output, with module arguments and results."""
     profile = {**PROFILE, "home": str(folder), "yaml_path": f"{folder}/config/evnode.yaml", **sequencer}
     members = [{**MEMBER, "sequencer": True}]
     known = {
@@ -48,8 +48,8 @@ def told(folder: Path, sequencer: dict[str, Any], name: str, tasks_from: str) ->
     return play(folder, [role(name, tasks_from)], {"node-1": known}, "--check", "-vvv")
 
 
-def test_preflight_looks_for_blocks_where_the_sequencer_keeps_them(tmp_path: Path) -> None:
+def test_preflight_looks_for_blocks_in_the_configured_store(tmp_path: Path) -> None:
     store = tmp_path / "elsewhere"
     store.mkdir()
     (store / "000001.vlog").write_bytes(b"blocks")
-    assert "home_has_blocks: true" in told(tmp_path, {"db_path": str(store)}, "preflight", "read")
+    assert "home_has_blocks: true" in run_tasks(tmp_path, {"db_path": str(store)}, "preflight", "read")

@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
-from .played import played
 from .runs import role
+from .stub_modules import run_with_stubs
 
 NAMES = ["node-1", "node-2", "node-3"]
 
@@ -33,7 +33,9 @@ def test_a_stopped_follower_gets_a_new_copy_and_a_running_one_does_not(tmp_path:
     hosts = members(
         "copy", {"mode": "follower", "active_state": "active"}, {"mode": "follower", "active_state": "inactive"}
     )
-    run = played(tmp_path, [role("data_sync", "copy")], hosts, {"store_copy": {"public_key": "k", "sources": {}}})
+    run = run_with_stubs(
+        tmp_path, [role("data_sync", "copy")], hosts, {"store_copy": {"public_key": "k", "sources": {}}}
+    )
     assert [call.host for call in run.of("store_copy", "completed")] == ["node-3"]
 
 
@@ -43,6 +45,6 @@ def test_an_unlinked_block_has_to_match_the_sequencers(tmp_path: Path, digest: s
     hosts["node-2"]["data_sync_progress"] = {"unlinked_blocks": {"7": digest}}
     hosts["node-3"]["data_sync_progress"] = {"unlinked_blocks": {}}
     answers = {"node_status_info": {"status": {"headers": {"7": {"header_digest": "canonical"}}}}}
-    run = played(tmp_path, [role("data_sync", "history")], hosts, answers, code=code)
+    run = run_with_stubs(tmp_path, [role("data_sync", "history")], hosts, answers, code=code)
     assert [(call.host, call.arguments["heights"]) for call in run.calls] == [("node-1", [7])]
     assert ("node-2 holds a different history: its block 7" in run.shown) is bool(code)

@@ -10,16 +10,16 @@ from pathlib import Path
 
 import pytest
 
-from .played import played
-from .runs import level_members, role
+from .runs import role, synced_members
+from .stub_modules import run_with_stubs
 
 
 @pytest.mark.parametrize("leads", [True, False], ids=["it still leads", "it leads no more"])
 def test_only_the_member_that_led_before_fails(tmp_path: Path, leads: bool) -> None:
     """Leadership moves at once, so another member may lead by the time at which the host is asked."""
-    hosts, answers = level_members(leader="node-2")
+    hosts, answers = synced_members(leader="node-2")
     answers["member"] = {"changed": leads}
-    run = played(tmp_path, [role("drill")], hosts, answers, "--check", code=0 if leads else 2)
+    run = run_with_stubs(tmp_path, [role("drill")], hosts, answers, "--check", code=0 if leads else 2)
     failing = run.of("member", "failing")
     assert {call.host for call in failing} == {"node-2"}
     assert len(failing) == (4 if leads else 1), "one kind of fault after the other"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Each member keeps facts of its own, through a first stage that decides for all of them."""
+"""Each member keeps its own facts, even after a first stage that decides for all of them."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from pathlib import Path
 from .runs import play
 
 
-def test_every_member_keeps_facts_of_its_own_and_settings_may_be_made_of_them(tmp_path: Path) -> None:
-    """With ansible-core 2.21 a task that ran once for all can make their facts one and the same dictionary.
+def test_every_member_keeps_its_own_facts_and_settings_may_use_them(tmp_path: Path) -> None:
+    """With ansible-core 2.21, a run_once task can make all hosts share one dictionary of facts.
 
-    Nobody has gathered the facts that the settings are made of.
+    The facts that the settings use have not been gathered beforehand.
     """
     names = ("node-1", "node-2", "node-3")
     own = {
@@ -25,7 +25,7 @@ def test_every_member_keeps_facts_of_its_own_and_settings_may_be_made_of_them(tm
     node_ids = [f"{socket.gethostname().partition('.')[0]}-{name}" for name in names]
     conditions = [
         "ansible_facts['found_on'] == inventory_hostname",
-        # And what was decided once is known on all.
+        # The result of the run_once decision is available on every host.
         "discovery_chain.run == hostvars['node-1'].discovery_chain.run",
         f"discovery_chain.cluster.members | map(attribute='node_id') | sort == {node_ids}",
     ]
@@ -36,7 +36,7 @@ def test_every_member_keeps_facts_of_its_own_and_settings_may_be_made_of_them(tm
     play(tmp_path, tasks, dict.fromkeys(names, own), begin=True)
 
 
-def test_a_template_with_something_undefined_is_named_with_its_setting(tmp_path: Path) -> None:
+def test_undefined_variable_in_a_template_is_reported_with_its_setting(tmp_path: Path) -> None:
     hosts: dict[str, dict[str, str]] = {name: {} for name in ("node-1", "node-2", "node-3")}
     hosts["node-2"]["evnode_address"] = "{{ private_address }}"
     shown = " ".join(play(tmp_path, [], hosts, code=2, begin=True).split())

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an operator may set is documented once, is the same everywhere, and arrives."""
+"""Every setting is documented once, has the same default everywhere, and is used."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ SETTINGS: dict[str, Any] = read(CHECKOUT / "roles" / "discovery" / "meta" / "arg
 DEFAULTS: dict[str, Any] = read(CHECKOUT / "roles" / "evnode" / "defaults" / "main.yml")
 
 
-def test_the_example_inventory_has_a_few_variables_as_they_are_by_default() -> None:
+def test_example_inventory_shows_a_few_settings_with_their_defaults() -> None:
     texts = ["roles/evnode/defaults/main.yml", "inventory.example/group_vars/evnode_members.yml"]
     defaults, example = (ASSIGNMENT.findall((CHECKOUT / text).read_text(encoding="utf-8")) for text in texts)
     assert 1 < len(example) <= 10
@@ -43,7 +43,7 @@ def test_defaults_are_the_documented_ones() -> None:
         assert computed or DEFAULTS[name] == spec["default"], name
 
 
-def texts(*folders: str) -> str:
+def read_sources(*folders: str) -> str:
     files = [path for folder in folders for path in (CHECKOUT / folder).rglob("*") if path.suffix in (".yml", ".py")]
     own = [
         path for path in files if path.parent.name != "defaults" and path.name not in ("argument_specs.yml", "rules.py")
@@ -52,23 +52,23 @@ def texts(*folders: str) -> str:
 
 
 def test_every_setting_is_used() -> None:
-    words = set(re.findall(r"\bevnode_\w+", texts("roles", "playbooks", "plugins")))
+    words = set(re.findall(r"\bevnode_\w+", read_sources("roles", "playbooks", "plugins")))
     assert set(SETTINGS) - words == set()
 
 
-def passed(tasks: Any) -> Iterator[str]:
-    """Every option that a task gives to a module of the collection, as module.option."""
+def passed_options(tasks: Any) -> Iterator[str]:
+    """Yield every option that a task passes to a module of the collection, as module.option."""
     if isinstance(tasks, list):
         for task in tasks:
-            yield from passed(task)
+            yield from passed_options(task)
     elif isinstance(tasks, dict):
         for key, value in tasks.items():
             if str(key).startswith("evnode.sequencer_ha.") and isinstance(value, dict):
                 yield from (f"{key.rpartition('.')[2]}.{option}" for option in value)
-            yield from passed(value)
+            yield from passed_options(value)
 
 
-def documented(module: Path) -> dict[str, Any]:
+def documented_options(module: Path) -> dict[str, Any]:
     (text,) = (
         ast.literal_eval(node.value)
         for node in ast.parse(module.read_text(encoding="utf-8")).body
@@ -78,7 +78,7 @@ def documented(module: Path) -> dict[str, Any]:
     return options
 
 
-# Given by the action plugin of the same name, or of another module.
+# Passed by the module's own action plugin, or by that of another module.
 BY_AN_ACTION = {
     "adopt.plan",
     "adopt.variables",
@@ -108,13 +108,13 @@ BY_AN_ACTION = {
 
 
 def test_every_option_of_a_module_is_passed_by_a_playbook_or_a_role() -> None:
-    """One that is not is either a setting that never arrives, or is there for nobody."""
+    """An option that is never passed is either a setting without effect, or dead code."""
     files = [path for folder in ("playbooks", "roles") for path in (CHECKOUT / folder).rglob("*.yml")]
     modules = (CHECKOUT / "plugins" / "modules").glob("*.py")
-    options = {f"{module.stem}.{option}" for module in modules for option in documented(module)}
+    options = {f"{module.stem}.{option}" for module in modules for option in documented_options(module)}
     released = [json.loads(path.read_text()) for path in (CHECKOUT / "tests" / "unit" / "released").glob("*.json")]
     kept = {f"{module}.{name}" for release in released for module, spec in release["modules"].items() for name in spec}
-    assert options - set(passed([read(path) for path in files])) - kept == BY_AN_ACTION - kept
+    assert options - set(passed_options([read(path) for path in files])) - kept == BY_AN_ACTION - kept
 
 
 def test_every_module_is_in_the_group_of_the_collection() -> None:
@@ -128,7 +128,7 @@ def sentences(path: Path) -> list[str]:
     return [text for text in found if isinstance(text, str) and " " in text]
 
 
-def test_a_remedy_names_variables_that_an_inventory_may_set() -> None:
+def test_remedies_mention_only_existing_settings() -> None:
     known = {*SETTINGS, "evnode_members", "evnode_sequencer", "evnode_joiners", "evnode_ha"}
     named = {
         (path.name, word)

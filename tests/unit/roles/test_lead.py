@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from .played import played
-from .runs import level_members, role
+from .runs import role, synced_members
+from .stub_modules import run_with_stubs
 
 
 @pytest.mark.parametrize(("successor", "relieved"), [("node-3", ["node-2"]), ("node-2", [])])
 def test_the_leader_hands_over_to_the_member_that_is_named(tmp_path: Path, successor: str, relieved: list[str]) -> None:
-    hosts, answers = level_members(leader="node-2", evnode_leader=successor)
-    run = played(tmp_path, [role("lead")], hosts, answers, "--check")
+    hosts, answers = synced_members(leader="node-2", evnode_leader=successor)
+    run = run_with_stubs(tmp_path, [role("lead")], hosts, answers, "--check")
     calls = run.of("member", "relieved")
     assert [call.host for call in calls] == relieved, run.shown
     assert all(call.arguments["successor"] == successor for call in calls)

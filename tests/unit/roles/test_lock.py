@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 import yaml
 
-from .played import played
-from .runs import CHECKOUT, level_members, role
+from .runs import CHECKOUT, role, synced_members
+from .stub_modules import run_with_stubs
 from .test_time_limits import tasks_in
 
 PARTS = CHECKOUT / "playbooks" / "parts"
@@ -55,17 +55,17 @@ def test_only_failed_hosts_release_the_lock_early(tmp_path: Path, failure: dict[
     (block,) = load_plays("verify.yml")[0]["tasks"]
     block["block"][0] = {"block": [{"fail": {"msg": "injected failure"}, **failure}]}  # as a role is imported
     block["always"][0]["ansible.builtin.include_tasks"]["file"] = str(PARTS.parent / "tasks" / "failed.yml")
-    hosts, answers = level_members(leader="node-1", lock_taken={})
-    run = played(tmp_path, [block], hosts, {**answers, "run_lock": {}}, code=2 if released else 0)
+    hosts, answers = synced_members(leader="node-1", lock_taken={})
+    run = run_with_stubs(tmp_path, [block], hosts, {**answers, "run_lock": {}}, code=2 if released else 0)
     assert ("Health: " in run.shown) is (len(released) == len(hosts))  # otherwise the last play shows it
     assert sorted(call.host for call in run.of("run_lock", "absent")) == released
 
 
 def test_a_refused_stage_releases_the_lock_on_every_member(tmp_path: Path) -> None:
-    hosts, answers = level_members(leader="node-1")
+    hosts, answers = synced_members(leader="node-1")
     stage = {"include_tasks": str(PARTS.parent / "tasks" / "stage.yml")}
     refused = {**stage, "vars": {"stage_role": "provision", "stage_tasks": "remove"}}  # not possible on a cluster
-    run = played(tmp_path, [refused], hosts, {**answers, "run_lock": {}}, code=2)
+    run = run_with_stubs(tmp_path, [refused], hosts, {**answers, "run_lock": {}}, code=2)
     assert sorted(call.host for call in run.of("run_lock", "absent")) == sorted(hosts)
 
 
@@ -86,13 +86,13 @@ def test_preflight_and_plan_leave_the_firewall_alone() -> None:
 
 @pytest.mark.parametrize("state", ["open", "refused"])
 def test_the_raft_port_is_tested_after_a_new_member_is_admitted(tmp_path: Path, state: str) -> None:
-    hosts, answers = level_members(leader="node-1")
+    hosts, answers = synced_members(leader="node-1")
     chain = hosts["node-1"]["discovery_chain"]
     chain.update(state="replace", joining=["node-3"], acting=["node-1", "node-2"], old=None)
     hosts["node-1"]["preflight_host"] = {"host": {"listening": {"5001": True}}}  # node-2 was not read
     answers["decide"] = {"addresses": {name: {} for name in hosts}}
     answers["rtt_info"] = {"ports": [{"peer": "node-1", "state": state}, {"peer": "", "state": "free"}]}
-    run = played(tmp_path, [role("raft_ports", "lift")], hosts, answers, code=0 if state == "open" else 2)
+    run = run_with_stubs(tmp_path, [role("raft_ports", "lift")], hosts, answers, code=0 if state == "open" else 2)
     assert len(run.of("member", "admitting")) == 3
     assert (run.calls[-1].host, run.calls[-1].arguments["peers"]) == ("node-3", [{"name": "node-1"}])
     assert ("TCP port 5001 on node-1 are blocked" in run.shown) is (state == "refused")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from .played import CHECKOUT, played
+from .stub_modules import CHECKOUT, run_with_stubs
 
 
 @pytest.mark.parametrize(("port", "probed"), [(7676, "[7676]"), (None, "[]")])
@@ -19,5 +19,5 @@ def test_an_unknown_p2p_port_is_not_probed(tmp_path: Path, port: int | None, pro
         {"ansible.builtin.include_vars": str(CHECKOUT / "roles" / "preflight" / "vars" / "main.yml")},
         {"ansible.builtin.debug": {"msg": "probed {{ preflight_node_ports }}"}},
     ]
-    run = played(tmp_path, tasks, {"node-1": {"evnode_node": {"ports": {"p2p": port}}}}, {})
+    run = run_with_stubs(tmp_path, tasks, {"node-1": {"evnode_node": {"ports": {"p2p": port}}}}, {})
     assert f"probed {probed}" in run.shown

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How the sequencer's program gets to a new member."""
+"""How the sequencer's binary gets to a new member."""
 
 from __future__ import annotations
 
@@ -71,14 +71,14 @@ def test_binary_is_copied_and_no_temporary_file_is_left(
     assert list(Path("/var").glob(f"*/evnode-ha-{unit}.*")) == []
 
 
-def test_nothing_is_taken_away_from_a_cluster(tmp_path: Path) -> None:
+def test_remove_is_refused_on_a_cluster(tmp_path: Path) -> None:
     chain = {"discovery_chain": {"state": "cluster"}}
     shown = play(tmp_path, [role("provision", "remove")], {"node-1": chain, "node-2": chain}, code=2)
     assert "members need their keys. Run --tags rollback" in " ".join(shown.split())
 
 
-def test_nothing_that_is_printed_has_the_secrets_of_an_execution_client(tmp_path: Path) -> None:
-    """Its command line, its variables and its files go to the new machine."""
+def test_output_contains_no_secrets_of_the_execution_client(tmp_path: Path) -> None:
+    """Its command line, its environment and its files are sent to the new member."""
     secrets = {"jwt": "5c" * 32, "flag": "s3cretflag", "variable": "s3cretvariable", "password": "s3cretpassword"}
     data = f"{tmp_path}/data"
     content = base64.b64encode(secrets["jwt"].encode()).decode()

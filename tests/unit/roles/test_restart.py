@@ -9,29 +9,29 @@ from pathlib import Path
 
 import pytest
 
-from .played import played
-from .runs import level_members, role
+from .runs import role, synced_members
+from .stub_modules import run_with_stubs
 
 
 @pytest.mark.parametrize("boots", [True, False])
 def test_the_host_of_the_controller_is_not_booted(tmp_path: Path, boots: bool) -> None:
     """The run would end with it, while the chain counts on its next steps."""
-    hosts, answers = level_members(leader="node-2", evnode_reboot=boots)
+    hosts, answers = synced_members(leader="node-2", evnode_reboot=boots)
     for name, host in hosts.items():
         host["lock_taken"] = {"runs_controller": name == "node-3"}
     answers.update(rtt_info={"rtt": []}, member_config={"long_timeouts": False})
     material = {"base": "", "arguments": base64.b64encode(b'["start"]').decode()}
     answers.update(sequencer_info={"material": material}, config_info={"config": {}})
-    run = played(tmp_path, [role("restart")], hosts, answers, "--check", code=2 if boots else 0)
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "--check", code=2 if boots else 0)
     assert ("running on the member node-3" in " ".join(run.shown.split())) is boots
 
 
 @pytest.mark.parametrize("action", ["restart", "lead", "drill"])
 def test_no_member_restarts_while_the_da_node_hangs(tmp_path: Path, action: str) -> None:
     """It would make no block for minutes."""
-    hosts, answers = level_members(leader="node-2", evnode_leader="node-1")
+    hosts, answers = synced_members(leader="node-2", evnode_leader="node-1")
     answers["node_status_info"]["node-1"]["hanging"] = "the DA node hangs"
-    run = played(tmp_path, [role(action)], hosts, answers, code=2)
+    run = run_with_stubs(tmp_path, [role(action)], hosts, answers, code=2)
     assert "the DA node hangs" in run.shown
     assert {call.module for call in run.calls} == {"node_status_info"}
 
@@ -40,11 +40,11 @@ def test_no_member_restarts_while_the_da_node_hangs(tmp_path: Path, action: str)
 def test_only_members_that_need_a_restart_are_waited_for(
     tmp_path: Path, setting: list[str], restarted: list[str]
 ) -> None:
-    hosts, answers = level_members(leader="node-2", evnode_restart=setting)
+    hosts, answers = synced_members(leader="node-2", evnode_restart=setting)
     reasons = {name: {"restart_reason": "it was requested" if name in restarted else ""} for name in hosts}
     answers.update(member=reasons)
     tasks = [role("restart", name) for name in ("check", "rolling", "report")]
-    run = played(tmp_path, tasks, hosts, answers)
+    run = run_with_stubs(tmp_path, tasks, hosts, answers)
     assert [call.host for call in run.of("member", "examined") if call.arguments["restart_reason"]] == restarted
     assert [call.host for call in run.of("member", "joined") if call.arguments["restart_reason"]] == restarted
     assert len(run.of("member", "joined")) == len(restarted)
@@ -52,13 +52,13 @@ def test_only_members_that_need_a_restart_are_waited_for(
 
 
 def test_only_followers_restart_for_shorter_timeouts(tmp_path: Path) -> None:
-    hosts, answers = level_members(leader="node-2", node_config_checked={})
+    hosts, answers = synced_members(leader="node-2", node_config_checked={})
     answers.update(member={"restart_reason": "evnode.yaml changed"}, member_config={"long_timeouts": False})
     for host in hosts.values():
         host.update(restart_scope={"selected": list(hosts), "down": []}, restart_ordered={"order": []})
         host.update(restart_before={"status": {}}, restart_examined={})
     tasks = [role("restart", "timeouts", evnode_sources_known=True), role("restart", "report")]
-    run = played(tmp_path, tasks, hosts, answers)
+    run = run_with_stubs(tmp_path, tasks, hosts, answers)
     assert sorted(call.host for call in run.of("member", "joined")) == ["node-1", "node-3"]
     assert run.calls[-1].module == "member_config" and run.calls[-1].host == "node-2", "the leader's file comes last"
     assert "Restarted node-3: its Raft timeouts were shortened." in run.shown

@@ -8,21 +8,21 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from .played import played
-from .runs import level_members, role
+from .runs import role, synced_members
+from .stub_modules import run_with_stubs
 
 
 def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: Path) -> None:
-    hosts, _answers = level_members(leader="node-1")
+    hosts, _answers = synced_members(leader="node-1")
     failure = {"failed": True, "msg": "injected failure"}
     answers = {"config_info": {**failure, "node-3": {"unreachable": True}}, "decide": failure, "da_info": failure}
-    run = played(tmp_path, [role("rollback", "settings")], hosts, answers)
+    run = run_with_stubs(tmp_path, [role("rollback", "settings")], hosts, answers)
     assert "WARNING: The rollback may revert settings" in run.shown
     assert run.calls[-1].arguments["about"] == "da_rollback"
 
 
 def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_written(tmp_path: Path) -> None:
-    hosts, _answers = level_members(leader="node-1", rollback_check={"behind": False, "floor": 4})
+    hosts, _answers = synced_members(leader="node-1", rollback_check={"behind": False, "floor": 4})
     modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
     for name, variables in hosts.items():
         variables["discovery_self"] = {"sequencer": {"mode": modes[name], "final": False}}
@@ -32,7 +32,7 @@ def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_writte
     failure = {"failed": True, "msg": "injected failure"}
     outcome = {"verdict": "healthy", "sentence": ""}
     answers = {"member_config": failure, "handover": {}, "decide": outcome}
-    run = played(tmp_path, [role("rollback", "leave")], hosts, answers)
+    run = run_with_stubs(tmp_path, [role("rollback", "leave")], hosts, answers)
     assert "WARNING: node-1 may start with outdated settings in mode single and follower" in run.shown
     assert {call.host for call in run.calls if call.module == "member_config"} == {"node-1", "node-2"}
     assert {call.host for call in run.calls if call.module == "handover"} == {"node-1", "node-2"}

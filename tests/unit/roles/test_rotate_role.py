@@ -9,30 +9,30 @@ from typing import Any
 
 import pytest
 
-from .played import played
-from .runs import level_members, play, role
+from .runs import play, role, synced_members
+from .stub_modules import run_with_stubs
 
 
 def test_the_jwt_secret_is_rotated_on_a_broken_member_first_and_on_the_leader_last(tmp_path: Path) -> None:
-    hosts, answers = level_members(leader="node-1", evnode_new_jwt_secret_file="new", evnode_execution_service="geth")
+    hosts, answers = synced_members(leader="node-1", evnode_new_jwt_secret_file="new", evnode_execution_service="geth")
     chain = hosts["node-1"]["discovery_chain"]
     chain["sequencer"]["jwt_file"] = "/etc/jwt.hex"
     chain["execution_rpc"] = dict.fromkeys(hosts, "http://127.0.0.1:8545")
     answers["node_status_info"]["node-3"]["status"]["leader"] = None
     answers.update(decide={}, secret_rotation={"changes": ["restart"]})
-    run = played(tmp_path, [role("rotate")], hosts, answers)
+    run = run_with_stubs(tmp_path, [role("rotate")], hosts, answers)
     restarts = [call.host for call in run.calls if "intake_ports" in call.arguments]
     assert restarts == ["node-3", "node-2", "node-1"]
 
 
 def test_differing_secrets_and_interrupted_rotations_are_reported(tmp_path: Path) -> None:
-    hosts, _answers = level_members(leader="node-1", discovery_run_key="key")
+    hosts, _answers = synced_members(leader="node-1", discovery_run_key="key")
     read: dict[str, Any] = {
         "node-1": {"checksums": {"passphrase": "a", "jwt": "a"}, "interrupted": True},
         "node-2": {"checksums": {"passphrase": "a", "jwt": "b"}, "interrupted": False},
         "node-3": {"failed": True, "msg": "unreadable"},
     }
-    shown = played(tmp_path, [role("secrets", "compare")], hosts, {"secret_rotation": read}).shown
+    shown = run_with_stubs(tmp_path, [role("secrets", "compare")], hosts, {"secret_rotation": read}).shown
     assert "was interrupted on node-1." in shown
     assert "The JWT secret on node-2 differs from the one on node-1." in shown
     assert "passphrase of the signing key" not in shown

@@ -19,14 +19,14 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.s
 from .runs import play, role
 
 
-def read(path: Path, content: str | None) -> dict[str, Any]:
-    """One file as secret_files returns it."""
+def file_result(path: Path, content: str | None) -> dict[str, Any]:
+    """Return one file as secret_files returns it."""
     text = base64.b64encode((content or "").encode()).decode()
     return {"path": str(path), "present": content is not None, "content": text}
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="files get the owners of a member")
-def test_only_what_the_sequencer_has_is_written_and_environment_files_are_roots(tmp_path: Path) -> None:
+def test_only_files_of_the_sequencer_are_written_and_root_owns_environment_files(tmp_path: Path) -> None:
     passphrase, fresh, equal, gone, own = (tmp_path / name for name in ("pass", "d/fresh", "equal", "gone", "own"))
     equal.write_text("A=1\n")
     equal.chmod(0o644)
@@ -38,11 +38,11 @@ def test_only_what_the_sequencer_has_is_written_and_environment_files_are_roots(
         "member_environment_files": [str(path) for path in (fresh, equal, gone, own)],
     }
     contents = [
-        read(passphrase, "words"),
-        read(fresh, "TOKEN=1\n"),
-        read(equal, "A=1\n"),
-        read(gone, None),
-        read(own, None),
+        file_result(passphrase, "words"),
+        file_result(fresh, "TOKEN=1\n"),
+        file_result(equal, "A=1\n"),
+        file_result(gone, None),
+        file_result(own, None),
     ]
     known = {
         "discovery_chain": {
@@ -58,5 +58,5 @@ def test_only_what_the_sequencer_has_is_written_and_environment_files_are_roots(
     assert not gone.exists()
     assert own.read_text() == "MINE=1\n"
     play(tmp_path, [role("secrets", "write", secrets_state="absent")], {"node-1": known})
-    # What is there for other reasons than to sign blocks stays.
+    # Files that are not needed for signing blocks stay.
     assert (passphrase.exists(), fresh.exists(), equal.exists()) == (False, True, True)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a stage says when it fails."""
+"""What a stage reports when it fails."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from pathlib import Path
 
 import yaml
 
-from .played import played
 from .runs import CHECKOUT, play
+from .stub_modules import run_with_stubs
 from .test_time_limits import tasks_in
 
 
 def test_included_files_have_constant_names() -> None:
-    """Ansible cannot import a file statically from one whose name depends on facts, as where a stage runs alone."""
+    """Ansible cannot import statically from a file whose name depends on facts, which happens if a stage runs alone."""
     files = [path for folder in ("roles", "playbooks") for path in (CHECKOUT / folder).rglob("*.yml")]
     tasks = [task for path in files for task in tasks_in(yaml.safe_load(path.read_text(encoding="utf-8")))]
     tasks += [task for play in tasks for task in tasks_in(play.get("tasks"))]
@@ -25,18 +25,18 @@ def test_included_files_have_constant_names() -> None:
     assert [name for name in included if "{{" in name] == []
 
 
-def test_a_failed_stage_asks_who_makes_blocks(tmp_path: Path) -> None:
-    """No node runs here, so the chain may not be called untouched and well."""
+def test_failed_stage_checks_block_production(tmp_path: Path) -> None:
+    """No node runs here, so the run must not report the chain as healthy and unaffected."""
     chain = {"state": "single", "sequencer": {}, "joining": [], "cluster": {"members": []}}
     stage = {"file": str(CHECKOUT / "playbooks" / "tasks" / "stage.yml")}
     tasks = [{"include_tasks": stage, "vars": {"stage_role": "there_is_none", "discovery_chain": chain}}]
     stopped = {"node_status_info": {"status": {"mode": "unmanaged", "unit_active": False}}}
-    said = played(tmp_path, tasks, {"node-1": {}}, stopped, code=2).shown
+    said = run_with_stubs(tmp_path, tasks, {"node-1": {}}, stopped, code=2).shown
     assert "Health: down. Block production has stopped." in said
 
 
-def test_a_run_on_some_members_is_refused_by_its_limit(tmp_path: Path) -> None:
-    """The play that checks the request runs on localhost, which a limit leaves out."""
+def test_run_with_a_limit_is_refused(tmp_path: Path) -> None:
+    """The play that checks the request runs on localhost, which --limit excludes."""
     hosts = {f"node-{number}": {"ansible_host": f"127.0.0.{number}"} for number in (1, 2, 3)}
     shown = play(tmp_path, [], hosts, "--limit", "node-2", begin=True, code=2)
     assert "--limit node-2 is not supported" in shown

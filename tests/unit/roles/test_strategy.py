@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Members wait for each other after every task, also where ansible.cfg names a strategy in which they do not."""
+"""Members wait for each other after every task, even if ansible.cfg selects another strategy."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import yaml
 CHECKOUT = Path(__file__).parents[3]
 
 
-def test_every_play_names_its_strategy() -> None:
+def test_every_play_sets_the_linear_strategy() -> None:
     plays = [
         play
         for path in (CHECKOUT / "playbooks").rglob("*.yml")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What templates make of settings: `-e name=value` gives a string, whatever the type, and lists keep their order."""
+"""Settings in templates: `-e name=value` yields a string whatever the type, and lists keep their order."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .runs import CHECKOUT, play, role
 TASKS = [path for folder in ("roles", "playbooks") for path in sorted((CHECKOUT / folder).rglob("*.yml"))]
 
 
-def test_strings_mean_what_the_types_mean(tmp_path: Path) -> None:
+def test_string_values_are_converted_to_the_settings_types(tmp_path: Path) -> None:
     content = "{{ discovery_chain.cluster | combine({'unit': evnode_unit}) | to_json }}"
     out = {"dest": str(tmp_path / "out"), "content": content, "mode": "0600"}
     hosts = {name: {"evnode_service": " no-such-unit.service"} for name in ("node-1", "node-2", "node-3")}
@@ -30,5 +30,5 @@ def test_strings_mean_what_the_types_mean(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("path", TASKS, ids=lambda path: str(path.relative_to(CHECKOUT)))
 def test_no_filter_changes_the_order_of_a_list(path: Path) -> None:
-    """These return a set in another order each time, so that a run does not do what its rehearsal has said."""
+    """These filters return a set in random order, so a run would not do what check mode has predicted."""
     assert re.findall(r"\|\s*(difference|intersect|symmetric_difference|union)\b", path.read_text()) == []

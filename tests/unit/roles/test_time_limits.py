@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A member that hangs holds up nobody for long."""
+"""A hung member does not block the others for long."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ READS = re.compile(r"evnode\.sequencer_ha\.(\w+_info|follow_progress)")
 
 
 def tasks_in(value: Any) -> Iterator[dict[str, Any]]:
-    """Every task of a file, those in blocks included."""
+    """Yield every task of a file, including those in blocks."""
     for task in value if isinstance(value, list) else []:
         yield task
         for part in ("block", "rescue", "always"):
             yield from tasks_in(task.get(part))
 
 
-def test_every_task_that_only_reads_has_a_time_limit() -> None:
+def test_every_read_only_task_has_a_timeout() -> None:
     files = [path for folder in ("roles", "playbooks") for path in (CHECKOUT / folder).glob("**/tasks/**/*.yml")]
     reading = {
         f"{path.relative_to(CHECKOUT)}: {task['name']}": task.get("timeout")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A cluster whose hosts are dictionaries, on which member_config and the decisions run in the order of the roles."""
+"""A cluster of in-memory hosts, on which member_config and the decisions run in the same order as in the roles."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a run decides over all members, from the variables that its tasks have registered on them."""
+"""The decisions that a run makes across all members, from the variables that its tasks have registered."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def action(plugin: t.Any, arguments: dict[str, t.Any]) -> ActionBase:
     task = mock.Mock(args=arguments, tags=[], async_val=0, action="x", check_mode=False, diff=False)
     connection = mock.Mock()
     connection._shell.tmpdir = "/nowhere"
-    made: ActionBase = plugin.ActionModule(
+    instance: ActionBase = plugin.ActionModule(
         task=task,
         connection=connection,
         play_context=mock.Mock(check_mode=False),
@@ -48,12 +48,12 @@ def action(plugin: t.Any, arguments: dict[str, t.Any]) -> ActionBase:
         templar=mock.Mock(),
         shared_loader_obj=mock.Mock(),
     )
-    made._execute_module = mock.Mock(side_effect=AssertionError("no host may be contacted"))
-    return made
+    instance._execute_module = mock.Mock(side_effect=AssertionError("no host may be contacted"))
+    return instance
 
 
-def whole(variables: dict[str, t.Any]) -> dict[str, t.Any]:
-    """Complete the profile of a host, of which a test gives what it is about."""
+def with_profile_defaults(variables: dict[str, t.Any]) -> dict[str, t.Any]:
+    """Fill in the fields of a host's profile that a test has left out."""
     profile = (variables.get("discovery_self") or {}).get("sequencer")
     if not profile:
         return variables
@@ -80,13 +80,15 @@ ARGUMENTS = {
     for path in [*sorted((ROOT / "roles").glob("*/tasks/*.yml")), ROOT / "roles/restart/tasks/member.yml"]
     for given in arguments(yaml.safe_load(path.read_text(encoding="utf-8")))
 }
-"""By decision, the arguments of the last task that asks for it. The tests of `others` use the rolling restart's."""
+"""The arguments of the last task that requests each decision. The tests of `others` use the rolling restart's."""
 
 
-def decided(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.Any) -> dict[str, t.Any]:
-    """What is decided where the hosts have these variables, beside their addresses."""
+def run_decision(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.Any) -> dict[str, t.Any]:
+    """Run a decision for hosts that have these variables, in addition to their addresses."""
     names = variables.get("groups", GROUPS)["evnode_members"]
-    hostvars = {name: {"ansible_host": f"10.0.0.{name[-1]}", **whole(hosts.get(name, {}))} for name in names}
+    hostvars = {
+        name: {"ansible_host": f"10.0.0.{name[-1]}", **with_profile_defaults(hosts.get(name, {}))} for name in names
+    }
     given = {"groups": GROUPS, "hostvars": hostvars, "ansible_run_tags": ["all"], "ansible_skip_tags": [], **variables}
     passed = {"about": about, **ARGUMENTS.get(about, {})}
     native = NativeEnvironment(undefined=ChainableUndefined)  # as Ansible's own templates
@@ -104,24 +106,31 @@ def members(count: int) -> dict[str, list[str]]:
     return {"evnode_members": names, "evnode_sequencer": names[:1], "evnode_joiners": names[1:]}
 
 
-def selves(**profiles: dict[str, t.Any]) -> dict[str, dict[str, t.Any]]:
+def discovered_hosts(**profiles: dict[str, t.Any]) -> dict[str, dict[str, t.Any]]:
     return {name.replace("_", "-"): {"discovery_self": {"sequencer": profile}} for name, profile in profiles.items()}
 
 
-def test_a_decision_that_is_unknown_or_lacks_its_inputs_is_refused() -> None:
+def test_unknown_decision_or_missing_input_is_refused() -> None:
     with pytest.raises(AnsibleError, match="value of about must be one of"):
-        decided("everything", {})
-    hosts = selves(node_1=PROFILE, node_2={}, node_3={})
+        run_decision("everything", {})
+    hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={})
     assert "no member has preflight_host, preflight_trips." in preflight(hosts)["msg"]
-    assert "no member has discovery_chain" in decided("plan", hosts)["msg"]
+    assert "no member has discovery_chain" in run_decision("plan", hosts)["msg"]
 
 
 def test_a_chain_with_one_sequencer_gets_its_first_cluster() -> None:
-    chain = decided("chain", selves(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"}))
+    chain = run_decision(
+        "chain", discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
+    )
     assert (chain["state"], chain["changes"], chain["joining"]) == ("single", True, ["node-2", "node-3"])
-    made = chain["cluster"]
-    assert (made["number"], made["port"], made["handover_port"], made["raft_dir"]) == (1, 5001, 5002, "/srv/chain/raft")
-    assert made["members"][1] == {
+    instance = chain["cluster"]
+    assert (instance["number"], instance["port"], instance["handover_port"], instance["raft_dir"]) == (
+        1,
+        5001,
+        5002,
+        "/srv/chain/raft",
+    )
+    assert instance["members"][1] == {
         "name": "node-2",
         "node_id": "node-2",
         "address": "10.0.0.2",
@@ -130,66 +139,71 @@ def test_a_chain_with_one_sequencer_gets_its_first_cluster() -> None:
     }
 
 
-def test_the_next_cluster_has_a_number_in_all_its_names() -> None:
-    """So a member of the old one that comes back finds no votes."""
+def test_next_cluster_has_its_number_in_all_names() -> None:
+    """A member of the old cluster that comes back therefore gets no votes."""
     back = {**PROFILE, "cluster": 1}
-    made = decided("chain", selves(node_1=back, node_2={"mode": "follower"}, node_3={"mode": "follower"}))["cluster"]
-    assert (made["number"], made["port"], made["handover_port"]) == (2, 5002, 5001)
-    assert made["raft_dir"] == "/srv/chain/raft-2"
-    assert [member["node_id"] for member in made["members"]] == ["node-1-2", "node-2-2", "node-3-2"]
+    instance = run_decision(
+        "chain", discovered_hosts(node_1=back, node_2={"mode": "follower"}, node_3={"mode": "follower"})
+    )["cluster"]
+    assert (instance["number"], instance["port"], instance["handover_port"]) == (2, 5002, 5001)
+    assert instance["raft_dir"] == "/srv/chain/raft-2"
+    assert [member["node_id"] for member in instance["members"]] == ["node-1-2", "node-2-2", "node-3-2"]
 
 
-def test_a_cluster_that_is_whole_needs_nothing() -> None:
-    chain = decided("chain", selves(node_1=RAFT, node_2=RAFT, node_3=RAFT))
+def test_complete_cluster_needs_no_change() -> None:
+    chain = run_decision("chain", discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT))
     assert (chain["state"], chain["joining"], chain["acting"], chain["old"]) == ("cluster", [], NAMES, None)
     assert chain["cluster"]["number"] == 1
 
 
-def test_another_machine_under_an_old_name_makes_it_another_cluster() -> None:
-    hosts = selves(node_1=RAFT, node_2=RAFT, node_3={"mode": "absent"})
-    chain = decided("chain", hosts)
+def test_new_machine_under_an_old_name_requires_a_new_cluster() -> None:
+    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3={"mode": "absent"})
+    chain = run_decision("chain", hosts)
     assert (chain["state"], chain["joining"]) == ("regroup", ["node-3"])
     assert (chain["old"]["number"], chain["cluster"]["number"]) == (1, 2)
-    # A run that only looks finds the cluster as it is, and a plan shows what the plain command would do.
-    assert decided("chain", hosts, ansible_run_tags=["status"])["state"] == "committed"
-    assert decided("chain", hosts, ansible_run_tags=["preflight", "plan"])["state"] == "regroup"
+    # A read-only run sees the cluster as it is, and a plan shows what a run without tags would do.
+    assert run_decision("chain", hosts, ansible_run_tags=["status"])["state"] == "committed"
+    assert run_decision("chain", hosts, ansible_run_tags=["preflight", "plan"])["state"] == "regroup"
 
 
-def test_a_wiped_machine_takes_its_old_place() -> None:
+def test_wiped_host_replaces_its_old_member() -> None:
     for left in ("absent", "follower"):
-        hosts = selves(node_1=RAFT, node_2=RAFT, node_3={"mode": left})
-        chain = decided("chain", {name: {**own, "evnode_wiped": "node-3"} for name, own in hosts.items()})
+        hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3={"mode": left})
+        chain = run_decision("chain", {name: {**own, "evnode_wiped": "node-3"} for name, own in hosts.items()})
         assert (chain["state"], chain["joining"], chain["cluster"]["number"]) == ("replace", ["node-3"], 1)
         wiped = {name: {**own, "evnode_wiped": "node-3"} for name, own in hosts.items()}
-        assert decided("chain", wiped, ansible_run_tags=["preflight", "plan"])["state"] == "replace"
+        assert run_decision("chain", wiped, ansible_run_tags=["preflight", "plan"])["state"] == "replace"
 
 
 @pytest.mark.parametrize("handed_over", [True, False])
-def test_only_a_lost_machine_is_called_wiped(handed_over: bool) -> None:
-    """The same command can be repeated once the new machine runs, which was in no handover."""
+def test_evnode_wiped_is_refused_for_a_running_member(handed_over: bool) -> None:
+    """The same command can be repeated once the new machine runs, because that took part in no handover."""
     runs = {"sequencer": {**RAFT, "active_state": "active", "handed_over": handed_over}}
     hosts = {name: {"discovery_self": runs, "evnode_wiped": "node-3"} for name in NAMES}
     for tags in (["all"], ["preflight", "plan"]):
-        chain = decided("chain", hosts, ansible_run_tags=tags)
+        chain = run_decision("chain", hosts, ansible_run_tags=tags)
         if handed_over:
             assert "is node-3, but that member is running in the cluster" in chain["msg"]
         else:
             assert chain["state"] == "cluster"
-    assert decided("chain", hosts, ansible_run_tags=["rollback"])["state"] == "cluster"
+    assert run_decision("chain", hosts, ansible_run_tags=["rollback"])["state"] == "cluster"
 
 
-def test_only_members_that_do_not_run_as_they_should_are_started() -> None:
+def test_only_stopped_or_disabled_members_are_started() -> None:
     runs = {**RAFT, "active_state": "active"}
-    assert decided("chain", selves(node_1=runs, node_2=runs, node_3=runs))["starting"] == []
+    assert run_decision("chain", discovered_hosts(node_1=runs, node_2=runs, node_3=runs))["starting"] == []
     stopped, disabled = {**runs, "active_state": "failed"}, {**runs, "enabled": False}
-    assert decided("chain", selves(node_1=runs, node_2=stopped, node_3=disabled))["starting"] == ["node-2", "node-3"]
-    incomplete = selves(node_1=runs, node_2=runs, node_3={"mode": "follower", "active_state": "active"})
-    assert decided("chain", incomplete)["starting"] == NAMES
-    assert decided("chain", selves(node_1=PROFILE, node_2={}, node_3={}))["starting"] == []
+    assert run_decision("chain", discovered_hosts(node_1=runs, node_2=stopped, node_3=disabled))["starting"] == [
+        "node-2",
+        "node-3",
+    ]
+    incomplete = discovered_hosts(node_1=runs, node_2=runs, node_3={"mode": "follower", "active_state": "active"})
+    assert run_decision("chain", incomplete)["starting"] == NAMES
+    assert run_decision("chain", discovered_hosts(node_1=PROFILE, node_2={}, node_3={}))["starting"] == []
 
 
-def test_only_members_that_others_reach_close_their_raft_ports() -> None:
-    """Each accepts the addresses from which the others connect to it, and those of a silent one are unknown."""
+def test_raft_firewall_is_updated_only_on_active_members_that_differ() -> None:
+    """Each member accepts the source addresses of the others. Those of an unreachable member are unknown."""
     connects = {name: {other: [f"10.0.0.{name[-1]}"] for other in NAMES if other != name} for name in NAMES}
     accepts = {name: {other: [f"10.0.0.{other[-1]}"] for other in NAMES if other != name} for name in NAMES}
 
@@ -198,7 +212,7 @@ def test_only_members_that_others_reach_close_their_raft_ports() -> None:
             name: {"raft_ports_read": {"acts": True, "addresses": connects[name], "accepted": accepts[name]}}
             for name in NAMES
         }
-        return decided("raft_ports", {**hosts, **{name.replace("_", "-"): host for name, host in changed.items()}})
+        return run_decision("raft_ports", {**hosts, **{name.replace("_", "-"): host for name, host in changed.items()}})
 
     assert compared() == {"differ": [], "addresses": accepts, "about": "raft_ports", "changed": False}
     open_to_all = {"raft_ports_read": {"acts": True, "addresses": connects["node-2"], "accepted": {}}}
@@ -208,19 +222,19 @@ def test_only_members_that_others_reach_close_their_raft_ports() -> None:
     silent = compared(node_2=open_to_all, node_3={"raft_ports_read": {"unreachable": True}})
     assert silent["differ"] == ["node-2"]
     assert silent["addresses"]["node-1"] == {"node-2": ["10.0.0.2"], "node-3": []}
-    moved = {"raft_ports_read": {"acts": True, "addresses": {**connects["node-2"], "node-1": ["10.0.0.9"]}}}
-    moved["raft_ports_read"]["accepted"] = accepts["node-2"]
-    assert compared(node_2=moved)["differ"] == ["node-1"]
+    changed_value = {"raft_ports_read": {"acts": True, "addresses": {**connects["node-2"], "node-1": ["10.0.0.9"]}}}
+    changed_value["raft_ports_read"]["accepted"] = accepts["node-2"]
+    assert compared(node_2=changed_value)["differ"] == ["node-1"]
 
 
 @pytest.mark.parametrize(("seed", "height"), [("copy", 1), ("auto", 1_000_000)])
 def test_preparing_never_stops_the_sequencer_for_a_copy(seed: str, height: int) -> None:
-    hosts = selves(node_1={**PROFILE, "node": {"height": height}}, node_2={"mode": "follower"}, node_3={})
+    hosts = discovered_hosts(node_1={**PROFILE, "node": {"height": height}}, node_2={"mode": "follower"}, node_3={})
     chosen = {name: {**own, "evnode_seed": seed} for name, own in hosts.items()}
-    assert decided("chain", chosen)["seed"] == "copy"
-    assert "never stops the sequencer" in decided("chain", chosen, ansible_run_tags=["prepare"])["msg"]
+    assert run_decision("chain", chosen)["seed"] == "copy"
+    assert "never stops the sequencer" in run_decision("chain", chosen, ansible_run_tags=["prepare"])["msg"]
     elsewhere = {name: {**own, "evnode_seed_from": "node-2"} for name, own in chosen.items()}
-    assert decided("chain", elsewhere, ansible_run_tags=["prepare"])["seed"] == "copy"
+    assert run_decision("chain", elsewhere, ansible_run_tags=["prepare"])["seed"] == "copy"
 
 
 @pytest.mark.parametrize(
@@ -230,15 +244,15 @@ def test_preparing_never_stops_the_sequencer_for_a_copy(seed: str, height: int) 
         (5, 1_000, {}, ("follow", "node-4")),
         (5, 1_000_000, {"evnode_seed": "follow"}, ("follow", "node-4")),
         (5, 1_000_000, {"evnode_seed_from": "node-3"}, ("copy", "node-3")),
-        # A follower that stops would take the quorum away.
+        # Stopping a follower would cost the quorum.
         (3, 1_000_000, {}, ("follow", "node-1")),
         (3, 1_000_000, {"evnode_seed_from": "node-2"}, ("copy", "node-2")),
     ],
 )
-def test_a_new_machine_copies_from_a_follower_that_can_stop(
+def test_new_member_copies_from_a_follower_that_can_be_stopped(
     count: int, height: int, chosen: dict[str, str], expected: tuple[str, str]
 ) -> None:
-    """The last machine was lost, and node-2 leads."""
+    """The last host was lost, and node-2 is the leader."""
     names = members(count)["evnode_members"]
     runs = {
         name: {**RAFT, "active_state": "active", "node": {"height": height, "leads": name == "node-2"}}
@@ -249,24 +263,24 @@ def test_a_new_machine_copies_from_a_follower_that_can_stop(
     profiles[names[-1]] = {"mode": "absent"}
     settings = {"evnode_wiped": names[-1], **chosen}
     hosts = {name: {"discovery_self": {"sequencer": profile}, **settings} for name, profile in profiles.items()}
-    chain = decided("chain", hosts, groups=members(count))
+    chain = run_decision("chain", hosts, groups=members(count))
     assert chain["state"] == "replace", chain
     assert (chain["seed"], chain["seed_from"]) == expected
 
 
 def test_auto_stops_no_member_of_a_running_cluster() -> None:
-    long = {**RAFT, "node": {"height": 1_000_000}}
+    long_chain = {**RAFT, "node": {"height": 1_000_000}}
     hosts = {
         name: {**own, "evnode_seed": "auto"}
-        for name, own in selves(node_1=long, node_2=RAFT, node_3={"mode": "absent"}).items()
+        for name, own in discovered_hosts(node_1=long_chain, node_2=RAFT, node_3={"mode": "absent"}).items()
     }
-    assert decided("chain", hosts)["seed"] == "follow"
+    assert run_decision("chain", hosts)["seed"] == "follow"
     elsewhere = {name: {**own, "evnode_seed_from": "node-2"} for name, own in hosts.items()}
-    assert decided("chain", elsewhere)["seed"] == "copy"
+    assert run_decision("chain", elsewhere)["seed"] == "copy"
 
 
 def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
-    """A member that was asked how far it is, with this Raft index, and a moment later again."""
+    """Return two readings of a member's progress: the first with this Raft index, and the second a moment later."""
     status = {"raft": True, "raft_index": before, "height": 400, "execution": {"height": 400}}
     return {"verification_reference": {"status": status}, "verification_level": {"status": {**status, **now}}}
 
@@ -281,24 +295,24 @@ def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
     ],
     ids=["level", "it lags", "it is away", "it only follows"],
 )
-def test_a_blank_member_joins_only_beside_a_quorum_that_is_level(second: t.Any, holders: t.Any) -> None:
+def test_blank_member_joins_only_if_a_quorum_is_in_sync(second: t.Any, holders: t.Any) -> None:
     hosts = {"node-1": read_twice(90, raft_index=93), "node-2": second}
-    decision = decided("replace", hosts, discovery_chain={**CHAIN, "joining": ["node-3"]})
+    decision = run_decision("replace", hosts, discovery_chain={**CHAIN, "joining": ["node-3"]})
     assert decision.get("holders") == holders
     if holders is None:
         assert "2 other members must have the complete Raft log" in decision["msg"]
         assert "Not in sync: node-2 (" in decision["msg"] and "node-3 was not started" in decision["msg"]
 
 
-def test_members_of_a_fast_chain_are_level_though_they_are_asked_one_after_the_other() -> None:
-    """Thirty entries a second, and a second between the first and the last member that is asked."""
+def test_members_of_a_fast_chain_are_in_sync_although_queried_in_turn() -> None:
+    """Thirty entries per second, and one second between querying the first member and the last."""
     hosts = {
         name: read_twice(index, raft_index=index + 30, leader=name == "node-1")
         for name, index in zip(NAMES, (1000, 1009, 1030), strict=True)
     }
-    assert decided("margin", hosts, discovery_chain=CHAIN)["holders"] == NAMES
+    assert run_decision("margin", hosts, discovery_chain=CHAIN)["holders"] == NAMES
     hosts["node-3"]["verification_level"]["status"]["raft_index"] = 1029
-    refused = decided("margin", hosts, discovery_chain=CHAIN)["msg"]
+    refused = run_decision("margin", hosts, discovery_chain=CHAIN)["msg"]
     assert "2 of 3). Not in sync: node-3 (Raft index 1029 of 1030). Nothing was changed" in refused
 
 
@@ -312,10 +326,10 @@ def test_members_of_a_fast_chain_are_level_though_they_are_asked_one_after_the_o
     ],
     ids=["level", "its node lags", "its client lags", "its client is silent"],
 )
-def test_a_member_is_level_only_with_its_node_and_its_execution_client(change: t.Any, lag: str | None) -> None:
-    """ev-node elects members by their Raft log, also those that cannot make the next block."""
+def test_member_is_in_sync_only_if_node_and_client_are(change: t.Any, lag: str | None) -> None:
+    """ev-node elects members by their Raft log, even those that cannot produce the next block."""
     hosts = {"node-1": read_twice(leader=True), "node-2": read_twice(), "node-3": read_twice(**change)}
-    decision = decided("margin", hosts, discovery_chain=CHAIN)
+    decision = run_decision("margin", hosts, discovery_chain=CHAIN)
     assert (lag is None) == ("holders" in decision)
     assert lag is None or f"2 of 3). Not in sync: node-3 ({lag}). Nothing was changed" in decision["msg"]
 
@@ -325,9 +339,9 @@ def test_a_member_is_level_only_with_its_node_and_its_execution_client(change: t
     [("node-1", True, True), ("node-1", None, False), ("node-3", True, False)],
     ids=["another one lags", "it is down itself", "it is the one that lags"],
 )
-def test_a_member_restarts_only_while_all_others_are_level(member: str, raft: bool | None, refused: bool) -> None:
+def test_member_restarts_only_while_all_others_are_in_sync(member: str, raft: bool | None, refused: bool) -> None:
     hosts = {"node-1": read_twice(raft=raft), "node-2": read_twice(), "node-3": read_twice(height=200)}
-    decision = decided("others", hosts, discovery_chain=CHAIN, restart_member=member)
+    decision = run_decision("others", hosts, discovery_chain=CHAIN, restart_member=member)
     assert decision.get("failed", False) is refused
     assert not refused or "Not in sync: node-3 (height 200 of 400)" in decision["msg"]
     assert not refused or decision["msg"].startswith("node-1 was not restarted")
@@ -344,7 +358,7 @@ def test_a_member_restarts_only_while_all_others_are_level(member: str, raft: bo
     ],
     ids=["all are level", "it lags itself", "no quorum without the leader", "the leader lags", "it leads already"],
 )
-def test_only_a_member_that_can_make_blocks_takes_the_leadership(
+def test_leadership_is_transferred_only_to_a_member_that_can_produce(
     successor: str, lagging: list[str], allowed: bool
 ) -> None:
     hosts = {
@@ -354,7 +368,7 @@ def test_only_a_member_that_can_make_blocks_takes_the_leadership(
         }
         for name in NAMES
     }
-    decision = decided("lead", hosts, discovery_chain=CHAIN)
+    decision = run_decision("lead", hosts, discovery_chain=CHAIN)
     assert (decision.get("leader"), decision.get("successor")) == (("node-1", successor) if allowed else (None, None))
     assert allowed or f"Not in sync: {lagging[0]} (height 200 of 400). node-1 still leads" in decision["msg"]
 
@@ -364,15 +378,15 @@ def test_only_a_member_that_can_make_blocks_takes_the_leadership(
     [(["node-2"], None), ([], "none"), (["node-1", "node-3"], "node-1, node-3")],
     ids=["one", "none", "two"],
 )
-def test_a_drill_begins_where_one_member_leads(leaders: list[str], refusal: str | None) -> None:
+def test_drill_requires_exactly_one_leader(leaders: list[str], refusal: str | None) -> None:
     hosts = {name: read_twice(leader=name in leaders) for name in NAMES}
-    decision = decided("margin", hosts, discovery_chain=CHAIN)
+    decision = run_decision("margin", hosts, discovery_chain=CHAIN)
     assert decision.get("leader") == (None if refusal else leaders[0])
     assert refusal is None or re.search(rf"one leader \(leaders: {refusal}\).* Nothing was changed", decision["msg"])
 
 
-def drilled(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str, t.Any]:
-    """Ten blocks a second; the leader failed after block 100."""
+def drill_decision(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str, t.Any]:
+    """Ten blocks per second. The leader failed after block 100."""
     headers = {
         str(height): {"time_ns": height * 10**8 + (height > 100) * 14 * 10**8} for height in range(first_read, 200)
     }
@@ -381,27 +395,27 @@ def drilled(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str, t.Any]
         "verification_level": {"status": {"height": 100, "leader": True}},
         "drill_after": {"status": {"headers": headers, "leader": True}},
     }
-    return decided("drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": {}})
+    return run_decision("drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": {}})
 
 
-@pytest.mark.parametrize(("first_read", "pause"), [(95, 1.5), (101, None)], ids=["all", "too few"])
-def test_a_drill_reads_all_blocks_since_the_fault(first_read: int, pause: float | None) -> None:
-    decision = drilled(first_read)
-    assert decision.get("longest_s") == pause
-    assert pause or "the last block before the fault is 100" in decision["msg"]
+@pytest.mark.parametrize(("first_read", "downtime"), [(95, 1.5), (101, None)], ids=["all", "too few"])
+def test_a_drill_reads_all_blocks_since_the_fault(first_read: int, downtime: float | None) -> None:
+    decision = drill_decision(first_read)
+    assert decision.get("longest_s") == downtime
+    assert downtime or "the last block before the fault is 100" in decision["msg"]
 
 
-def test_a_drill_tells_how_long_followers_wait_and_whether_a_plain_run_shortens_it() -> None:
+def test_drill_reports_the_election_delay_and_how_to_shorten_it() -> None:
     cause = "for an unresponsive leader before they started an election."
-    assert drilled()["lines"][-1] == f"Followers waited 0.35 to 0.7 s {cause}"
-    assert drilled(heartbeat_ms=2000)["lines"][-1] == (
+    assert drill_decision()["lines"][-1] == f"Followers waited 0.35 to 0.7 s {cause}"
+    assert drill_decision(heartbeat_ms=2000)["lines"][-1] == (
         f"Followers waited 2 to 4 s {cause} To shorten this to 0.7 to 1.4 s, run {typed_command()}"
     )
 
 
-def test_a_quorum_cannot_be_taken_out() -> None:
+def test_quorum_cannot_be_removed() -> None:
     five = {**RAFT, "membership": {f"node-{number}": f"10.0.0.{number}:5001" for number in (1, 6, 7, 8, 9)}}
-    refused = decided("chain", selves(node_1=five, node_2={"mode": "absent"}, node_3={"mode": "absent"}))
+    refused = run_decision("chain", discovered_hosts(node_1=five, node_2={"mode": "absent"}, node_3={"mode": "absent"}))
     assert refused["failed"] and "Cannot change the members of the cluster: node-6, node-7, node-8" in refused["msg"]
 
 
@@ -411,49 +425,49 @@ def test_a_quorum_cannot_be_taken_out() -> None:
     ids=["cutover alone", "preflight skipped", "preparation skipped"],
 )
 @pytest.mark.parametrize("count", [1, 2, 4])
-def test_no_cutover_makes_a_cluster_of_a_number_that_preflight_refuses(tags: dict[str, t.Any], count: int) -> None:
+def test_cutover_refuses_an_invalid_member_count(tags: dict[str, t.Any], count: int) -> None:
     groups = members(count)
-    hosts = selves(node_1=PROFILE, node_2={}, node_3={}, node_4={})
-    refused = decided("chain", hosts, groups=groups, **tags)
+    hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={}, node_4={})
+    refused = run_decision("chain", hosts, groups=groups, **tags)
     assert refused["failed"] and f"odd number of members, at least 3, but the inventory has {count}" in refused["msg"]
-    # Preflight says it with all else that it finds.
-    assert decided("chain", hosts, groups=groups)["state"] == "single"
+    # Preflight reports it together with its other findings.
+    assert run_decision("chain", hosts, groups=groups)["state"] == "single"
 
 
-def test_nor_does_a_change_of_members() -> None:
-    hosts = selves(node_1=RAFT, node_2=RAFT, node_3=RAFT, node_4={"mode": "absent"})
-    refused = decided("chain", hosts, groups=members(4), ansible_run_tags=["cutover"])
+def test_membership_change_refuses_an_invalid_member_count() -> None:
+    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT, node_4={"mode": "absent"})
+    refused = run_decision("chain", hosts, groups=members(4), ansible_run_tags=["cutover"])
     assert refused["failed"] and "odd number of members, at least 3, but the inventory has 4" in refused["msg"]
-    assert decided("chain", hosts, groups=members(4), ansible_run_tags=["status"])["state"] == "committed"
+    assert run_decision("chain", hosts, groups=members(4), ansible_run_tags=["status"])["state"] == "committed"
 
 
 @pytest.mark.parametrize("tag", ["status", "cutover", "restart", "rollback"])
-def test_a_cluster_of_four_goes_on(tag: str) -> None:
+def test_existing_cluster_of_four_can_be_operated(tag: str) -> None:
     names = [f"node-{number}" for number in range(1, 5)]
     raft = {**RAFT, "membership": {name: f"10.0.0.{name[-1]}:5001" for name in names}}
     hosts = {name: {"discovery_self": {"sequencer": raft}} for name in names}
-    assert decided("chain", hosts, groups=members(4), ansible_run_tags=[tag])["state"] == "cluster"
+    assert run_decision("chain", hosts, groups=members(4), ansible_run_tags=[tag])["state"] == "cluster"
 
 
-def test_settings_of_the_chain_are_the_same_on_all_members() -> None:
-    hosts = selves(node_1=PROFILE, node_2={}, node_3={})
-    hosts["node-1"]["evnode_seed"] = "follow"  # as it is where nobody has said anything
-    assert decided("chain", hosts)["state"] == "single"
+def test_chain_settings_must_be_equal_on_all_members() -> None:
+    hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={})
+    hosts["node-1"]["evnode_seed"] = "follow"  # the same as the default
+    assert run_decision("chain", hosts)["state"] == "single"
     hosts["node-3"] |= {"evnode_seed": "copy", "evnode_config_overrides": {"da.auth_token": "may differ"}}
-    said = decided("chain", hosts)["msg"]
+    said = run_decision("chain", hosts)["msg"]
     assert 'evnode_seed is "copy" on node-3 and "follow" on node-1.' in said
     assert "evnode_config_overrides" not in said
 
 
-def test_members_that_cannot_be_read_are_named_together() -> None:
-    hosts = selves(node_1=PROFILE)
+def test_unreadable_members_are_reported_together() -> None:
+    hosts = discovered_hosts(node_1=PROFILE)
     hosts["node-2"] = {"discovery_self": {"unreachable": True, "msg": "no route"}}
     hosts["node-3"] = {"discovery_self": {"msg": "Missing sudo password"}}
-    said = decided("chain", hosts, ansible_run_tags=["config"])["msg"]
+    said = run_decision("chain", hosts, ansible_run_tags=["config"])["msg"]
     assert "node-2: was unreachable: no route; node-3: Missing sudo password" in said
-    # Preflight has a verdict for each of them.
-    assert decided("chain", hosts)["state"] == "single"
-    assert "Missing sudo password" in decided("chain", hosts, ansible_skip_tags=["preflight"])["msg"]
+    # Preflight has a check result for each of them.
+    assert run_decision("chain", hosts)["state"] == "single"
+    assert "Missing sudo password" in run_decision("chain", hosts, ansible_skip_tags=["preflight"])["msg"]
 
 
 @pytest.mark.parametrize(
@@ -469,27 +483,29 @@ def test_members_that_cannot_be_read_are_named_together() -> None:
         ("", {}, []),
     ],
 )
-def test_where_the_da_node_is(address: str, overrides: dict[str, str], found: list[tuple[str, int]]) -> None:
-    hosts = selves(node_1={**PROFILE, "effective": {"da.address": {"value": address, "origin": "yaml"}}})
+def test_da_endpoint_is_parsed_from_the_address(
+    address: str, overrides: dict[str, str], found: list[tuple[str, int]]
+) -> None:
+    hosts = discovered_hosts(node_1={**PROFILE, "effective": {"da.address": {"value": address, "origin": "yaml"}}})
     for name in NAMES:
         hosts.setdefault(name, {})["evnode_config_overrides"] = overrides
-    endpoints = decided("chain", hosts)["endpoints"]["node-2"]
+    endpoints = run_decision("chain", hosts)["endpoints"]["node-2"]
     assert [(end["address"], end["port"]) for end in endpoints] == found
 
 
 def chain_of(hosts: dict[str, dict[str, t.Any]]) -> dict[str, t.Any]:
-    return {"discovery_chain": decided("chain", hosts)}
+    return {"discovery_chain": run_decision("chain", hosts)}
 
 
 def preflight(hosts: dict[str, dict[str, t.Any]]) -> dict[str, t.Any]:
-    return decided("preflight", hosts, **chain_of(hosts))
+    return run_decision("preflight", hosts, **chain_of(hosts))
 
 
 @pytest.fixture
-def looked_at() -> dict[str, dict[str, t.Any]]:
-    """Members that preflight has read, with nothing to say of their connections."""
+def preflight_hosts() -> dict[str, dict[str, t.Any]]:
+    """Members that preflight has read, without any connection measurements."""
     measured = {"preflight_host": {"host": {"clock": {}}}, "preflight_trips": {"rtt": [], "ports": []}}
-    return {name: {**own, **measured} for name, own in selves(node_1=PROFILE, node_2={}, node_3={}).items()}
+    return {name: {**own, **measured} for name, own in discovered_hosts(node_1=PROFILE, node_2={}, node_3={}).items()}
 
 
 def test_every_result_that_decisions_need_is_registered_by_a_task() -> None:
@@ -503,13 +519,13 @@ def test_every_result_that_decisions_need_is_registered_by_a_task() -> None:
 
 
 @pytest.mark.parametrize("tag", ["restart", "lead", "drill", "verify"])
-def test_an_action_for_a_cluster_does_not_advise_to_make_one(tag: str) -> None:
-    hosts = selves(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
-    refused = decided("chain", hosts, ansible_run_tags=[tag])["msg"]
+def test_cluster_action_on_a_single_sequencer_does_not_suggest_migrating(tag: str) -> None:
+    hosts = discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
+    refused = run_decision("chain", hosts, ansible_run_tags=[tag])["msg"]
     assert refused.startswith(f"--tags {tag} needs a cluster, but node-1 runs as a single sequencer. Nothing was")
     assert typed_command() not in refused and "without tags" not in refused
     for tags in (["status"], ["cutover", "verify"], ["status", "verify"]):
-        assert decided("chain", hosts, ansible_run_tags=tags)["state"] == "single"
+        assert run_decision("chain", hosts, ansible_run_tags=tags)["state"] == "single"
 
 
 REFUSED = "ssh: connect to host 10.0.0.2 port 22: Connection refused"
@@ -525,25 +541,27 @@ NOT_SENT = 'Data could not be sent to remote host "10.0.0.2". Make sure this hos
         (None, "returned no result"),
     ],
 )
-def test_connections_that_were_not_measured_stop_a_run(looked_at: t.Any, result: t.Any, reason: str) -> None:
-    looked_at["node-2"]["preflight_trips"] = result
-    found = preflight(looked_at)
+def test_unmeasured_connections_stop_a_run(preflight_hosts: t.Any, result: t.Any, reason: str) -> None:
+    preflight_hosts["node-2"]["preflight_trips"] = result
+    found = preflight(preflight_hosts)
     unread = [verdict for verdict in found["verdicts"] if verdict["id"] == "network-unread"]
     assert [(verdict["member"], verdict["found"]) for verdict in unread] == [("node-2", reason)]
     assert found["blocked"]
 
 
-def test_all_members_away_are_named_without_a_measurement() -> None:
+def test_all_members_unreachable_is_reported_without_network_errors() -> None:
     hosts: dict[str, t.Any] = {name: {"discovery_self": {"unreachable": True, "msg": "no route"}} for name in NAMES}
     verdicts = preflight(hosts)["verdicts"]
     assert [verdict["member"] for verdict in verdicts if verdict["id"] == "unreachable"] == [", ".join(NAMES)]
     assert not [verdict for verdict in verdicts if verdict["id"] == "network-unread"]
 
 
-def test_preflight_names_settings_that_there_are_not(looked_at: t.Any) -> None:
-    looked_at["node-1"].update(evnode_colour=2, evnode_seed="follow", evnode_summary="told by an earlier job")
-    looked_at["node-2"].update({"evnode_wipd": "node-2", "EVNODE-RAFT-PORT": 5003, "ev_node_service": "x", "evn": 1})
-    found = preflight(looked_at)
+def test_preflight_reports_unknown_settings(preflight_hosts: t.Any) -> None:
+    preflight_hosts["node-1"].update(evnode_colour=2, evnode_seed="follow", evnode_summary="told by an earlier job")
+    preflight_hosts["node-2"].update(
+        {"evnode_wipd": "node-2", "EVNODE-RAFT-PORT": 5003, "ev_node_service": "x", "evn": 1}
+    )
+    found = preflight(preflight_hosts)
     assert {verdict["found"] for verdict in found["verdicts"] if verdict["id"] == "unknown-setting"} == {
         "evnode_colour",
         "evnode_wipd (did you mean evnode_wiped?)",
@@ -553,17 +571,17 @@ def test_preflight_names_settings_that_there_are_not(looked_at: t.Any) -> None:
     assert found["blocked"] and found["table"].startswith("ERROR")
 
 
-def test_the_defaults_of_all_settings_pass(looked_at: t.Any) -> None:
-    told = {verdict["id"] for verdict in preflight(looked_at)["verdicts"]}
+def test_the_defaults_of_all_settings_pass(preflight_hosts: t.Any) -> None:
+    told = {verdict["id"] for verdict in preflight(preflight_hosts)["verdicts"]}
     assert not told & {"setting-range", "raft-port-range", "port-used-twice", "config-override", "unknown-setting"}
 
 
-def test_only_what_was_opened_for_the_probe_has_to_be_open(looked_at: t.Any) -> None:
+def test_only_ports_opened_for_the_probe_must_be_reachable(preflight_hosts: t.Any) -> None:
     refused = {"peer": "node-2", "address": "10.0.0.2", "port": 5001, "state": "refused", "reason": "refused"}
-    looked_at["node-1"]["preflight_trips"] = {"rtt": [], "ports": [refused]}
+    preflight_hosts["node-1"]["preflight_trips"] = {"rtt": [], "ports": [refused]}
     for opened, expected in (([5001], 1), ([], 0)):
-        looked_at["node-2"]["preflight_host"] = {"host": {"opened": opened, "clock": {}}}
-        found = preflight(looked_at)["verdicts"]
+        preflight_hosts["node-2"]["preflight_host"] = {"host": {"opened": opened, "clock": {}}}
+        found = preflight(preflight_hosts)["verdicts"]
         assert len([verdict for verdict in found if verdict["id"] == "port-filtered"]) == expected
 
 
@@ -586,8 +604,8 @@ def test_only_what_was_opened_for_the_probe_has_to_be_open(looked_at: t.Any) -> 
     ids=["a settings file that Ansible does not read", "some"],
 )
 def test_a_plan_lists_the_settings_that_it_has_read(settings: dict[str, t.Any], listed: str) -> None:
-    hosts = {name: {**own, **settings} for name, own in selves(node_1=PROFILE, node_2={}, node_3={}).items()}
-    assert decided("plan", hosts, **chain_of(hosts))["settings"] == f"Your settings: {listed}."
+    hosts = {name: {**own, **settings} for name, own in discovered_hosts(node_1=PROFILE, node_2={}, node_3={}).items()}
+    assert run_decision("plan", hosts, **chain_of(hosts))["settings"] == f"Your settings: {listed}."
 
 
 OTHER = {
@@ -601,35 +619,35 @@ OTHER = {
 
 
 @pytest.mark.parametrize("setting", sorted(RULES.keys() - {"evnode_approved_plan"}))
-def test_a_plan_holds_for_all_that_changes_what_a_run_does(setting: str) -> None:
-    hosts = selves(node_1={**PROFILE, "unit": "chain", "block_time_s": 1.0}, node_2={}, node_3={})
-    first = decided("plan", hosts, **chain_of(hosts))["fingerprint"]
+def test_fingerprint_covers_every_setting_that_changes_a_run(setting: str) -> None:
+    hosts = discovered_hosts(node_1={**PROFILE, "unit": "chain", "block_time_s": 1.0}, node_2={}, node_3={})
+    first = run_decision("plan", hosts, **chain_of(hosts))["fingerprint"]
     other = {"evnode_seed": "copy", "evnode_seed_from": "node-2"}.get(setting)
     other = other or OTHER[specs()[setting]["type"]](specs()[setting].get("default"))
     changed = {name: {**variables, setting: other} for name, variables in hosts.items()}
-    moved = decided("plan", changed, **chain_of(changed))["fingerprint"]
+    changed_value = run_decision("plan", changed, **chain_of(changed))["fingerprint"]
     own_facts = setting in ("evnode_address", "evnode_node_id")  # the members' names and addresses are in it too
-    assert (moved != first) is (bool(RULES[setting].planned) or own_facts)
-    if moved != first:
+    assert (changed_value != first) is (bool(RULES[setting].planned) or own_facts)
+    if changed_value != first:
         refused = {name: {**variables, "evnode_approved_plan": first} for name, variables in changed.items()}
         for about in ("plan", "start"):
-            assert "Nothing was changed" in decided(about, refused, **chain_of(refused))["msg"]
+            assert "Nothing was changed" in run_decision(about, refused, **chain_of(refused))["msg"]
 
 
 @pytest.mark.parametrize(("unit", "bytes_to_copy"), [("reth", 3 + 40), ("", 3)])
-def test_a_plan_counts_the_data_of_a_client_that_is_copied_too(
-    looked_at: t.Any, monkeypatch: pytest.MonkeyPatch, unit: str, bytes_to_copy: int
+def test_plan_counts_the_data_of_a_copied_client(
+    preflight_hosts: t.Any, monkeypatch: pytest.MonkeyPatch, unit: str, bytes_to_copy: int
 ) -> None:
     options: list[t.Any] = []
     plan = planning.plan
     monkeypatch.setattr(planning, "plan", lambda *given: options.append(given[2]) or plan(*given))
     host = {"clock": {}, "store_bytes": 5, "checkpoint_bytes": 3, "client": {"bytes": 60, "checkpoint_bytes": 40}}
-    looked_at["node-1"]["preflight_host"] = {"host": host}
+    preflight_hosts["node-1"]["preflight_host"] = {"host": host}
     execution = {"eth_url": "http://127.0.0.1:8545", "engine_url": "http://127.0.0.1:8551"}
-    looked_at["node-1"]["discovery_self"] = {"sequencer": {**PROFILE, "execution": execution}}
+    preflight_hosts["node-1"]["discovery_self"] = {"sequencer": {**PROFILE, "execution": execution}}
     chosen = {"evnode_seed": "copy", "evnode_execution_service": unit}
-    hosts = {name: {**own, **chosen} for name, own in looked_at.items()}
-    decided("plan", hosts, **chain_of(hosts))
+    hosts = {name: {**own, **chosen} for name, own in preflight_hosts.items()}
+    run_decision("plan", hosts, **chain_of(hosts))
     assert options[0]["checkpoint_bytes"] == bytes_to_copy
     assert options[0]["client_bytes"] == (60 if unit else None)
 
@@ -641,8 +659,8 @@ def test_every_setting_has_rules() -> None:
 @pytest.mark.parametrize("about", ["plan", "start"])
 def test_there_is_no_plan_for_a_unit_without_a_node(about: str) -> None:
     problem = {"id": "unit_missing", "found": "systemd knows no unit evnode.service", "remedy": ""}
-    hosts = selves(node_1={**PROFILE, "mode": "absent", "problems": [problem]}, node_2={}, node_3={})
-    assert "unit: systemd knows no unit evnode.service" in decided(about, hosts, **chain_of(hosts))["msg"]
+    hosts = discovered_hosts(node_1={**PROFILE, "mode": "absent", "problems": [problem]}, node_2={}, node_3={})
+    assert "unit: systemd knows no unit evnode.service" in run_decision(about, hosts, **chain_of(hosts))["msg"]
 
 
 def status(height: int, **more: t.Any) -> dict[str, t.Any]:
@@ -661,16 +679,16 @@ def verified(height: int, *, earlier: int | None = 5, receipt: t.Any = None, **m
     }  # fmt: skip
 
 
-def test_verify_judges_the_seam_and_says_who_produces() -> None:
+def test_verify_checks_continuity_and_reports_the_producer() -> None:
     hosts = {name: verified(6) for name in NAMES}
     hosts["node-1"] = verified(6, leader=True, receipt={"n": 5, "hash": "h5"})
-    found = decided("verify", hosts)
+    found = run_decision("verify", hosts)
     assert found["passed"] is True, found["table"]
     assert found["producing"].startswith("The cluster is producing blocks: node-1 is the leader")
     hosts["node-1"] = verified(6, leader=True, receipt={"n": 5, "hash": "x5"})
-    assert decided("verify", hosts)["passed"] is False
+    assert run_decision("verify", hosts)["passed"] is False
     hosts["node-3"] = {"verification_status": {"unreachable": True, "msg": "gone"}}
-    silent = [verdict for verdict in decided("verify", hosts)["verdicts"] if verdict["id"] == "member-silent"]
+    silent = [verdict for verdict in run_decision("verify", hosts)["verdicts"] if verdict["id"] == "member-silent"]
     assert [(verdict["member"], verdict["found"]) for verdict in silent] == [("node-3", "gone")]
 
 
@@ -679,57 +697,57 @@ def test_verify_judges_the_seam_and_says_who_produces() -> None:
     [(1.0, 6, False), (60.0, 6, True), (1.0, 5, True), (1.0, None, True)],
     ids=["stands still", "a lazy chain", "goes on", "was not up at the first look"],
 )
-def test_verify_fails_where_the_leader_makes_no_block(interval_s: float, earlier: int | None, passes: bool) -> None:
-    """All members agree on the last block, which was made a minute ago."""
+def test_verify_fails_if_the_leader_produces_no_block(interval_s: float, earlier: int | None, passes: bool) -> None:
+    """All members agree on the last block, which was produced a minute ago."""
     hosts = {name: verified(6, earlier=earlier, leader=name == "node-2", read_at=60.0) for name in NAMES}
-    found = decided("verify", hosts, discovery_chain={"sequencer": {"longest_interval_s": interval_s}})
+    found = run_decision("verify", hosts, discovery_chain={"sequencer": {"longest_interval_s": interval_s}})
     assert found["passed"] is passes, found["table"]
-    stands_still = [verdict["member"] for verdict in found["verdicts"] if verdict["id"] == "no-block"]
-    assert stands_still == ([] if passes else ["node-2"])
+    stalled = [verdict["member"] for verdict in found["verdicts"] if verdict["id"] == "no-block"]
+    assert stalled == ([] if passes else ["node-2"])
 
 
-def test_a_later_job_is_told_of_the_pause_too() -> None:
+def test_summary_for_later_jobs_includes_the_downtime() -> None:
     hosts = {name: verified(6, leader=name == "node-1") for name in NAMES}
     handover = {"short": "Downtime: 2.0 s after block 5."}
     for outcome in ({}, {"raft_bootstrap_outcome": handover}):
-        found = decided("verify", hosts, **outcome)
+        found = run_decision("verify", hosts, **outcome)
         summary = " ".join([found["producing"], *([handover["short"]] if outcome else [])])
         assert found["ansible_stats"]["data"]["evnode_summary"] == summary
 
 
-def test_what_later_jobs_are_told_is_plain_text() -> None:
+def test_summary_for_later_jobs_escapes_control_characters() -> None:
     receipt = {"outcome": "aborted", "reason": "no way\x1b[2K\udce9"}
     hosts = {"node-1": {"raft_bootstrap_handover": {"receipt": receipt}}}
-    told = decided("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"]["data"]
+    told = run_decision("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"]["data"]
     assert told["evnode_summary"] == r"Aborted before the commit: no way\x1b[2K\xe9."
 
 
-def test_a_run_that_left_a_cluster_first_names_both_pauses() -> None:
+def test_membership_change_reports_both_downtimes() -> None:
     times = {"405": 0, "406": 25e8}
     receipt = {"outcome": "committed", "healthy": True, "n": 405, "hash": "aa", "block_time_ns": times}
     hosts = {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name in NAMES}
-    way_back = {"pause_s": 17.7, "short": "Downtime: 17.7 s after block 389."}
-    decision = decided("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}}, rollback_outcome=way_back)
+    rollback = {"pause_s": 17.7, "short": "Downtime: 17.7 s after block 389."}
+    decision = run_decision("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}}, rollback_outcome=rollback)
     both = "Downtime: 17.7 s after block 389. Downtime: 2.5 s after block 405."
     assert decision["short"] == decision["ansible_stats"]["data"]["evnode_summary"] == both
 
 
-def test_a_way_back_is_refused_where_somebody_may_hold_more() -> None:
-    hosts = selves(node_1=RAFT, node_2=RAFT, node_3=RAFT)
+def test_rollback_is_refused_if_an_unreachable_member_may_be_ahead() -> None:
+    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
     chain = chain_of(hosts)
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(6), "receipt": {}}
-    assert decided("rollback", hosts, **chain)["floor"] == 6
+    assert run_decision("rollback", hosts, **chain)["floor"] == 6
     hosts["node-3"]["rollback_status"] = {"unreachable": True, "msg": "gone"}
-    assert re.fullmatch(r"Cannot roll back\..* Nothing was changed\.", decided("rollback", hosts, **chain)["msg"])
-    # The cluster of this very run has made nothing that could be lost with it.
-    assert decided("rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
+    assert re.fullmatch(r"Cannot roll back\..* Nothing was changed\.", run_decision("rollback", hosts, **chain)["msg"])
+    # A cluster that this same run created has produced nothing that could be lost.
+    assert run_decision("rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
 
 
-def test_host_info_notes_the_controllers_time() -> None:
-    made = action(host_info, {})
-    made._execute_module = mock.Mock(return_value={"host": {"clock": {"began": 1.0}}})
-    clock = made.run(task_vars={})["host"]["clock"]
+def test_host_info_records_the_controllers_time() -> None:
+    instance = action(host_info, {})
+    instance._execute_module = mock.Mock(return_value={"host": {"clock": {"began": 1.0}}})
+    clock = instance.run(task_vars={})["host"]["clock"]
     assert clock["controller_before"] <= clock["controller_after"]
-    made._execute_module = mock.Mock(return_value={"failed": True, "msg": "no"})
-    assert made.run(task_vars={})["msg"] == "no"
+    instance._execute_module = mock.Mock(return_value={"failed": True, "msg": "no"})
+    assert instance.run(task_vars={})["msg"] == "no"

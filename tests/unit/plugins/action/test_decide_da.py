@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 
-from tests.unit.plugins.action.test_decide import NAMES, PROFILE, decided, selves
+from tests.unit.plugins.action.test_decide import NAMES, PROFILE, discovered_hosts, run_decision
 from tests.unit.plugins.action.test_decide_da_health import CAN_PUBLISH, PUBLISHED
 from tests.unit.plugins.action.test_decide_health import cluster, member
 
@@ -19,9 +19,11 @@ REJECTED = {"result": "token rejected", "node": "da:26658", "reason": "HTTP 401"
 
 
 def test_each_member_is_probed_at_its_own_da_node() -> None:
-    hosts = selves(node_1={**PROFILE, "effective": {"da.address": {"value": "wss://shared/key", "origin": "yaml"}}})
+    hosts = discovered_hosts(
+        node_1={**PROFILE, "effective": {"da.address": {"value": "wss://shared/key", "origin": "yaml"}}}
+    )
     hosts["node-2"] = {"evnode_config_overrides": {"da.address": "http://own:26658"}}
-    endpoints = decided("chain", hosts)["endpoints"]
+    endpoints = run_decision("chain", hosts)["endpoints"]
     assert [(endpoints[name][0]["address"], endpoints[name][0]["port"]) for name in NAMES[:2]] == [
         ("shared", 443),
         ("own", 26658),
@@ -38,7 +40,7 @@ def test_each_member_is_probed_at_its_own_da_node() -> None:
     ],
 )
 def test_a_restart_is_refused_only_if_it_would_break_a_working_token(reading: t.Any, is_refused: bool) -> None:
-    result = decided("da_access", {"node-2": {"verification_da_access": reading}})
+    result = run_decision("da_access", {"node-2": {"verification_da_access": reading}})
     assert ("[da-token-rejected]" in result.get("msg", "")) is is_refused is bool(result.get("failed"))
 
 
@@ -52,14 +54,14 @@ def test_a_restart_is_refused_only_if_it_would_break_a_working_token(reading: t.
     ],
 )
 def test_a_rollback_only_warns(reading: t.Any, warning: str | None) -> None:
-    result = decided("da_rollback", {"node-1": {"rollback_da": reading}}, **CHAIN)
+    result = run_decision("da_rollback", {"node-1": {"rollback_da": reading}}, **CHAIN)
     assert not result.get("failed")
     assert [warning and warning in line for line in result["lines"]] == ([True] if warning else [])
 
 
 def before_drill(results: dict[str, t.Any], overrides: t.Any = None) -> dict[str, t.Any]:
     settings = {"evnode_config_overrides": overrides or {}}
-    return decided("da_drill", {name: {"drill_da_status": results[name], **settings} for name in NAMES}, **CHAIN)
+    return run_decision("da_drill", {name: {"drill_da_status": results[name], **settings} for name in NAMES}, **CHAIN)
 
 
 def test_a_drill_does_not_elect_a_member_that_could_not_publish() -> None:
@@ -79,6 +81,6 @@ def test_a_drill_does_not_claim_publishing_that_it_cannot_wait_for() -> None:
 def test_a_drill_fails_if_the_new_leader_does_not_publish(is_done: bool) -> None:
     hosts: dict[str, t.Any] = {name: {"drill_submission": {"skipped": True}} for name in NAMES}
     hosts["node-2"] = {"drill_submission": {"submission": {"done": is_done, "height": 90, "submitted": 70}}}
-    result = decided("da_published", hosts, drill_kind="killed", drill_da={"timeout_s": 60})
+    result = run_decision("da_published", hosts, drill_kind="killed", drill_da={"timeout_s": 60})
     failure = "within 60 s after the leader was killed (node-2 has submitted up to block 70 of 90)"
     assert (failure in result.get("msg", "")) is not is_done

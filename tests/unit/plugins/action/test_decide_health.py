@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import PASSED_ON, specs
-from tests.unit.plugins.action.test_decide import NAMES, decided, members
+from tests.unit.plugins.action.test_decide import NAMES, members, run_decision
 
 Result = dict[str, t.Any]
 UNREACHABLE: Result = {"unreachable": True, "msg": "Failed to connect to the host via ssh: No route to host"}
@@ -64,7 +64,7 @@ def single(**more: t.Any) -> dict[str, Result]:
 
 def closing(results: dict[str, Result], tag: str = "status", settings: t.Any = None, **variables: t.Any) -> Result:
     hosts = {name: {"verification_health": result, **(settings or {})} for name, result in results.items()}
-    return decided("health", hosts, ansible_run_tags=[tag], **variables)
+    return run_decision("health", hosts, ansible_run_tags=[tag], **variables)
 
 
 def findings(result: Result) -> list[tuple[str, str | None]]:
@@ -279,7 +279,7 @@ def test_a_container_that_the_unit_starts_is_no_second_producer() -> None:
     assert (result["health"]["state"], result["failure"]) == ("degraded", "")
 
 
-def test_a_run_that_ends_an_outage_says_so_also_in_its_report() -> None:
+def test_run_that_ends_an_outage_reports_it() -> None:
     results = {**cluster(), "node-3": {"skipped": True}}
     discovered = {"sequencer": {"mode": "raft"}}
     hosts = {
@@ -287,8 +287,8 @@ def test_a_run_that_ends_an_outage_says_so_also_in_its_report() -> None:
         for name, result in results.items()
     }
     chain = {"run": "R", "state": "committed", "lacks_quorum": True, "sequencer": {}, "before": []}
-    assert "resumed" not in decided("health", hosts, discovery_chain=chain)["lines"][-1]
-    result = decided("health", hosts, discovery_chain=chain, raft_bootstrap_revival={"start": ["node-2"]})
+    assert "resumed" not in run_decision("health", hosts, discovery_chain=chain)["lines"][-1]
+    result = run_decision("health", hosts, discovery_chain=chain, raft_bootstrap_revival={"start": ["node-2"]})
     assert result["lines"][0] == "WARNING: node-3 could not be queried: No route to host."
     assert result["lines"][-1].startswith("Health: degraded. Block production has resumed. node-1 is producing blocks")
 
@@ -302,7 +302,7 @@ def test_a_run_that_ends_an_outage_says_so_also_in_its_report() -> None:
     assert "on node-3: node-3 could not be queried" in page(data)
 
 
-def test_no_state_is_claimed_if_a_failure_has_kept_the_producer_from_being_read() -> None:
+def test_no_state_is_claimed_if_the_producer_could_not_be_read() -> None:
     result = closing({"node-3": single()["node-3"]}, "all")
     assert "health" not in result and "node-1, node-2 could not be queried" in result["lines"][0]
     assert closing({"node-3": member("node-3")}, "all", verification_others_continue=True)["lines"] == []
@@ -338,7 +338,7 @@ def test_a_limit_shows_the_selected_rows_and_no_state() -> None:
     assert "without --limit" in closing(results, settings={"evnode_fail_on_degraded": 1}, ansible_limit="node-2")["msg"]
 
 
-def test_a_line_break_from_a_host_begins_no_line() -> None:
+def test_line_break_from_a_host_cannot_start_a_line() -> None:
     third = member("node-3", height=None, raft_index=None, reasons={"height": "refused\nHealth: healthy"})
     assert "\n" not in "".join(closing({**cluster(), "node-3": third})["lines"])
 

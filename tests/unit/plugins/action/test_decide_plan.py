@@ -14,14 +14,14 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from tests.unit import playbook
-from tests.unit.plugins.action.test_decide import PROFILE, chain_of, decided, selves
+from tests.unit.plugins.action.test_decide import PROFILE, chain_of, discovered_hosts, run_decision
 
 HEADLINE = "Migrate node-1 to a 3-member Raft cluster. Expected downtime: 2.0 to 3.5 s."
-HOSTS = selves(node_1={**PROFILE, "unit": "chain"}, node_2={}, node_3={})
+HOSTS = discovered_hosts(node_1={**PROFILE, "unit": "chain"}, node_2={}, node_3={})
 
 
 def test_a_migration_prints_only_the_headline_and_keeps_the_rest_for_the_report() -> None:
-    plan = decided("plan", HOSTS, **chain_of(HOSTS))
+    plan = run_decision("plan", HOSTS, **chain_of(HOSTS))
     assert plan["shown"] == [HEADLINE]
     text = " ".join(" ".join(plan["text"]).split())
     assert all(sentence in text for sentence in (HEADLINE, *plan["steps"], *plan["failures"]))
@@ -33,19 +33,19 @@ def test_a_migration_prints_only_the_headline_and_keeps_the_rest_for_the_report(
     ids=["tag", "playbook", "check mode"],
 )
 def test_a_plan_begins_with_the_downtime_and_ends_with_the_next_command(run: dict[str, t.Any]) -> None:
-    plan = decided("plan", HOSTS, **chain_of(HOSTS), **run)
+    plan = run_decision("plan", HOSTS, **chain_of(HOSTS), **run)
     assert plan["shown"][: len(plan["text"])] == plan["text"]
     assert (plan["shown"][0], plan["shown"][-1]) == (HEADLINE, f"  {typed_command()}")
 
 
 def test_the_printed_fingerprint_and_that_of_the_report_approve_the_same_plan() -> None:
-    plan = decided("plan", HOSTS, **chain_of(HOSTS), ansible_run_tags=["plan"])
+    plan = run_decision("plan", HOSTS, **chain_of(HOSTS), ansible_run_tags=["plan"])
     (printed,) = [line.partition("=")[2] for line in plan["shown"] if "evnode_approved_plan=" in line]
     for fingerprint in (printed, plan["fingerprint"]):
         hosts = {name: {**variables, "evnode_approved_plan": fingerprint} for name, variables in HOSTS.items()}
-        assert decided("plan", hosts, **chain_of(hosts))["approved"] is True
+        assert run_decision("plan", hosts, **chain_of(hosts))["approved"] is True
         hosts = {name: {**variables, "evnode_raft_port": 6001} for name, variables in hosts.items()}
-        assert "differs from the approved one in: choices." in decided("plan", hosts, **chain_of(hosts))["msg"]
+        assert "differs from the approved one in: choices." in run_decision("plan", hosts, **chain_of(hosts))["msg"]
 
 
 def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:

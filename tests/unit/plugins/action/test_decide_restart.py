@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 
-from tests.unit.plugins.action.test_decide import RAFT, decided, members, read_twice
+from tests.unit.plugins.action.test_decide import RAFT, members, read_twice, run_decision
 
 Hosts = dict[str, dict[str, t.Any]]
 UNREACHABLE = {"discovery_self": {"unreachable": True, "msg": "no route"}}
@@ -37,7 +37,7 @@ def with_profile(hosts: Hosts, name: str, **values: t.Any) -> Hosts:
 
 
 def decide(about: str, hosts: Hosts, **variables: t.Any) -> dict[str, t.Any]:
-    return decided(about, hosts, groups=members(len(hosts)), **variables)
+    return run_decision(about, hosts, groups=members(len(hosts)), **variables)
 
 
 def chain(hosts: Hosts, tag: str) -> dict[str, t.Any]:

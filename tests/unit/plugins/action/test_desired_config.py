@@ -24,7 +24,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inve
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
 from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, CONFIG, RECORD, YAML, Cluster
 
-# What the code of each released commit builds from YAML and ARGUMENTS, with the settings of ``released``.
+# The files that each released commit builds from YAML and ARGUMENTS, with the settings of ``released``.
 RELEASED = json.loads(Path(__file__).with_name("released_member_files.json").read_text())
 TOKEN = {"da.auth_token": "token-new"}
 

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The action waits for the tip, says now and then how far it is, and gives up with the last state seen."""
+"""The action waits for the chain tip, reports progress periodically, and times out with the last state seen."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from tests.unit.plugins.conftest import FakeClock
 
 
 class Bench:
-    """The action with a follower that gives recorded answers, the last one for ever."""
+    """The action, with a follower that returns scripted responses and then repeats the last one."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, heights: list[int | None], *, check_mode: bool = False) -> None:
         self.clock = FakeClock()
@@ -44,7 +44,7 @@ class Bench:
         return dict(self.action.run(task_vars={"inventory_hostname": "node-3"}))
 
 
-def test_it_waits_until_the_tip_and_returns_the_numbers(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waits_for_the_tip_and_returns_the_figures(monkeypatch: pytest.MonkeyPatch) -> None:
     bench = Bench(monkeypatch, [None, 10, 60, 98])
     assert bench.run() == {"changed": False, "height": 98, "target": 100, "seconds": pytest.approx(7.2)}
     assert bench.lines == []
@@ -52,13 +52,13 @@ def test_it_waits_until_the_tip_and_returns_the_numbers(monkeypatch: pytest.Monk
     assert bench.asked[0]["module_args"]["ask_raft"] is False
 
 
-def test_check_mode_asks_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_check_mode_polls_once(monkeypatch: pytest.MonkeyPatch) -> None:
     bench = Bench(monkeypatch, [None], check_mode=True)
     assert bench.run()["height"] is None
     assert len(bench.asked) == 1
 
 
-def test_what_lasts_tells_how_far_it_is(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_long_sync_reports_progress(monkeypatch: pytest.MonkeyPatch) -> None:
     bench = Bench(monkeypatch, [*range(0, 90, 3), 100])
     bench.run(timeout=600)
     assert bench.lines == [
@@ -67,7 +67,7 @@ def test_what_lasts_tells_how_far_it_is(monkeypatch: pytest.MonkeyPatch) -> None
     ]
 
 
-def test_a_follower_that_stands_still_or_takes_too_long_is_an_error(
+def test_stalled_or_slow_follower_is_an_error(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     bench = Bench(monkeypatch, [10])
@@ -82,13 +82,13 @@ def test_a_follower_that_stands_still_or_takes_too_long_is_an_error(
     assert bench.clock.now < 62
 
 
-def test_without_a_limit_a_follower_that_gets_closer_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_a_timeout_it_waits_while_the_follower_catches_up(monkeypatch: pytest.MonkeyPatch) -> None:
     bench = Bench(monkeypatch, list(range(1, 10_001)))
     result = bench.run(timeout=0, target_height=10_000)
     assert "failed" not in result and result["seconds"] > 20_000
 
 
-def test_it_waits_for_the_block_whose_hash_is_known_and_compares_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waits_for_the_target_block_and_compares_its_hash(monkeypatch: pytest.MonkeyPatch) -> None:
     assert Bench(monkeypatch, [98, 99, 100]).run(target_hash="h100")["height"] == 100
     refused = Bench(monkeypatch, [98, 100]).run(target_hash="x100")
     assert refused["failed"] and "is on a fork: its block 100 has hash h100 instead of" in refused["msg"]
@@ -98,56 +98,58 @@ def follow(**more: t.Any) -> Follow:
     return Follow("node-3", **{"target": 5000, "now": 0.0, **more})
 
 
-def test_the_line_tells_height_rate_and_time_left() -> None:
-    seen = follow()
-    assert seen.look(Sight(400, None), 0.0) == "node-3: 400/5000 (8 %)"
-    assert seen.look(Sight(1200, None), 1.0) == "node-3: 1200/5000 (24 %), 800 blocks/s, 5 s left"
-    seen = follow()
-    seen.look(Sight(10, None), 0.0)
-    assert seen.look(Sight(15, None), 10.0) == "node-3: 15/5000 (0 %), 0.5 blocks/s, 9970 s left"
-    seen.look(Sight(15, None), 41.0)
-    assert seen.look(Sight(15, None), 50.0) == "node-3: 15/5000 (0 %), 0.0 blocks/s, time left unknown"
+def test_progress_line_has_height_rate_and_time_left() -> None:
+    progress = follow()
+    assert progress.look(Sight(400, None), 0.0) == "node-3: 400/5000 (8 %)"
+    assert progress.look(Sight(1200, None), 1.0) == "node-3: 1200/5000 (24 %), 800 blocks/s, 5 s left"
+    progress = follow()
+    progress.look(Sight(10, None), 0.0)
+    assert progress.look(Sight(15, None), 10.0) == "node-3: 15/5000 (0 %), 0.5 blocks/s, 9970 s left"
+    progress.look(Sight(15, None), 41.0)
+    assert progress.look(Sight(15, None), 50.0) == "node-3: 15/5000 (0 %), 0.0 blocks/s, time left unknown"
 
 
-def test_the_target_moves_with_the_newest_header_and_never_back() -> None:
-    seen = follow()
+def test_target_follows_the_latest_header_and_never_decreases() -> None:
+    progress = follow()
     for height, newest, reached in ((4997, None, False), (4998, None, True), (5000, 5400, False), (5399, 300, True)):
-        seen.look(Sight(height, newest), 0.0)
-        assert seen.reached is reached, "a lag of two blocks counts as being there"
-    assert seen.target == 5400
+        progress.look(Sight(height, newest), 0.0)
+        assert progress.reached is reached, "a lag of two blocks counts as being there"
+    assert progress.target == 5400
 
 
-def test_the_rate_is_that_of_the_last_half_minute() -> None:
-    seen = follow(target=100_000)
-    seen.look(Sight(0, None), 0.0)
+def test_rate_is_averaged_over_the_last_30_seconds() -> None:
+    progress = follow(target=100_000)
+    progress.look(Sight(0, None), 0.0)
     for second in range(1, 61):
-        seen.look(Sight(second * 100 if second <= 30 else 3000 + (second - 30) * 10, None), float(second))
-    assert seen.rate() == pytest.approx(10)
+        progress.look(Sight(second * 100 if second <= 30 else 3000 + (second - 30) * 10, None), float(second))
+    assert progress.rate() == pytest.approx(10)
 
 
-def test_a_follower_without_a_new_block_is_stuck_in_the_end() -> None:
-    seen = follow()
-    assert seen.look(Sight(None, None, "connection refused"), 1.0) == "node-3: no answer yet (connection refused)"
-    assert seen.stuck(299.0) is None
-    assert seen.stuck(301.0) == "node-3 has received no new block for 301 s: it does not respond (connection refused)"
-    seen.look(Sight(1, None), 50.0)  # every new block starts the patience again
-    assert seen.stuck(349.0) is None
-    seen.look(Sight(1, None), 349.0)
-    assert seen.stuck(351.0) == "node-3 has received no new block for 301 s: height 1 of 5000"
+def test_follower_without_new_blocks_times_out() -> None:
+    progress = follow()
+    assert progress.look(Sight(None, None, "connection refused"), 1.0) == "node-3: no answer yet (connection refused)"
+    assert progress.stuck(299.0) is None
+    assert (
+        progress.stuck(301.0) == "node-3 has received no new block for 301 s: it does not respond (connection refused)"
+    )
+    progress.look(Sight(1, None), 50.0)  # every new block restarts the timeout
+    assert progress.stuck(349.0) is None
+    progress.look(Sight(1, None), 349.0)
+    assert progress.stuck(351.0) == "node-3 has received no new block for 301 s: height 1 of 5000"
 
 
-def test_a_follower_is_waited_for_as_long_as_it_gains_on_the_chain() -> None:
-    seen, height = follow(target=10), 0
-    seen.look(Sight(0, None), 0.0)
+def test_follower_is_waited_for_while_it_gains_on_the_chain() -> None:
+    progress, height = follow(target=10), 0
+    progress.look(Sight(0, None), 0.0)
     for second in range(0, 200_000, 60):
         height += 120
-        seen.look(Sight(height, 1_000_000 + second), float(second))
-        assert seen.stuck(float(second)) is None
-    seen.look(Sight(height, 1_200_000), 200_000.0)
+        progress.look(Sight(height, 1_000_000 + second), float(second))
+        assert progress.stuck(float(second)) is None
+    progress.look(Sight(height, 1_200_000), 200_000.0)
     for second in range(200_060, 205_000, 60):  # as slow as the chain
         height += 60
-        seen.look(Sight(height, 1_000_000 + second), float(second))
-    assert str(seen.stuck(205_000.0)).startswith("node-3 is no closer to the chain tip than 1800 s ago: height ")
+        progress.look(Sight(height, 1_000_000 + second), float(second))
+    assert str(progress.stuck(205_000.0)).startswith("node-3 is no closer to the chain tip than 1800 s ago: height ")
 
 
 @pytest.mark.parametrize(
@@ -161,5 +163,5 @@ def test_a_follower_is_waited_for_as_long_as_it_gains_on_the_chain() -> None:
         ({}, Sight(None, None, "no status was returned")),
     ],
 )
-def test_what_a_result_says(answer: dict[str, t.Any], sight: Sight) -> None:
+def test_module_result_is_parsed(answer: dict[str, t.Any], sight: Sight) -> None:
     assert sight_of(answer) == sight

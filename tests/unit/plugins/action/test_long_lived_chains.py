@@ -11,7 +11,7 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.raft_log import estimate_raft_log
-from tests.unit.plugins.action.test_decide import PROFILE, decided, selves
+from tests.unit.plugins.action.test_decide import PROFILE, discovered_hosts, run_decision
 from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
 from tests.unit.plugins.plugin_utils.decisions.test_plan import plan, rows
 
@@ -20,7 +20,7 @@ GIB = 1 << 30
 
 
 def pruned_hosts(**settings: str) -> dict[str, t.Any]:
-    hosts = selves(node_1={**PROFILE, **PRUNED}, node_2={}, node_3={})
+    hosts = discovered_hosts(node_1={**PROFILE, **PRUNED}, node_2={}, node_3={})
     return {name: {**own, **settings} for name, own in hosts.items()}
 
 
@@ -28,11 +28,11 @@ def pruned_hosts(**settings: str) -> dict[str, t.Any]:
     ("settings", "seed"), [({}, "copy"), ({"evnode_seed": "auto"}, "copy"), ({"evnode_seed": "follow"}, "follow")]
 )
 def test_a_pruned_sequencer_is_copied_unless_the_inventory_forbids_it(settings: dict[str, str], seed: str) -> None:
-    assert decided("chain", pruned_hosts(**settings))["seed"] == seed
+    assert run_decision("chain", pruned_hosts(**settings))["seed"] == seed
 
 
 def test_prepare_does_not_suggest_following_a_pruned_sequencer() -> None:
-    message = decided("chain", pruned_hosts(), ansible_run_tags=["prepare"])["msg"]
+    message = run_decision("chain", pruned_hosts(), ansible_run_tags=["prepare"])["msg"]
     assert "the copy is required" in message and "evnode_seed: follow" not in message
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The controller halves, with a member whose files are a dictionary."""
+"""The action plugins, with a member whose files are a dictionary."""
 
 from __future__ import annotations
 
@@ -21,14 +21,14 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action import remote as _remote
 from tests.unit.plugins.action.simulated_cluster import Host
-from tests.unit.plugins.conftest import USER, systemd_tells
+from tests.unit.plugins.conftest import USER, systemd_reply
 
 BASE = b"node: {block_time: 1s}\nda: {address: http://da, namespace: lab, auth_token: hush}\n"
 MEMBERS = [{"name": f"m{n}", "node_id": f"node-{n}", "address": f"10.0.0.{n}", "sequencer": n == 1} for n in (1, 2, 3)]
 
 
 class Member:
-    """What secret_files does, on a dictionary; notes whether the traffic was hidden."""
+    """An in-memory secret_files, which records whether each call had no_log set."""
 
     def __init__(self) -> None:
         self.files: dict[str, tuple[bytes, str, str]] = {}
@@ -93,9 +93,9 @@ ARGUMENTS = {
 
 
 def variables(base: bytes = BASE, **settings: t.Any) -> dict[str, t.Any]:
-    """What the run has read before, and what the inventory says."""
-    words = base64.b64encode(b'["start"]').decode()
-    material = {"base": base64.b64encode(base).decode(), "arguments": words}
+    """Return the variables of a run: what it has read so far, and the inventory's settings."""
+    arguments = base64.b64encode(b'["start"]').decode()
+    material = {"base": base64.b64encode(base).decode(), "arguments": arguments}
     hosts = {name: dict(settings) for name in ("m1", "m2", "m3")}
     hosts["m1"]["node_config_material"] = {"material": material}
     groups = {"evnode_members": ["m1", "m2", "m3"], "evnode_sequencer": ["m1"]}
@@ -130,20 +130,20 @@ def test_files_are_written_with_mode_and_group(member: Member) -> None:
     assert "--evnode.raft.enable=true" in unit_file.read_arguments_file(text)
 
 
-def test_check_mode_tells_what_the_real_run_then_does_once(member: Member) -> None:
+def test_check_mode_predicts_the_real_run_which_is_idempotent(member: Member) -> None:
     member.check = True
-    told = run(member)
+    predicted = run(member)
     assert member.files == {}
     member.check = False
     done = run(member)
-    assert (told["files"], told["diff"]) == (done["files"], done["diff"])
-    assert {diff["before"] for diff in told["diff"]} == {""}
+    assert (predicted["files"], predicted["diff"]) == (done["files"], done["diff"])
+    assert {diff["before"] for diff in predicted["diff"]} == {""}
     again = run(member)
     assert again["changed"] is False and "diff" not in again
     assert not any(item["changed"] for item in again["files"])
 
 
-def test_time_outs_stay_long_until_the_node_with_a_long_lease_has_started_again(member: Member) -> None:
+def test_timeouts_stay_long_until_the_node_with_a_long_lease_restarts(member: Member) -> None:
     def finalize(state: str, lease_ms: float, **options: bool) -> tuple[bool, bool]:
         given = variables()
         given["discovery_chain"]["state"] = state
@@ -159,7 +159,7 @@ def test_time_outs_stay_long_until_the_node_with_a_long_lease_has_started_again(
     assert finalize("cluster", 2000, after_restart=True) == (True, False), "read before this run restarted the node"
 
 
-def test_no_secret_is_in_the_result_and_the_traffic_is_hidden(member: Member) -> None:
+def test_result_has_no_secret_and_calls_use_no_log(member: Member) -> None:
     run(member)
     member.files = {
         path: (b"da: {auth_token: older}\n", "0600", "root") for path in member.files if path.endswith("yaml")
@@ -174,7 +174,7 @@ def test_no_secret_is_in_the_result_and_the_traffic_is_hidden(member: Member) ->
     assert (action._task.no_log, action._play_context.no_log) == (False, False), "hiding ends with the call"
 
 
-def test_a_module_that_fails_gives_its_own_words_only() -> None:
+def test_module_failure_shows_only_its_message() -> None:
     def fail(*_given: t.Any) -> dict[str, t.Any]:
         return {"failed": True, "msg": "disk full", "invocation": {"module_args": {"content": "hush"}}}
 
@@ -184,31 +184,31 @@ def test_a_module_that_fails_gives_its_own_words_only() -> None:
     assert "hush" not in str(caught.value)
 
 
-def test_what_cannot_be_is_a_sentence(member: Member) -> None:
+def test_invalid_setting_fails_with_a_message(member: Member) -> None:
     with pytest.raises(AnsibleActionFail, match=r"da\.namespace is not set"):
         run(member, evnode_config_overrides={"da.namespace": ""})
     assert member.files == {}
 
 
-def test_sequencer_info_asks_twice_and_hides_both(tmp_path: Path) -> None:
+def test_sequencer_info_calls_the_module_twice_with_no_log(tmp_path: Path) -> None:
     hidden = []
-    questions: list[dict[str, t.Any]] = []
+    calls: list[dict[str, t.Any]] = []
     (tmp_path / "config").mkdir()
     (tmp_path / "config" / "evnode.yaml").write_bytes(BASE)
     command = ["/n", "start", f"--home={tmp_path}", "--evnode.node.aggregator"]
     unit = {"User": USER, "ExecStart": [[command[0], command, False]]}
-    systemd = discovery.Host(run=lambda argv, **_more: systemd_tells(argv, unit), proc=str(tmp_path))
+    systemd = discovery.Host(run=lambda argv, **_options: systemd_reply(argv, unit), proc=str(tmp_path))
     raw = discovery.read("chain", "/none", {}, host=systemd)
     python = {"discovered_interpreter_python": "/usr/bin/python3.12"}
 
     def answer(action: t.Any, module_name: str, module_args: dict[str, t.Any], task_vars: t.Any) -> dict[str, t.Any]:
         hidden.append(action._connection._play_context.no_log)
-        questions.append(module_args)
+        calls.append(module_args)
         return {"probed": {}} if "probe" in module_args else {"raw": raw, "ansible_facts": python}
 
     plain = make(sequencer_info.ActionModule, {"unit": "chain"}, answer).run(task_vars={})
     assert hidden == [True, True]
-    assert questions[1]["probe"]["signer_file"] == "/config/signer.json"
+    assert calls[1]["probe"]["signer_file"] == "/config/signer.json"
     assert plain["sequencer"]["effective"]["da.namespace"]["value"] == "lab"
     assert "hush" not in json.dumps(plain)
     assert "material" not in plain
@@ -217,8 +217,8 @@ def test_sequencer_info_asks_twice_and_hides_both(tmp_path: Path) -> None:
     assert base64.b64decode(full["material"]["base"]) == BASE
 
 
-def test_a_host_without_the_unit_is_asked_once() -> None:
-    systemd = discovery.Host(run=lambda argv, **_more: systemd_tells(argv, {"LoadState": "not-found"}))
+def test_host_without_the_unit_is_queried_once() -> None:
+    systemd = discovery.Host(run=lambda argv, **_options: systemd_reply(argv, {"LoadState": "not-found"}))
     raw = discovery.read("chain", "/none", {}, host=systemd)
     asked: list[dict[str, t.Any]] = []
 
@@ -231,17 +231,17 @@ def test_a_host_without_the_unit_is_asked_once() -> None:
     assert found["mode"] == "absent" and "unit_missing" in {problem["id"] for problem in found["problems"]}
 
 
-def test_why_a_host_cannot_be_reached_is_said_without_the_arguments():
+def test_connection_error_is_reported_without_the_arguments():
     action = MagicMock()
     action._play_context.no_log = action._connection._play_context.no_log = action._task.no_log = False
     action._execute_module.side_effect = AnsibleConnectionFailure("<error censored due to no log>")
     asked = []
 
-    def aloud(command, **_how):
+    def without_no_log(command, **_options):
         asked.append((command, action._task.no_log))
         raise AnsibleConnectionFailure("Connection timed out")
 
-    action._low_level_execute_command = aloud
+    action._low_level_execute_command = without_no_log
     with pytest.raises(AnsibleConnectionFailure, match="Connection timed out"):
         _remote.call(action, "sequencer_info", {"passphrase": "secret"}, {})
     assert asked == [("true", False)]

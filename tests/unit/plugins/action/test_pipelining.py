@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether Ansible's own connections pipeline, as this version of it answers."""
+"""Whether Ansible's connection plugins use pipelining, with the ansible-core under test."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
 
 
-class Asked(Exception):
-    """The host would be asked now."""
+class HostContacted(Exception):
+    """Raised at the point where the host would be contacted."""
 
 
 def action_of(action_class: t.Any, variables: dict[str, t.Any], become: str | None) -> t.Any:
@@ -39,14 +39,14 @@ def action_of(action_class: t.Any, variables: dict[str, t.Any], become: str | No
 
 def read(variables: dict[str, t.Any], become: str | None) -> dict[str, t.Any]:
     action = action_of(sequencer_info.ActionModule, variables, become)
-    with mock.patch.object(sequencer_info, "call", side_effect=Asked):
+    with mock.patch.object(sequencer_info, "call", side_effect=HostContacted):
         result: dict[str, t.Any] = action.run(task_vars={})
     return result
 
 
 @pytest.mark.parametrize("become", [None, "sudo"])
 def test_ssh_and_sudo_pipeline(become: str | None) -> None:
-    with pytest.raises(Asked):
+    with pytest.raises(HostContacted):
         read({"ansible_pipelining": True}, become)
 
 
@@ -58,7 +58,7 @@ def test_ssh_and_sudo_pipeline(become: str | None) -> None:
         ({"ansible_pipelining": False}, "sudo"),
     ],
 )
-def test_what_would_write_keys_to_disks_is_refused(variables: dict[str, t.Any], become: str) -> None:
+def test_settings_that_would_write_keys_to_disk_are_refused(variables: dict[str, t.Any], become: str) -> None:
     found = read(variables, become)
     assert (found["failed"], found["unsafe"]) == (True, True)
     assert f"Pipelining is off for connection ssh and become method {become}" in found["msg"]
@@ -73,18 +73,18 @@ def test_kept_files_are_refused(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.parametrize("plugin", [handover, host_info, secret_files])
 def test_no_task_sends_secrets_without_pipelining(plugin: t.Any) -> None:
-    """Whatever stage a run begins with: tags leave out the one that reads the sequencer."""
+    """This holds for any first stage, because tags can skip the one that reads the sequencer."""
     for become in ("su", "sudo"):
         action = action_of(plugin.ActionModule, {"ansible_pipelining": True}, become)
-        with mock.patch.object(action, "_execute_module", side_effect=Asked):
-            with pytest.raises(Asked if become == "sudo" else AnsibleActionFail):
+        with mock.patch.object(action, "_execute_module", side_effect=HostContacted):
+            with pytest.raises(HostContacted if become == "sudo" else AnsibleActionFail):
                 action.run(task_vars={})
-            with pytest.raises(Asked if become == "sudo" else AnsibleActionFail):
+            with pytest.raises(HostContacted if become == "sudo" else AnsibleActionFail):
                 _remote.call(action, "adopt", {"plan": {}}, {})
 
 
 def takes_secrets(module: Path) -> bool:
-    """Tell whether an option of a module is masked."""
+    """Return whether a module has a no_log option."""
     return any(
         isinstance(node, ast.Dict)
         and any(
@@ -113,10 +113,10 @@ def test_no_action_runs_a_module_by_itself() -> None:
     "setting", [{"ansible_become_method": "su"}, {"ansible_ssh_pipelining": False}], ids=["su", "turned off"]
 )
 @pytest.mark.parametrize("tag", ["preflight", "adopt"])
-def test_a_run_that_would_write_keys_to_disks_ends_before_it_begins(
+def test_run_that_would_write_keys_to_disk_fails_before_it_connects(
     public_dir: Path, setting: dict[str, object], tag: str
 ) -> None:
-    # Nobody listens there: a run that goes on would say that it cannot reach them.
+    # Nothing listens there, so a run that continued would report the hosts as unreachable.
     hosts = {f"node-{number}": {"ansible_host": "127.0.0.1", "ansible_port": 1} for number in (1, 2, 3)}
     groups = {"evnode_sequencer": {"hosts": {"node-1": {}}}, "evnode_joiners": {"hosts": {"node-2": {}, "node-3": {}}}}
     members = {"hosts": hosts, "children": groups, "vars": {"evnode_service": "chain", **setting}}

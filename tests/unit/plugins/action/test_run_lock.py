@@ -11,7 +11,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.action import run_lock as _
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.lock import runs_controller
 
 
-def test_a_process_that_runs_is_not_gone_and_one_that_ended_is():
+def test_controller_is_gone_only_after_its_process_exits():
     assert not _controller.gone(_controller.identity(os.getpid()))
     child = subprocess.Popen(["sleep", "60"])
     name = _controller.identity(child.pid)
@@ -21,7 +21,7 @@ def test_a_process_that_runs_is_not_gone_and_one_that_ended_is():
     assert _controller.gone(name)
 
 
-def test_nothing_can_be_told_of_another_controller_or_of_before_a_boot():
+def test_other_controller_or_earlier_boot_is_not_considered_gone():
     host, boot, pid, started = _controller.identity(os.getpid()).split()
     assert _controller.gone(f"{host} {boot} {pid} {int(started) - 1}")
     assert not _controller.gone(f"elsewhere {boot} 999999 1")

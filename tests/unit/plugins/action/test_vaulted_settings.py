@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Settings from Ansible Vault, as the ansible-core under test hands them over."""
+"""Settings from Ansible Vault, as the ansible-core under test passes them."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ MATERIAL = {
 
 
 class Vaulted(str):
-    """A text that the inventory holds encrypted."""
+    """A string that is encrypted in the inventory."""
 
 
 class Dumper(yaml.SafeDumper):
-    """Writes such texts as ``ansible-vault encrypt_string`` does."""
+    """Writes these strings as ``ansible-vault encrypt_string`` does."""
 
 
 def encrypted(dumper: Dumper, text: Vaulted) -> yaml.Node:
@@ -70,7 +70,7 @@ SETTINGS: dict[str, t.Any] = {
 
 
 def play(folder: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_node_3: t.Any) -> str:
-    """Run tasks on three members, which this machine plays, and return all that was printed."""
+    """Run tasks on three members simulated on this machine, and return all output, including the reports."""
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
     read = {
         "discovery_self": {"sequencer": PROFILE},
@@ -95,7 +95,7 @@ def decide(about: str) -> dict[str, t.Any]:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="files get the owners of a member")
-def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
+def test_vaulted_settings_work_everywhere_and_are_never_shown(tmp_path: Path) -> None:
     member_config = {
         "cluster": "{{ discovery_chain.cluster }}",
         "peer_ids": {name: f"P{name[-1]}" for name in NAMES},
@@ -137,7 +137,7 @@ def test_they_work_in_every_place_and_are_shown_in_none(tmp_path: Path) -> None:
     ],
     ids=["different", "of another type"],
 )
-def test_a_refused_one_is_not_in_the_message(tmp_path: Path, setting: dict[str, t.Any], message: str) -> None:
+def test_rejected_vaulted_value_is_not_in_the_message(tmp_path: Path, setting: dict[str, t.Any], message: str) -> None:
     shown = play(tmp_path, [decide("chain")], "-vvv", **setting)
     assert message in " ".join(shown.replace("\\", "").split())
     assert "S3CR3T" not in shown

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a person sees of a run, with the ansible-core under test."""
+"""What an operator sees of a run, with the ansible-core under test."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ RUN = """
 
 
 def run(folder: Path, *arguments: str, **environment: str) -> list[str]:
-    """Play it on two hosts, and return what was printed, without times."""
+    """Run the playbook on two hosts, and return its output lines without times."""
     (folder / "run.yml").write_text(RUN)
     variables = f"ansible_connection=local ansible_python_interpreter={sys.executable}"
     (folder / "hosts").write_text("".join(f"{name} {variables}\n" for name in ("node-1", "node-2")))
@@ -68,7 +68,7 @@ def run(folder: Path, *arguments: str, **environment: str) -> list[str]:
     return re.sub(r"( \d\d:\d\d:\d\d)? +\d+ s", " T", done.stdout).splitlines()
 
 
-def test_a_run_that_is_well(tmp_path: Path) -> None:
+def test_successful_run(tmp_path: Path) -> None:
     assert run(tmp_path) == [
         "✓ T  Look at everybody",
         "          Two blocks are missing",
@@ -78,14 +78,14 @@ def test_a_run_that_is_well(tmp_path: Path) -> None:
     ]
 
 
-def test_a_rehearsal_says_what_would_be_changed(tmp_path: Path) -> None:
+def test_check_mode_reports_what_would_change(tmp_path: Path) -> None:
     shown = run(tmp_path, "--check", "--diff")
     assert "✓ T  Change something (would be changed: node-1, node-2)" in shown
     assert "node-1, ansible.builtin.copy:" in shown and "+new" in shown
     assert "Done after T. Check mode: nothing was changed." in shown
 
 
-def test_a_failure_is_told_once_with_its_hosts(tmp_path: Path) -> None:
+def test_failure_is_reported_once_with_its_hosts(tmp_path: Path) -> None:
     shown = run(tmp_path, "-e", "fail=true")
     assert shown[3:] == [
         "✗ T  Go wrong",
@@ -95,15 +95,15 @@ def test_a_failure_is_told_once_with_its_hosts(tmp_path: Path) -> None:
     ]
 
 
-ACTS = "\x1b[2K\x1b]52;c;eA==\x07\u202eeno-edon\x9b1A"
+TERMINAL_ESCAPES = "\x1b[2K\x1b]52;c;eA==\x07\u202eeno-edon\x9b1A"
 
 
 @pytest.mark.parametrize("arguments", [["--diff"], ["--diff", "-v"]], ids=["by stages", "by tasks"])
-def test_what_a_host_says_does_not_act_on_the_terminal(tmp_path: Path, arguments: list[str]) -> None:
+def test_escape_sequences_from_a_host_are_neutralized(tmp_path: Path, arguments: list[str]) -> None:
     tasks = [
-        {"ansible.builtin.debug": {"msg": [f"said {ACTS}"]}},
-        {"ansible.builtin.copy": {"content": f"written {ACTS}\n", "dest": str(tmp_path / "out")}},
-        {"ansible.builtin.fail": {"msg": f"failed {ACTS}"}},
+        {"ansible.builtin.debug": {"msg": [f"said {TERMINAL_ESCAPES}"]}},
+        {"ansible.builtin.copy": {"content": f"written {TERMINAL_ESCAPES}\n", "dest": str(tmp_path / "out")}},
+        {"ansible.builtin.fail": {"msg": f"failed {TERMINAL_ESCAPES}"}},
     ]
     (tmp_path / "run.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
     (tmp_path / "hosts").write_text(f"node-1 ansible_connection=local ansible_python_interpreter={sys.executable}\n")
@@ -114,12 +114,12 @@ def test_what_a_host_says_does_not_act_on_the_terminal(tmp_path: Path, arguments
 
 
 @pytest.mark.parametrize("arguments", [["-v"], ["-vv"]])
-def test_every_task_is_shown_when_asked_for(tmp_path: Path, arguments: list[str]) -> None:
+def test_verbose_run_shows_every_task(tmp_path: Path, arguments: list[str]) -> None:
     shown = "\n".join(run(tmp_path, *arguments))
     assert "TASK [ansible.builtin.debug]" in shown and "PLAY RECAP" in shown
 
 
-def test_settings_of_an_earlier_release_are_named_in_one_warning(tmp_path: Path) -> None:
+def test_settings_of_an_earlier_release_are_listed_in_one_warning(tmp_path: Path) -> None:
     groups = "[evnode_sequencer]\nnode-1\n[evnode_joiners]\nnode-[2:3]\n[evnode_members:children]\n"
     settings = "evnode_sequencer\nevnode_joiners\n[all:vars]\nevnode_soak=2\nevnode_raft_dir=/srv/raft\n"
     (tmp_path / "hosts").write_text(groups + settings)
@@ -131,9 +131,9 @@ def test_settings_of_an_earlier_release_are_named_in_one_warning(tmp_path: Path)
     assert "evnode_raft_dir: use raft.raft_dir in" in " ".join(done.stderr.split())
 
 
-def test_a_python_that_was_searched_for_is_no_warning(tmp_path: Path) -> None:
-    """Ansible warns of it on each host unless ansible.cfg says auto_silent, and an installed collection has none."""
-    # The first one that exists is taken, or by ansible-core 2.16 the one that Debian has.
+def test_interpreter_discovery_causes_no_warning(tmp_path: Path) -> None:
+    """Ansible warns for each host unless ansible.cfg sets auto_silent, and an installed collection has no such file."""
+    # Ansible uses the first one that exists. ansible-core 2.16 uses Debian's.
     searched = [sys.executable, "/usr/bin/python3"]
     host = {"ansible_connection": "local", "ansible_interpreter_python_fallback": searched}
     (tmp_path / "hosts").write_text(json.dumps({"all": {"hosts": {"node-1": host}}}))
@@ -143,22 +143,22 @@ def test_a_python_that_was_searched_for_is_no_warning(tmp_path: Path) -> None:
     assert (done.returncode, done.stderr) == (0, ""), done.stdout
 
 
-def test_hosts_that_are_all_down_are_told_on_one_screen(tmp_path: Path) -> None:
-    nobody = "ansible_host=127.0.0.1 ansible_port=1 ansible_ssh_common_args='-o ConnectionAttempts=1'"
-    joiners = "".join(f"node-{number} {nobody} evnode_address=10.0.0.{number}\n" for number in range(2, 6))
-    groups = f"[evnode_sequencer]\nnode-1 {nobody} evnode_address=10.0.0.1\n[evnode_joiners]\n{joiners}"
+def test_all_hosts_unreachable_fits_on_one_screen(tmp_path: Path) -> None:
+    closed_port = "ansible_host=127.0.0.1 ansible_port=1 ansible_ssh_common_args='-o ConnectionAttempts=1'"
+    joiners = "".join(f"node-{number} {closed_port} evnode_address=10.0.0.{number}\n" for number in range(2, 6))
+    groups = f"[evnode_sequencer]\nnode-1 {closed_port} evnode_address=10.0.0.1\n[evnode_joiners]\n{joiners}"
     (tmp_path / "hosts").write_text(f"{groups}[evnode_members:children]\nevnode_sequencer\nevnode_joiners\n")
     done = playbook.run(tmp_path, str(CHECKOUT / "migrate.yml"))
     shown = done.stdout.splitlines()
     assert done.returncode != 0
     assert len(shown) <= 20, done.stdout
-    (told,) = (line for line in shown if "[unreachable]" in line)
+    (error_line,) = (line for line in shown if "[unreachable]" in line)
     assert "Connection refused" in " ".join(done.stdout.split())
-    assert ", ".join(f"node-{number}" for number in range(1, 6)) in told
+    assert ", ".join(f"node-{number}" for number in range(1, 6)) in error_line
 
 
-def test_a_narrow_terminal_cuts_no_value_in_two(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Peers with blanks in them are skipped by a node without a message."""
+def test_narrow_terminal_does_not_split_a_value(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A node silently skips peers that contain whitespace."""
     callback, shown = stages.CallbackModule(), []
     monkeypatch.setattr(callback, "_columns", 60)
     monkeypatch.setattr(callback._display, "display", lambda text, **_options: shown.append(text))
@@ -167,8 +167,8 @@ def test_a_narrow_terminal_cuts_no_value_in_two(monkeypatch: pytest.MonkeyPatch)
     assert [line.strip() for line in shown][-1] == peers and len(shown) == 3
 
 
-def test_an_interrupted_run_says_what_goes_on_without_it(tmp_path: Path) -> None:
-    """And the command that shows who makes blocks, as it has to be typed here."""
+def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> None:
+    """It also prints the status command, as it has to be typed on this controller."""
     status = {"status": {"mode": "raft", "leader": True, "height": 7, "unit_active": True, "reasons": {}}}
     tasks = [
         {"ansible.builtin.set_fact": {"status": status}},

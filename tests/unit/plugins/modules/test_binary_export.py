@@ -101,7 +101,7 @@ def install(run_module, public_dir, monkeypatch):
     return call
 
 
-def test_an_upload_gets_its_name_only_after_its_checksum_was_verified(install, public_dir):
+def test_upload_is_renamed_only_after_its_checksum_is_verified(install, public_dir):
     node = public_dir / "bin" / "node"
     assert "was changed on its way" in install("other", binary=BINARY)["msg"]
     assert not node.exists()

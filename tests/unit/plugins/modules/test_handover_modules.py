@@ -31,7 +31,7 @@ GIVEN = {
 }  # fmt: skip
 
 
-def test_a_handover_is_started_as_asked_and_followed(run_module, monkeypatch):
+def test_handover_is_started_with_the_given_settings_and_followed(run_module, monkeypatch):
     started = []
     monkeypatch.setattr(handover.launch, "start", lambda settings, key: started.append((settings, key)) or True)
     monkeypatch.setattr(handover.launch, "follow", lambda settings: {"outcome": "committed", "run": settings.run})
@@ -40,25 +40,25 @@ def test_a_handover_is_started_as_asked_and_followed(run_module, monkeypatch):
     [(settings, key)] = started
     assert (key, settings.address, settings.execution_rpc) == (KEY, ("10.0.0.1", 5002), "")
     assert (settings.member, settings.coordinator, settings.raft_address) == ("n2-2", "n1-2", "10.0.0.2:5001")
-    # The intake is closed for that long before the stop, or transactions that were accepted are lost.
+    # The client ports are closed for this long before the stop. Otherwise accepted transactions are lost.
     assert settings.scrape_interval == 5
-    prints = dict(settings.plan.fingerprints)
-    assert (len(prints["binary"]), prints["genesis"], settings.limits.agree) == (64, "unread", 20)
+    fingerprints = dict(settings.plan.fingerprints)
+    assert (len(fingerprints["binary"]), fingerprints["genesis"], settings.limits.agree) == (64, "unread", 20)
     assert KEY not in str(found) + str(settings)
 
 
 @pytest.mark.parametrize(
-    ("named", "ports", "required"),
+    ("configured", "ports", "required"),
     [([], (9090,), False), ([80], (80,), True)],
     ids=["of the process", "of the operator"],
 )
-def test_the_ports_of_clients_are_closed(named, ports, required):
+def test_client_ports_are_closed(configured, ports, required):
     node = {**PROFILE, "client_ports": [9090]}
-    settings = handover.settings_of({**GIVEN, "profile": node, "intake_ports": named})
+    settings = handover.settings_of({**GIVEN, "profile": node, "intake_ports": configured})
     assert (settings.intake_ports, settings.intake_required) == (ports, required)
 
 
-def test_an_idle_lazy_chain_gets_the_time_for_its_own_interval():
+def test_lazy_chain_gets_a_timeout_that_covers_its_interval():
     plain, lazy = (
         handover.settings_of({**GIVEN, "intake_ports": [], "profile": {**PROFILE, "longest_interval_s": longest}})
         for longest in (1, 121)
@@ -93,7 +93,7 @@ def test_a_member_listens_like_the_sequencer_at_its_own_address(rpc, p2p, expect
         ({"key": "x" * 31}, "The one-time key is too short: it must have at least 32 characters"),
     ],
 )
-def test_options_that_contradict_each_other_start_nothing(run_module, changes, reason):
+def test_contradictory_options_start_nothing(run_module, changes, reason):
     assert run_module(handover, {**GIVEN, **changes})["msg"] == reason
 
 
@@ -101,6 +101,6 @@ def test_options_that_contradict_each_other_start_nothing(run_module, changes, r
     ("of_sequencer", "of_member"),
     [("10.0.0.1:7331", "10.0.0.2:7331"), ("127.0.0.1:7331", "127.0.0.1:7331"), ("10.0.0.9:7331", "10.0.0.9:7331")],
 )
-def test_each_members_node_is_asked_where_it_listens(of_sequencer, of_member):
+def test_each_node_is_queried_at_its_own_rpc_address(of_sequencer, of_member):
     node = {**PROFILE, "rpc_address": of_sequencer}
     assert handover.settings_of({**GIVEN, "intake_ports": [], "profile": node}).rpc_address == of_member

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The thin modules, run as Ansible runs them: arguments in, one JSON object out."""
+"""The member module, run as Ansible runs it: arguments in, one JSON object out."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.modules import member
 from tests.unit.playbook import CHECKOUT
-from tests.unit.plugins.conftest import CHAIN_USER, GROUP, UNIT, USER, received, write_program
+from tests.unit.plugins.conftest import CHAIN_USER, GROUP, UNIT, USER, received, write_script
 
-PLACES = ("etc", "state", "units")
+DIRECTORIES = ("etc", "state", "units")
 
 
 def run(arguments: dict[str, t.Any], tools: Path, *, check: bool = False) -> dict[str, t.Any]:
@@ -33,7 +33,7 @@ def run(arguments: dict[str, t.Any], tools: Path, *, check: bool = False) -> dic
         "import sys\n"
         "from ansible.module_utils import basic\n"
         "from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import paths\n"
-        f"paths.CONFIG_DIR, paths.STATE_DIR, paths.UNITS = {[str(tools.parent / name) for name in PLACES]}\n"
+        f"paths.CONFIG_DIR, paths.STATE_DIR, paths.UNITS = {[str(tools.parent / name) for name in DIRECTORIES]}\n"
         "from ansible_collections.evnode.sequencer_ha.plugins.modules import member\n"
         # What ansible.module_utils.testing does, which ansible-core 2.16 does not have.
         "basic._ANSIBLE_ARGS, basic._ANSIBLE_PROFILE = sys.stdin.buffer.read(), 'legacy'\n"
@@ -54,15 +54,15 @@ def run(arguments: dict[str, t.Any], tools: Path, *, check: bool = False) -> dic
 
 @pytest.fixture
 def tools(tmp_path: Path) -> Path:
-    """A systemctl that writes down what it was asked, and answers as for a stopped unit."""
+    """A fake systemctl that logs its arguments, and responds as for a stopped unit."""
     state = "echo ActiveState=inactive && echo NeedDaemonReload=no && echo LoadState=not-found"
-    write_program(tmp_path / "bin" / "systemctl", f'echo "$*" >> {tmp_path}/asked\n[ "$1" = show ] && {state}\nexit 0')
-    told = {name: {"data": value} for name, value in {**UNIT, "LoadState": "not-found"}.items()}
-    return write_program(tmp_path / "bin" / "busctl", f"cat <<'END'\n{json.dumps({'data': [told]})}\nEND").parent
+    write_script(tmp_path / "bin" / "systemctl", f'echo "$*" >> {tmp_path}/asked\n[ "$1" = show ] && {state}\nexit 0')
+    predicted = {name: {"data": value} for name, value in {**UNIT, "LoadState": "not-found"}.items()}
+    return write_script(tmp_path / "bin" / "busctl", f"cat <<'END'\n{json.dumps({'data': [predicted]})}\nEND").parent
 
 
-def asked(tmp_path: Path) -> list[str]:
-    """What systemctl was asked, without mere questions."""
+def systemctl_calls(tmp_path: Path) -> list[str]:
+    """Return the systemctl calls, without read-only queries."""
     path = tmp_path / "asked"
     lines = path.read_text().splitlines() if path.exists() else []
     return [line for line in lines if not line.startswith("show")]
@@ -74,16 +74,16 @@ def profile(tmp_path: Path) -> dict[str, t.Any]:
     (tmp_path / "units").mkdir()
     key = {"priv_key": base64.b64encode(bytes(64)).decode(), "pub_key": base64.b64encode(bytes(32)).decode()}
     write_key = f"mkdir $3/config && cat > $3/config/node_key.json <<'END'\n{json.dumps(key)}\nEND"
-    program = write_program(tmp_path / "node", write_key)
+    binary = write_script(tmp_path / "node", write_key)
     return {
-        "unit": "chain", "binary": str(program), "binary_sha256": hashlib.sha256(program.read_bytes()).hexdigest(),
+        "unit": "chain", "binary": str(binary), "binary_sha256": hashlib.sha256(binary.read_bytes()).hexdigest(),
         "home": str(tmp_path / "home"), "user": USER, "group": GROUP, "environment": [], "timeout_stop_s": 90,
         "yaml_path": str(tmp_path / "home" / "config" / "evnode.yaml"), "db_path": str(tmp_path / "home" / "data"),
     }  # fmt: skip
 
 
 def step(state: str, profile: dict[str, t.Any], tools: Path, *, check: bool = False, **more: t.Any) -> dict[str, t.Any]:
-    """Bring the host of a member into a state."""
+    """Run the member module with this state."""
     cluster = {"number": 1, "port": 5001, "raft_dir": str(tools.parent / "raft"), "members": []}
     given = {"state": state, "profile": profile, "cluster": cluster, "name": "node-2", "run": "r", **more}
     return run(given, tools, check=check)
@@ -94,42 +94,45 @@ def test_a_full_node_is_started_once(tmp_path: Path, tools: Path, profile: dict[
     folder.mkdir(parents=True)
     for name in ("args.env", "evnode.yaml"):
         (folder / name).write_text("")
-    told = step("following", profile, tools, check=True)
-    assert told["changes"] == ["switch the mode from absent to follower", "start chain.service: the unit is inactive"]
+    predicted = step("following", profile, tools, check=True)
+    assert predicted["changes"] == [
+        "switch the mode from absent to follower",
+        "start chain.service: the unit is inactive",
+    ]
     assert not os.path.lexists(tmp_path / "etc" / "chain" / "current")
-    assert step("following", profile, tools)["changes"] == told["changes"]
+    assert step("following", profile, tools)["changes"] == predicted["changes"]
     assert os.readlink(tmp_path / "etc" / "chain" / "current") == "follower"
-    assert asked(tmp_path) == ["restart -- chain.service"]
+    assert systemctl_calls(tmp_path) == ["restart -- chain.service"]
 
 
-def test_a_step_that_cannot_be_done_fails_in_one_sentence(tools: Path, profile: dict[str, t.Any]) -> None:
-    answer = step("following", profile, tools)
-    assert answer["failed"] is True
-    assert "Run the config stage first" in answer["msg"]
+def test_impossible_step_fails_with_one_message(tools: Path, profile: dict[str, t.Any]) -> None:
+    result = step("following", profile, tools)
+    assert result["failed"] is True
+    assert "Run the config stage first" in result["msg"]
     replaced = step("installed", {**profile, "binary_sha256": "other"}, tools)["msg"]
     assert "was replaced during this run: its SHA-256 is" in replaced, "no node key is made with another program"
     del profile["yaml_path"]
     assert "The profile has no yaml_path" in step("installed", profile, tools)["msg"]
 
 
-def test_a_unit_is_installed_once_and_disabled_before_it_is_gone(
+def test_unit_is_installed_once_and_disabled_before_removal(
     tmp_path: Path, tools: Path, profile: dict[str, t.Any]
 ) -> None:
     profile["environment"] = ["API_TOKEN=<hidden>"]
     secret = {"environment": ["API_TOKEN=hushhush"]}
-    told = step("installed", profile, tools, check=True, **secret)
-    assert told["changed"] is True and told["peer_id"] is None
-    assert asked(tmp_path) == []
+    predicted = step("installed", profile, tools, check=True, **secret)
+    assert predicted["changed"] is True and predicted["peer_id"] is None
+    assert systemctl_calls(tmp_path) == []
     first = step("installed", profile, tools, **secret)
-    assert (first["changes"], first["diff"]) == (told["changes"], told["diff"])
+    assert (first["changes"], first["diff"]) == (predicted["changes"], predicted["diff"])
     assert first["peer_id"].startswith("12D3Koo")
-    assert "hushhush" not in json.dumps([told, first])
+    assert "hushhush" not in json.dumps([predicted, first])
     again = step("installed", profile, tools, **secret)
     assert (again["changed"], again["peer_id"]) == (False, first["peer_id"])
-    assert asked(tmp_path) == ["daemon-reload"]
+    assert systemctl_calls(tmp_path) == ["daemon-reload"]
     assert step("absent", profile, tools)["changed"] is True
     assert not (tmp_path / "units" / "chain.service").exists()
-    assert asked(tmp_path)[1:] == ["disable --quiet -- chain.service", "daemon-reload"]
+    assert systemctl_calls(tmp_path)[1:] == ["disable --quiet -- chain.service", "daemon-reload"]
     assert step("absent", profile, tools)["changed"] is False
 
 
@@ -145,7 +148,9 @@ def test_one_call_brings_the_unit_and_the_watch_service_up_to_date(tools: Path, 
     assert added == ["evnode-watch"] * 2 + ["evnode-gone-"] * 2 + ["evnode-guard"] * 2
 
 
-def test_the_sequencers_switch_goes_with_its_drop_in(tmp_path: Path, tools: Path, profile: dict[str, t.Any]) -> None:
+def test_mode_link_of_the_sequencer_is_removed_with_its_drop_in(
+    tmp_path: Path, tools: Path, profile: dict[str, t.Any]
+) -> None:
     link = tmp_path / "etc" / "chain" / "current"
     (link.parent / "single").mkdir(parents=True, exist_ok=True)
     link.symlink_to("single")
@@ -156,7 +161,7 @@ def test_the_sequencers_switch_goes_with_its_drop_in(tmp_path: Path, tools: Path
     assert step("unmanaged", profile, tools, role="sequencer")["changed"] is False
 
 
-def test_check_mode_tells_what_an_old_cluster_has_left(tmp_path: Path, tools: Path, profile: dict[str, t.Any]) -> None:
+def test_check_mode_reports_leftovers_of_an_old_cluster(tmp_path: Path, tools: Path, profile: dict[str, t.Any]) -> None:
     (tmp_path / "raft").mkdir()
     assert step("left", profile, tools, check=True)["changed"] is False
     (tmp_path / "raft" / "raft-log.db").write_text("x")
@@ -164,7 +169,7 @@ def test_check_mode_tells_what_an_old_cluster_has_left(tmp_path: Path, tools: Pa
     assert (tmp_path / "raft" / "raft-log.db").exists()
 
 
-def test_a_home_that_is_a_link_gives_no_directory_away(
+def test_symlinked_home_does_not_change_the_owner_of_its_target(
     public_dir: Path, as_chain: Callable[..., None], run_module: Callable[..., dict[str, t.Any]]
 ) -> None:
     victim = public_dir / "cloudinit" / "config"

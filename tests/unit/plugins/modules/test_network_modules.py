@@ -39,7 +39,7 @@ def test_peer_id_without_a_node(run_module, key_path, tmp_path):
     assert run_module(peer_id_info, missing, check=True)["peer_id"] is None
 
 
-def test_peer_id_of_a_node_with_this_key_and_with_another(run_module, key_path, recorded_node):
+def test_peer_id_is_compared_with_the_running_node(run_module, key_path, recorded_node):
     node = recorded_node("single")
     asked = {"node_key": key_path, "rpc_address": node.address}
     refused = run_module(peer_id_info, asked)["msg"]
@@ -51,7 +51,7 @@ def test_peer_id_of_a_node_with_this_key_and_with_another(run_module, key_path, 
 
 @pytest.fixture
 def status_at(run_module, monkeypatch):
-    """Ask a unit whose node answers at an address, or nowhere."""
+    """Query a unit whose node responds at an address, or does not listen at all."""
 
     def ask(address, **more):
         monkeypatch.setattr(status, "find", lambda asked, **_how: asked._replace(rpc_address=address))
@@ -66,7 +66,7 @@ def test_status_module_never_fails_for_a_node_that_is_down(status_at):
     assert "no-such-unit.service listens nowhere" in status_at("")["status"]["reasons"]["height"]
 
 
-def test_status_module_tells_what_it_saw_before_it_waited(status_at, recorded_node):
+def test_status_module_returns_the_reading_from_before_its_wait(status_at, recorded_node):
     result = status_at(recorded_node("raft").address, grow_by=1, grow_timeout=0.01)
     assert (result["status"]["leader"], result["changed"]) == (True, False)
     assert result["earlier"]["height"] == result["status"]["height"] > 0
@@ -81,7 +81,7 @@ def test_rtt_module_takes_a_list_of_members_as_it_is(run_module):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can use the source ports of members")
-def test_rtt_module_tries_ports_from_where_members_connect_in_a_handover(run_module):
+def test_rtt_module_probes_from_the_source_ports_of_a_handover(run_module):
     asked = {"count": 1, "port": 1, "endpoints": [{"name": "DA", "address": "127.0.0.1", "port": 1}]}
     with socket.create_server(("127.0.0.1", 0)) as listener:
         asked.update(peers=[{"name": "a", "address": "127.0.0.1"}], ports=[listener.getsockname()[1]])
@@ -101,7 +101,7 @@ def test_host_module_reads_this_machine(run_module, tmp_path):
     assert 1_500_000_000 < host["clock"]["began"] < host["clock"]["ended"]
 
 
-def test_host_module_asks_a_client_behind_a_password_where_the_command_line_says(run_module, recorded_node):
+def test_host_module_queries_a_client_at_the_url_with_credentials(run_module, recorded_node):
     client = recorded_node("single")
     question = {"jsonrpc": "2.0", "id": 1, "method": "web3_clientVersion", "params": []}
     client.put("POST", "/", question, {"status": 200, "body": '{"result": "geth"}'})

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run goes by what it has read before it took the lock: a handover may have changed that, or be about to."""
+"""A run relies on what it read before it took the lock, which a handover may have changed or be about to change."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.modules import run_lock
 
 @pytest.fixture
 def lock(run_module, monkeypatch, tmp_path):
-    """Take the lock of a member in mode single, for a run that has read a mode."""
+    """Acquire the lock of a member in mode single, for a run that has read the given mode."""
     for name in ("RUNTIME_DIR", "CONFIG_DIR", "STATE_DIR"):
         monkeypatch.setattr(run_lock, name, str(tmp_path / name))
     (tmp_path / "CONFIG_DIR" / "ev-node").mkdir(parents=True)
@@ -30,7 +30,7 @@ def lock(run_module, monkeypatch, tmp_path):
 
 @pytest.fixture
 def handover(tmp_path):
-    """Another run's handover on this member, which has just begun."""
+    """Another run's handover on this member, which has just started."""
     settings = Settings(
         run="run-1", to="cluster", member="node-1", coordinator="node-1", members={"node-1": "10.0.0.1"}, port=5002,
         unit="ev-node", rpc_address="127.0.0.1:7331", raft_address="10.0.0.1:5001", raft_dir="/srv/raft", cluster=1,
@@ -43,12 +43,12 @@ def handover(tmp_path):
     return settings, path
 
 
-def test_only_a_member_that_is_as_it_was_read_is_locked(lock):
+def test_lock_is_refused_if_the_mode_changed_since_it_was_read(lock):
     assert "mode of this host has changed from follower to single since this run started" in lock("follower")["msg"]
     assert "failed" not in lock("single")
 
 
-def test_a_handover_keeps_others_out_until_it_has_ended_here_or_waits_for_a_lost_host(lock, handover):
+def test_handover_blocks_the_lock_until_it_finishes_or_waits_for_a_lost_host(lock, handover):
     settings, path = handover
     assert "the handover of run run-1 is in progress on this host" in lock("single")["msg"]
     with open(settings.receipt, "w", encoding="utf-8") as file:

@@ -16,7 +16,7 @@ PROFILE = {"unit": "chain", "db_path": "/srv/chain/data", "user": "chain", "grou
 
 
 @pytest.mark.parametrize(("limit", "seconds"), [(60, 60), (0, 10**6), (10**9, 10**6)])
-def test_a_server_is_there_for_both_copies_and_the_checkpoint_and_ends_then(
+def test_server_lifetime_covers_both_copies_and_the_checkpoint(
     run_module: ModuleRun, monkeypatch: pytest.MonkeyPatch, limit: int, seconds: int
 ) -> None:
     lifetimes: list[int] = []

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A sequencer whose unit root wrote, and whose process and evnode.yaml say what its account likes."""
+"""A sequencer whose unit was written by root, and whose process and evnode.yaml its account controls."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.sequencer import sequencer as judge
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from tests.unit.plugins.conftest import CHAIN_USER, systemd_tells, write_process, write_program
+from tests.unit.plugins.conftest import CHAIN_USER, systemd_reply, write_process, write_script
 
 
 class Sequencer:
-    """The files of one host below a directory of root; systemd and /proc are made up, all else is real."""
+    """The files of one host below a directory of root's. systemd and /proc are faked, and everything else is real."""
 
     def __init__(self, public_dir: Path) -> None:
         self.public_dir, self.home = public_dir, public_dir / "chain" / ".node"
@@ -43,7 +43,7 @@ class Sequencer:
         self.write_yaml(signer={"signer_path": f"{self.home}/config"})
 
     def write_yaml(self, **settings: object) -> None:
-        """Write evnode.yaml as the account can, with the time stamp of a file that was there before the process."""
+        """Write evnode.yaml as the account can, with an mtime from before the process started."""
         path = self.home / "config" / "evnode.yaml"
         path.write_text(
             repr({"node": {"aggregator": True}, "da": {"address": "http://da", "namespace": "n"}, **settings})
@@ -52,7 +52,7 @@ class Sequencer:
         subprocess.run(["chown", "-R", f"{CHAIN_USER}:", str(self.home.parent)], check=True)
 
     def take_variables_from(self, path: Path, *exec_start: str, owner: str = CHAIN_USER, **variables: str) -> None:
-        """Give the unit this command line and an environment file, with which the node runs already."""
+        """Give the unit this command line and an environment file, with which the node is already running."""
         path.parent.mkdir(exist_ok=True)
         path.write_text("".join(f'{name}="{value}"\n' for name, value in variables.items()))
         shutil.chown(path, owner, owner)
@@ -60,13 +60,13 @@ class Sequencer:
         self.arguments = unit_file.expand(exec_start, variables)
 
     def start_through_script(self, working_directory: Path, *arguments: str) -> None:
-        """Have a script of root start the node with these arguments. The process has this working directory."""
+        """Start the node from a script of root's, with these arguments and this working directory."""
         self.program.write_bytes(b"\x7fELF")
-        self.script = write_program(self.public_dir / "start.sh", f"exec {self.program} {' '.join(arguments)}")
+        self.script = write_script(self.public_dir / "start.sh", f"exec {self.program} {' '.join(arguments)}")
         self.arguments, self.working_directory = list(arguments), working_directory
 
     def raw(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:
-        """Return what is read on the host while the unit's process is ``program`` with these arguments."""
+        """Return the raw facts of the host while the unit's process is ``program`` with these arguments."""
         proc, uid = self.public_dir / "proc", pwd.getpwnam(CHAIN_USER).pw_uid
         shutil.rmtree(proc, ignore_errors=True)
         running = [str(program or self.program), *(arguments or self.arguments)]
@@ -79,24 +79,24 @@ class Sequencer:
             "ExecStart": [[command[0], command, False]],
             "EnvironmentFiles": files,
         }
-        run = functools.partial(systemd_tells, unit=unit)
+        run = functools.partial(systemd_reply, unit=unit)
         self.host = discovery.Host(run=lambda argv, **_more: run(argv), proc=str(proc))
         return discovery.read("chain", str(self.public_dir / "none"), self.overrides, host=self.host)
 
     def profile(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:
-        """Return the profile that a migration goes by; the node is not asked and its program is not run."""
+        """Return the profile that a migration uses. The node is not queried, and its binary is not run."""
         reading = Reading(self.raw(program, arguments), self.overrides)
         request = {**reading.request(), "rpc_address": "", "patience_s": 0, "settings": False}
         return reading.profile(discovery.probe(request, host=self.host))
 
 
-def in_the_way(profile: dict[str, t.Any]) -> set[str]:
-    """Return what preflight blocks a migration for, the silent node of these tests aside."""
+def blocking_checks(profile: dict[str, t.Any]) -> set[str]:
+    """Return the checks that block a migration, except those caused by the absent node of these tests."""
     evidence = Evidence(profile, {}, [], ["node-1"], [], {}, {}, {})
     found = {verdict.id for verdict in judge(evidence) if verdict.severity == "block"}
     return found - {"rpc-silent", "genesis-missing", "node-key-missing", "signer-missing"}
 
 
 def content(text: str) -> str:
-    """Return a content as the modules take it."""
+    """Encode text as the modules expect it."""
     return base64.b64encode(text.encode()).decode()

@@ -17,7 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.systemd import UnitError
-from tests.unit.plugins.conftest import USER, systemd_tells
+from tests.unit.plugins.conftest import USER, systemd_reply
 
 CLIENT = Client("reth", "http://127.0.0.1:8545")
 
@@ -28,7 +28,7 @@ def unit(folder: Path, exec_start: str, **properties: str) -> client_unit.Client
     known = {"ActiveState": "inactive", "User": USER, "ExecStart": [[argv[0], argv, False]], **properties}
 
     def run(argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
-        return systemd_tells(argv, known)
+        return systemd_reply(argv, known)
 
     host = discovery.Host(run=run, proc=str(folder / "proc"), etc_systemd=str(folder))
     return client_unit.read("client", host=host)

@@ -19,7 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import own_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
-from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_tells, write_process
+from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_reply, write_process
 
 ADDRESSES = ("127.0.0.1", "10.0.0.1", "203.0.113.7")
 
@@ -75,7 +75,7 @@ def read(
             return Result(0, json.dumps(links), "")
         if command[0] == "docker":
             return Result(0, "el-1\n" if command[1] == "ps" else CONTAINER, "")
-        return systemd_tells(command, unit)
+        return systemd_reply(command, unit)
 
     (folder / "proc").mkdir(exist_ok=True)
     host = discovery.Host(run=run, proc=str(folder / "proc"), etc_systemd=str(folder))

@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import MARK
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
-from tests.unit.plugins.conftest import USER, systemd_tells
+from tests.unit.plugins.conftest import USER, systemd_reply
 
 
 def read(root: Path, exec_start: str = "/bin/node start", added: str = "") -> dict[str, t.Any]:
@@ -38,7 +38,7 @@ def read(root: Path, exec_start: str = "/bin/node start", added: str = "") -> di
         "Environment": ["GOGC=50"],
         "EnvironmentFiles": [[str(root / "variables"), False], [str(raft.parent / "current" / "args.env"), False]],
     }
-    host = discovery.Host(run=lambda argv, **_more: systemd_tells(argv, unit))
+    host = discovery.Host(run=lambda argv, **_more: systemd_reply(argv, unit))
     return config.read("chain", config_dir=str(root / "etc"), state_dir=str(root / "state"), host=host)
 
 
@@ -81,7 +81,7 @@ def test_a_start_script_is_not_run_to_list_the_settings(tmp_path: Path, content:
     program.chmod(0o755)
     unit = {"User": USER, "ExecStart": [[str(program), [str(program)], False]]}
     host = discovery.Host(
-        run=lambda argv, **_more: systemd_tells(argv, unit),
+        run=lambda argv, **_more: systemd_reply(argv, unit),
         run_as=lambda *_args, **_more: Outcome(0, "", "  --evnode.log.level string  the level"),
     )
     directories = {"config_dir": str(tmp_path / "etc"), "state_dir": str(tmp_path / "state")}

@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import DROP_IN
-from tests.unit.plugins.conftest import CHAIN_USER, write_program
+from tests.unit.plugins.conftest import CHAIN_USER, write_script
 from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
 
 START = ("start", "--evnode.node.aggregator")
@@ -67,7 +67,7 @@ def test_the_home_is_unknown_without_a_valid_default(sequencer: Sequencer, defau
 
 
 def test_scripts_and_other_services_are_not_run(sequencer: Sequencer) -> None:
-    script = write_program(sequencer.root / "run.sh", "")
+    script = write_script(sequencer.root / "run.sh", "")
     for command in ([str(script), *START], [str(sequencer.binary), "-f"], [str(sequencer.binary), "start"]):
         sequencer.unit(*command)
         assert sequencer.read()["home"] == ""
@@ -100,14 +100,14 @@ def test_a_home_that_the_account_can_choose_must_be_below_its_own(
 
 @pytest.mark.parametrize(("variable", "home"), [("HOME=/srv/chain", "/srv/chain/.evm"), ("HOME=/srv/other", "")])
 def test_a_script_must_leave_home_as_the_unit_sets_it(sequencer: Sequencer, variable: str, home: str) -> None:
-    sequencer.unit(str(write_program(sequencer.root / "run.sh", "")))
+    sequencer.unit(str(write_script(sequencer.root / "run.sh", "")))
     sequencer.process(str(sequencer.binary), *START, environment=[variable])
     assert sequencer.read()["home"] == home
     assert sequencer.read({"home": "/srv/chain/.evm"})["home"] == home
 
 
 def test_a_unit_without_user_gives_its_script_no_home(sequencer: Sequencer) -> None:
-    sequencer.unit(str(write_program(sequencer.root / "run.sh", "")), User="", Environment=[])
+    sequencer.unit(str(write_script(sequencer.root / "run.sh", "")), User="", Environment=[])
     sequencer.process(str(sequencer.binary), *START, environment=[f"HOME={pwd.getpwuid(0).pw_dir}"])
     assert "its unit does not set" in sequencer.read()["home_error"]
 

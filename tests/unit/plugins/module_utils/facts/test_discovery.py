@@ -23,7 +23,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import NOBODY, Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RETURNS_LATE
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
-from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_tells, write_process, write_program
+from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_reply, write_process, write_script
 
 
 class FakeHost:
@@ -40,7 +40,7 @@ class FakeHost:
 
     def run(self, argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
         assert argv[0] != "busctl" or argv[4] == "/org/freedesktop/systemd1/unit/chain_2eservice"
-        return systemd_tells(argv, self.properties)
+        return systemd_reply(argv, self.properties)
 
     def unit(self, *command: str, text: str = "", flags: Sequence[str] = (), **more: t.Any) -> None:
         """Have systemd read a unit with this command, and ``more`` properties."""
@@ -257,7 +257,7 @@ def test_a_missing_unit_or_account_is_no_crash(fake: FakeHost) -> None:
 def test_what_the_node_was_made_with_is_told(fake: FakeHost) -> None:
     genesis = fake.home / "config" / "genesis.json"
     genesis.write_text(json.dumps({"chain_id": "c-1", "proposer_address": "QQ=="}))
-    program = write_program(fake.root / "node", "")
+    program = write_script(fake.root / "node", "")
     fake.unit(str(program), "start", "--home", str(fake.home))
     found = fake.read()["files"]
     assert found["genesis"]["chain_id"] == "c-1"
@@ -315,7 +315,7 @@ class Program:
     """A program that anybody may run, with recorded answers and what it was asked, by whom and in which home."""
 
     def __init__(self, folder: Path) -> None:
-        self.path = write_program(folder / "node", "")
+        self.path = write_script(folder / "node", "")
         self.answers: dict[str, as_user.Outcome] = {}
         self.asked: list[tuple[str, str, bool]] = []
 

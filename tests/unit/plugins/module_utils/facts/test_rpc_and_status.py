@@ -28,7 +28,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
     hash_text,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
-from tests.unit.plugins.conftest import systemd_tells
+from tests.unit.plugins.conftest import systemd_reply
 
 STORE = "/evnode.v1.StoreService/"
 BLOCK_QUESTION = {"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "params": ["latest", False]}
@@ -210,7 +210,7 @@ def test_status_survives_answers_of_another_shape(recorded_node, path):
 
 def test_unit(recorded_node, commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\n")
-    commands.answer(["busctl"], systemd_tells(["busctl"], {}).stdout)
+    commands.answer(["busctl"], systemd_reply(["busctl"], {}).stdout)
     asked = _status.Questions(recorded_node("raft").address, unit="chain")
     status = _status.collect(asked, run=commands)
     assert status["unit_active"] is True
@@ -336,10 +336,10 @@ def test_a_node_is_found_wherever_it_answers(recorded_node):
     node = recorded_node("single")
     asked = _status.Questions(unit="chain")
     with socket.create_server(("127.0.0.1", 0)):
-        at_this_process = functools.partial(systemd_tells, unit={"MainPID": os.getpid()})
+        at_this_process = functools.partial(systemd_reply, unit={"MainPID": os.getpid()})
         assert _status.find(asked, run=lambda argv, **_how: at_this_process(argv)).rpc_address == node.address
     for pid in (0, os.getppid()):
-        found = _status.find(asked, run=lambda argv, pid=pid, **_how: systemd_tells(argv, {"MainPID": pid}))
+        found = _status.find(asked, run=lambda argv, pid=pid, **_how: systemd_reply(argv, {"MainPID": pid}))
         assert found.rpc_address != node.address
 
 
@@ -352,7 +352,7 @@ def test_a_node_that_listens_for_its_application_only_is_down(recorded_node):
     def run(argv: t.Any, **_how: t.Any) -> Result:
         if argv[0] == "journalctl":
             return Result(0, "block 7: invalid last app hash - got: 6b", "")
-        return systemd_tells(argv, pid)
+        return systemd_reply(argv, pid)
 
     asked = _status.find(_status.Questions(unit="chain"), run=run)
     assert asked.rpc_address != application.address
@@ -367,7 +367,7 @@ def test_a_node_beside_the_unit_answers_for_the_host_only_before_a_migration(rec
     beside = {"pid": os.getpid(), "origin": {"container": None}}
     monkeypatch.setattr(_status.strays, "find", lambda *_unit, **_how: [beside])
     monkeypatch.setattr(_status, "seen", lambda *_unit, **_how: mode)
-    found = _status.find(_status.Questions(unit="chain"), run=lambda argv, **_how: systemd_tells(argv, {"MainPID": 0}))
+    found = _status.find(_status.Questions(unit="chain"), run=lambda argv, **_how: systemd_reply(argv, {"MainPID": 0}))
     assert (found.rpc_address == node.address) is counts
 
 
@@ -381,7 +381,7 @@ def test_the_client_is_asked_where_the_unit_says_and_not_where_the_process_says(
         unit = {"MainPID": process.pid, "ExecStart": [["/usr/bin/evm", argv, False]]}
 
         def run(argv: t.Any, **_how: t.Any) -> Result:
-            return systemd_tells(argv, unit)
+            return systemd_reply(argv, unit)
 
         asked = _status.find(_status.Questions(unit="chain"), run=run)
         status = _status.collect(asked._replace(rpc_address="127.0.0.1:1"), run=run)

@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import status
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient, RpcError
-from tests.unit.plugins.conftest import systemd_tells
+from tests.unit.plugins.conftest import systemd_reply
 
 
 def test_the_raft_port_is_not_taken_for_the_rpc(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -25,7 +25,7 @@ def test_the_raft_port_is_not_taken_for_the_rpc(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(status, "ask", lambda address: RaftMember("node-1", address, 3, 453))
     read = status.collect(
         status.Questions(unit="chain", only_the_node=True),
-        run=lambda argv, **_how: systemd_tells(argv, {"MainPID": os.getpid()}),
+        run=lambda argv, **_how: systemd_reply(argv, {"MainPID": os.getpid()}),
     )
     assert (read["height"], read["raft_index"]) == (None, 453)
     assert "waiting for a leader" in read["reasons"]["height"]

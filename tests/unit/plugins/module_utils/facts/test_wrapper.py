@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
-from tests.unit.plugins.conftest import CHAIN_USER, systemd_tells, write_process, write_program
+from tests.unit.plugins.conftest import CHAIN_USER, systemd_reply, write_process, write_script
 
 MAIN, NODE = 50, 60
 
@@ -34,7 +34,7 @@ class Host:
         }  # fmt: skip
 
     def script(self, text: str) -> str:
-        return str(write_program(self.folder / "run.sh", text))
+        return str(write_script(self.folder / "run.sh", text))
 
     def runs(self, pid: int, *command: str, **more: t.Any) -> None:
         uid = pwd.getpwnam(CHAIN_USER).pw_uid
@@ -49,7 +49,7 @@ class Host:
 
     def read(self, *command: str) -> dict[str, t.Any]:
         self.unit["ExecStart"] = [[command[0], list(command), False]]
-        host = discovery.Host(run=lambda argv, **_more: systemd_tells(argv, self.unit), proc=str(self.proc))
+        host = discovery.Host(run=lambda argv, **_more: systemd_reply(argv, self.unit), proc=str(self.proc))
         return discovery.read("chain", str(self.folder / "none"), {}, host=host)
 
 

@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import after, program
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Finish
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
-from tests.unit.plugins.module_utils.handover.made_up import Chain, Node, machine, member
+from tests.unit.plugins.module_utils.handover.fake_cluster import Chain, Node, machine, member
 from tests.unit.plugins.module_utils.raft_log import entry, log_of
 
 

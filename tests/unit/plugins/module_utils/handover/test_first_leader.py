@@ -13,7 +13,7 @@ import types
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import host
-from tests.unit.plugins.module_utils.handover.made_up import Chain, Node, machine, member
+from tests.unit.plugins.module_utils.handover.fake_cluster import Chain, Node, machine, member
 
 
 class FirstLeader:

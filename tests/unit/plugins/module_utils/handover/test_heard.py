@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import record
-from tests.unit.plugins.module_utils.handover.made_up import member
+from tests.unit.plugins.module_utils.handover.fake_cluster import member
 
 
 def test_who_has_heard_the_outcome_is_remembered(tmp_path):

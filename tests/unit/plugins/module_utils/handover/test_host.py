@@ -34,7 +34,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
-from tests.unit.plugins.module_utils.handover.made_up import (
+from tests.unit.plugins.module_utils.handover.fake_cluster import (
     HALTED,
     PATIENCE_S,
     Chain,

@@ -20,8 +20,8 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Frozen, Returned
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_probe
 from tests.unit.plugins.conftest import CHAIN_USER, attacker
-from tests.unit.plugins.module_utils.handover import made_up
-from tests.unit.plugins.module_utils.handover.made_up import Fleet, free_port, until
+from tests.unit.plugins.module_utils.handover import fake_cluster
+from tests.unit.plugins.module_utils.handover.fake_cluster import Fleet, free_port, until
 
 # What a member answers on its Raft port.
 FORGED = b"\xa0\x84\xa2ID\xa6node-1\xa4Addr\xa1x\xa4Term\x02\xa7LastLog\x07"
@@ -40,7 +40,7 @@ while True:
         print("lied", flush=True)
 """
 # Whoever has made no promise goes back at once.
-QUICK = dataclasses.replace(made_up.LIMITS, silence=0.3)
+QUICK = dataclasses.replace(fake_cluster.LIMITS, silence=0.3)
 
 
 def test_an_account_that_answers_as_node_1_starts_nothing(public_dir: Path) -> None:
@@ -67,7 +67,7 @@ def test_an_account_that_answers_as_node_1_starts_nothing(public_dir: Path) -> N
     assert (fleet.modes(), fleet.chain.wrong) == (["raft"] * 3, [])
 
 
-class Between(made_up.Wire):
+class Between(fake_cluster.Wire):
     """Withholds the acknowledgements, cuts the coordinator off, and answers in its place."""
 
     def __init__(self) -> None:
@@ -130,11 +130,11 @@ time.sleep(60)
 """
 
 
-def port_of(settings: made_up.Settings) -> int:
+def port_of(settings: fake_cluster.Settings) -> int:
     return int(settings.listen[0].rpartition(":")[2])
 
 
-class Listening(made_up.Node):
+class Listening(fake_cluster.Node):
     """A node that does not start without its port."""
 
     port: socket.socket | None = None
@@ -152,10 +152,10 @@ class Listening(made_up.Node):
 
 
 def test_a_port_that_was_taken_from_the_node_is_freed_and_named(public_dir: Path) -> None:
-    settings = made_up.member(public_dir, listen=(f"127.0.0.1:{free_port()}",))
-    node = Listening(made_up.Chain(), settings)
+    settings = fake_cluster.member(public_dir, listen=(f"127.0.0.1:{free_port()}",))
+    node = Listening(fake_cluster.Chain(), settings)
     node.loaded["User"] = CHAIN_USER
-    host = made_up.machine(settings, node)
+    host = fake_cluster.machine(settings, node)
     with attacker(THIEF, port_of(settings)) as thief:
         assert isinstance(host.freeze(threading.Event()), Frozen)
         assert thief.stdout and thief.stdout.readline() == "mine\n"
@@ -164,7 +164,7 @@ def test_a_port_that_was_taken_from_the_node_is_freed_and_named(public_dir: Path
         assert host.back() == Returned()
         assert node.runs_as == "single"
         node.stop()
-        assert thief.wait(made_up.PATIENCE_S) == -9
+        assert thief.wait(fake_cluster.PATIENCE_S) == -9
     [(event, facts)] = host.notes
     assert event == "port_freed"
     assert facts["process"].startswith(f"{thief.pid} (") and facts["user"] == pwd.getpwnam(CHAIN_USER).pw_uid

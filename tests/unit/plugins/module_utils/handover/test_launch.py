@@ -21,8 +21,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.remo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
-from tests.unit.plugins.conftest import write_program
-from tests.unit.plugins.module_utils.handover.made_up import KEY, Chain, Node, member, mode_of
+from tests.unit.plugins.conftest import write_script
+from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, Chain, Node, member, mode_of
 
 
 @pytest.fixture
@@ -43,7 +43,7 @@ def leave_receipt(settings, **told):
 def tools(place, *, without=()):
     """Put programs into a directory that write down how they were called; those in ``without`` fail."""
     for name in ("systemctl", "journalctl", "sync", "nft"):
-        write_program(place / "bin" / name, f'echo {name} "$@" >> {place}/said\nexit {int(name in without)}')
+        write_script(place / "bin" / name, f'echo {name} "$@" >> {place}/said\nexit {int(name in without)}')
     return {"PATH": f"{place}/bin:/usr/bin:/bin"}
 
 

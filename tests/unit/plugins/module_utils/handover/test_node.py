@@ -19,7 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.node import end_listeners
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_log import produced
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
-from tests.unit.plugins.module_utils.handover.made_up import (
+from tests.unit.plugins.module_utils.handover.fake_cluster import (
     HALTED,
     PATIENCE_S,
     Chain,

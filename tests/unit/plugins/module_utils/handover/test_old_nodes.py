@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Committed, Frozen
-from tests.unit.plugins.module_utils.handover.made_up import (
+from tests.unit.plugins.module_utils.handover.fake_cluster import (
     PATIENCE_S,
     Chain,
     Fleet,

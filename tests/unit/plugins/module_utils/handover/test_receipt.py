@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, program
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Finish
 from tests.unit.plugins.conftest import journal
-from tests.unit.plugins.module_utils.handover.made_up import KEY, Chain, Node, machine, member
+from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, Chain, Node, machine, member
 
 CALLED_OFF = Finish("aborted", "node-3: connection lost")
 

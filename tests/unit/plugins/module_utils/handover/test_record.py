@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
-from tests.unit.plugins.module_utils.handover.made_up import member
+from tests.unit.plugins.module_utils.handover.fake_cluster import member
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover impo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Limits
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import root_port
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import switch_link
-from tests.unit.plugins.module_utils.handover.made_up import KEY, LIMITS, PATIENCE_S, Fleet, Wire, free_port, until
+from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, LIMITS, PATIENCE_S, Fleet, Wire, free_port, until
 
 BEFORE = {"cluster": ["single", "follower", "follower"], "single": ["raft", "raft", "raft"]}
 AFTER = {"cluster": ["raft", "raft", "raft"], "single": ["single", "follower", "follower"]}

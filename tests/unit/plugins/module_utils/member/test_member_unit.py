@@ -18,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from tests.unit.plugins.conftest import GROUP, USER, systemd_tells, write_program
+from tests.unit.plugins.conftest import GROUP, USER, systemd_reply, write_script
 
 LIVE = b"# by hand\nnode:\n  block_time: 1s\n"
 
@@ -82,7 +82,7 @@ class Tree:
 def tree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Tree:
     """A host whose systemctl shows the operator's unit, an empty one unless a test writes it."""
     (tmp_path / "operators.service").touch()
-    tools = write_program(
+    tools = write_script(
         tmp_path / "bin" / "systemctl", f'[ "$1 $2" = "cat --" ] && exec cat {tmp_path}/operators.service'
     ).parent
     monkeypatch.setenv("PATH", f"{tools}:{os.environ['PATH']}")
@@ -424,7 +424,7 @@ def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
     sequencer.yaml.write_bytes(LIVE)
     started = time.clock_gettime(time.CLOCK_MONOTONIC) + 3600 if started_with_it else 0
     unit = {"ExecMainStartTimestampMonotonic": int(started * 1e6)}
-    member_unit.put(plan, run=lambda argv, **_more: systemd_tells(argv, unit))
+    member_unit.put(plan, run=lambda argv, **_more: systemd_reply(argv, unit))
     assert (generated.stat().st_mtime > 0) == started_with_it
 
 

@@ -23,8 +23,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_acc
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import MAX_OUTPUT
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import stat_fields
-from tests.unit.plugins.conftest import CHAIN_USER, GROUP, USER, journal, write_program
-from tests.unit.plugins.module_utils.handover.made_up import free_port
+from tests.unit.plugins.conftest import CHAIN_USER, GROUP, USER, journal, write_script
+from tests.unit.plugins.module_utils.handover.fake_cluster import free_port
 from tests.unit.plugins.module_utils.raft_log import SEALED_LOG
 
 AsChain = t.Callable[[t.Sequence["str | Path"]], None]
@@ -65,7 +65,7 @@ def joiner(tmp_path, monkeypatch):
     monkeypatch.setattr(apart, "isolated_network", lambda _address: contextlib.nullcontext())
     port = free_port()
     text = NODE.replace("@PLACE@", repr(str(tmp_path))).replace("@PORT@", str(port))
-    binary = write_program(tmp_path / "node", text, sys.executable)
+    binary = write_script(tmp_path / "node", text, sys.executable)
     mode = tmp_path / "etc" / "ev-node" / "raft"
     mode.mkdir(parents=True)
     (mode / "evnode.yaml").write_text("the Raft mode's")
@@ -140,7 +140,7 @@ exit 1
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can contain a program")
 def test_a_node_that_is_sealed_fills_no_memory_and_leaves_nobody_behind(joiner, tmp_path, monkeypatch):
-    write_program(tmp_path / "node", NOISY_NODE.replace("@PID@", str(tmp_path / "pid")))
+    write_script(tmp_path / "node", NOISY_NODE.replace("@PID@", str(tmp_path / "pid")))
     written = []
     monkeypatch.setattr(apart, "essence", lambda lines: written.extend(lines) or lines[0])
     with pytest.raises(HaError, match="Error: no such flag"):
@@ -225,7 +225,7 @@ def test_sealing_reads_nothing_that_the_account_could_not(public_dir: Path, as_c
     for name in ("genesis.json", "node_key.json", "signer.json"):
         as_chain(["ln", "-s", secret, place / "home/config" / name])
     binary, mode = public_dir / "node", public_dir / "etc/ev/raft"
-    write_program(binary, CURIOUS_NODE.replace("@LOOT@", str(place / "loot")))
+    write_script(binary, CURIOUS_NODE.replace("@LOOT@", str(place / "loot")))
     mode.mkdir(parents=True)
     (mode / "evnode.yaml").write_text("its own settings")
     (mode / "args.env").write_text(unit_writer.arguments_file(["start", f"--home={place}/home"]))

@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import kms
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_user
-from tests.unit.plugins.conftest import USER, write_program
+from tests.unit.plugins.conftest import USER, write_script
 
 AWS = kms.Key("aws", "alias/sequencer", region="eu-central-1", profile="chain")
 GCP = kms.Key("gcp", "projects/p/cryptoKeyVersions/1", credentials_file="/etc/node/gcp.json")
@@ -30,7 +30,7 @@ def access(key, places):
 
 
 def tool(folder: Path, name: str, script: str) -> str:
-    return str(write_program(folder / name, script).parent)
+    return str(write_script(folder / name, script).parent)
 
 
 def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):

@@ -18,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import v
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.states import inspected
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
-from tests.unit.plugins.conftest import USER, write_program
+from tests.unit.plugins.conftest import USER, write_script
 
 
 @pytest.fixture(autouse=True)
@@ -70,8 +70,8 @@ def test_source_of_the_version(tmp_path: Path, content: bytes, stamp: str | None
 
 @pytest.mark.parametrize(("stamp", "warning"), [("v1.3.0", "newer"), ("v1.0.0", "older"), ("v1.2.3", ""), ("", "")])
 def test_restart_warns_about_an_untested_binary(public_dir: Path, stamp: str, warning: str) -> None:
-    old = write_program(public_dir / "bin" / "node", "exit 1")
-    new = write_program(public_dir / "new", f"echo 'evolve version:  {stamp}'")
+    old = write_script(public_dir / "bin" / "node", "exit 1")
+    new = write_script(public_dir / "new", f"echo 'evolve version:  {stamp}'")
     member: t.Any = types.SimpleNamespace(
         profile={"unit": "", "binary": str(old), "user": USER, "group": None},
         program=str(new),

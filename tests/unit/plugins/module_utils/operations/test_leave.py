@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import leave as _leave
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import journal
-from tests.unit.plugins.module_utils.handover.made_up import KEY, Chain, Node, member, mode_of
+from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, Chain, Node, member, mode_of
 
 
 @pytest.fixture

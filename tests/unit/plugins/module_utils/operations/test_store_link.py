@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.store_link import link_store, uses
-from tests.unit.plugins.conftest import GROUP, USER, systemd_tells
+from tests.unit.plugins.conftest import GROUP, USER, systemd_reply
 
 STORE = "/srv/node/data"
 
@@ -43,7 +43,7 @@ def test_the_warning_shows_no_argument_of_a_command(tmp_path) -> None:
     member = Member(profile, {"members": []}, "node-1", config_dir=str(tmp_path))
     argv = ["/usr/bin/restore", "--token=s3cr3t", "https://user:s3cr3t@backup.example/", STORE]
     unit = {"ExecStartPre": [[argv[0], argv, False]]}
-    (warning,) = link_store(member, check=True, run=lambda command, **_options: systemd_tells(command, unit)).warnings
+    (warning,) = link_store(member, check=True, run=lambda command, **_options: systemd_reply(command, unit)).warnings
     assert "/usr/bin/restore" in warning and "s3cr3t" not in warning
 
 
@@ -57,7 +57,7 @@ def test_linking_the_store_of_an_existing_member_warns_about_backups_once(tmp_pa
     member = Member(profile, {"members": []}, "node-1", config_dir=str(modes.parent), state_dir=str(tmp_path / "state"))
 
     def link() -> list[str]:
-        return link_store(member, run=lambda command, **_options: systemd_tells(command, {"MainPID": 0})).warnings
+        return link_store(member, run=lambda command, **_options: systemd_reply(command, {"MainPID": 0})).warnings
 
     assert ("a backup of it contains no blocks" in " ".join(link())) is warns
     assert (home / "data").is_symlink() and link() == []

@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import gone_peer_service
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import gone_peers
-from tests.unit.plugins.conftest import write_program
+from tests.unit.plugins.conftest import write_script
 
 
 @pytest.fixture
@@ -51,7 +51,7 @@ def test_only_other_members_are_let_go(
     command: list[str], tmp_path: Path, names: list[str], closed: list[str], ends: bool
 ) -> None:
     """At the port for P2P, and at the Raft port where this node ends."""
-    write_program(tmp_path / "bin" / "ss", 'echo "$@"')
+    write_script(tmp_path / "bin" / "ss", 'echo "$@"')
     gone_peers.name(str(tmp_path), *names, ends=ends)
     path = f"{tmp_path}/bin:{os.environ['PATH']}"
     done = subprocess.run(command, env={"PATH": path}, capture_output=True, text=True, check=True, timeout=10)
@@ -67,7 +67,7 @@ def test_nobody_is_let_go_before_somebody_is_named(command: list[str]) -> None:
 
 @pytest.mark.parametrize("kind", ["link", "pipe"])
 def test_root_neither_follows_a_link_nor_waits_at_a_pipe(command: list[str], tmp_path: Path, kind: str) -> None:
-    write_program(tmp_path / "bin" / "ss", 'echo "$@"')
+    write_script(tmp_path / "bin" / "ss", 'echo "$@"')
     (tmp_path / "private").write_text("1-2\n")
     if kind == "link":
         (tmp_path / "gone").symlink_to("private")

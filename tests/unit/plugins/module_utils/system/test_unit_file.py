@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
 
 if t.TYPE_CHECKING:
-    from .private_systemd import PrivateSystemd
+    from ..private_systemd import PrivateSystemd
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_w
 )
 
 if t.TYPE_CHECKING:
-    from .private_systemd import PrivateSystemd
+    from ..private_systemd import PrivateSystemd
 
 ROOT = Path(__file__).parents[5]
 NASTY = [

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight: each test spoils one thing of a good start, and names what has to be said about it."""
+"""Preflight: each test breaks one thing in a healthy setup, and checks what is reported."""
 
 from __future__ import annotations
 
@@ -106,7 +106,7 @@ def found(world: World) -> set[tuple[str, str, str]]:
     return {(v.id, v.severity, v.member) for v in judge(Evidence(**world)) if v.severity != "ok"}
 
 
-def test_a_good_start(world):
+def test_healthy_setup_has_no_findings(world):
     verdicts = judge(Evidence(**world))
     assert found(world) == set()
     assert not is_blocked(verdicts)
@@ -133,12 +133,12 @@ def in_both_groups(world: World) -> None:
 
 
 def keep(count: int) -> Callable[[World], None]:
-    def spoil(world: World) -> None:
+    def inject(world: World) -> None:
         world["members"] = world["members"][:count]
         world["joiners"] = NAMES[1:count]
         world["hosts"] = {name: world["hosts"][name] for name in NAMES[:count]}
 
-    return spoil
+    return inject
 
 
 def change_host(name: str, **values: t.Any) -> Callable[[World], None]:
@@ -161,8 +161,8 @@ def setting(key: str, value: str) -> Callable[[World], None]:
     return lambda world: world["sequencer"]["effective"].update({key: {"value": value, "origin": "yaml"}})
 
 
-def problem(identity: str) -> Callable[[World], None]:
-    entry = {"id": identity, "found": "what was found", "remedy": "what to do"}
+def problem(check_id: str) -> Callable[[World], None]:
+    entry = {"id": check_id, "found": "what was found", "remedy": "what to do"}
     return lambda world: world["sequencer"]["problems"].append(entry)
 
 
@@ -171,10 +171,10 @@ def fails(name: str, **result: t.Any) -> Callable[[World], None]:
 
 
 def pair(name: str, peer: str, **values: t.Any) -> Callable[[World], None]:
-    def spoil(world: World) -> None:
+    def inject(world: World) -> None:
         next(entry for entry in world["rtt"][name] if entry["peer"] == peer).update(values)
 
-    return spoil
+    return inject
 
 
 def clock(name: str, ahead: float) -> Callable[[World], None]:
@@ -182,9 +182,9 @@ def clock(name: str, ahead: float) -> Callable[[World], None]:
 
 
 def node(**values: t.Any) -> dict[str, t.Any]:
-    """A node process beside the unit, as the host tells of it."""
-    made = {"pid": 9, "program": "/opt/evm", "home": "/root/b", "chain_id": None, "aggregator": True}
-    return {**made, "started_by": "chain.service", "runs_as": "unit", **values}
+    """Return a node process outside the unit, as the host reports it."""
+    defaults = {"pid": 9, "program": "/opt/evm", "home": "/root/b", "chain_id": None, "aggregator": True}
+    return {**defaults, "started_by": "chain.service", "runs_as": "unit", **values}
 
 
 BLOCKS: list[tuple[str, str, Callable[[World], t.Any]]] = [
@@ -284,14 +284,14 @@ BLOCKS: list[tuple[str, str, Callable[[World], t.Any]]] = [
 ]
 
 
-@pytest.mark.parametrize(("identity", "member", "spoil"), BLOCKS)
-def test_what_stops_a_run(world: World, identity: str, member: str, spoil: Callable[[World], t.Any]):
-    spoil(world)
+@pytest.mark.parametrize(("check_id", "member", "inject"), BLOCKS)
+def test_errors_stop_a_run(world: World, check_id: str, member: str, inject: Callable[[World], t.Any]):
+    inject(world)
     verdicts = judge(Evidence(**world))
     blocking = {(verdict.id, verdict.member) for verdict in verdicts if verdict.severity == "block"}
-    assert (identity, member) in blocking
-    # What follows from the same cause may be named too, a second cause may not.
-    assert {name for name, _member in blocking} - {identity} <= FOLLOWS
+    assert (check_id, member) in blocking
+    # Consequences of the same cause may also be reported, but no second cause.
+    assert {name for name, _member in blocking} - {check_id} <= SIDE_EFFECTS
     assert all(
         verdict.remedy and verdict.expected and verdict.found for verdict in verdicts if verdict.severity != "ok"
     )
@@ -313,12 +313,12 @@ def test_every_member_has_to_reach_a_key_in_a_kms(world, node_1, node_3, expecte
         readable = {"node-1": node_1, "node-3": node_3}.get(name, True)
         world["hosts"][name]["kms"] = {"readable": readable, "reason": "denied", "user": "evnode", "command": "aws kms"}
     assert found(world) == expected
-    told = [verdict.remedy for verdict in judge(Evidence(**world)) if verdict.severity != "ok"]
-    assert all("as evnode: aws kms" in remedy for remedy in told)
+    reported = [verdict.remedy for verdict in judge(Evidence(**world)) if verdict.severity != "ok"]
+    assert all("as evnode: aws kms" in remedy for remedy in reported)
 
 
 @pytest.mark.parametrize(
-    ("source", "state", "told"),
+    ("source", "state", "reported"),
     [
         ("10.9.0.1", "open", {"node-2"}),
         ("10.9.0.1", "refused", set()),
@@ -327,14 +327,14 @@ def test_every_member_has_to_reach_a_key_in_a_kms(world, node_1, node_3, expecte
         ("127.0.0.1", "open", set()),
     ],
 )
-def test_a_raft_port_that_others_reach_too(world, source, state, told):
+def test_raft_port_reachable_from_outside_is_a_warning(world, source, state, reported):
     answer = {"peer": "node-2", "address": "10.0.0.2", "port": 5001, "state": state, "source": source}
     world["outside"] = [answer]
-    assert found(world) == {("raft-port-open", "warn", member) for member in told}
+    assert found(world) == {("raft-port-open", "warn", member) for member in reported}
 
 
-# Two sequencers: the second one looks like a joiner that is none. A shared address: it is not on the second host.
-FOLLOWS = {"address-not-on-host", "host-in-no-group", "unit-name-taken", "port-taken", "raft-port-clash"}
+# With two sequencers, the second looks like an invalid joiner. A shared address is missing on the second host.
+SIDE_EFFECTS = {"address-not-on-host", "host-in-no-group", "unit-name-taken", "port-taken", "raft-port-clash"}
 
 
 WARNS: list[tuple[str, str, Callable[[World], t.Any]]] = [
@@ -372,23 +372,21 @@ WARNS: list[tuple[str, str, Callable[[World], t.Any]]] = [
 ]
 
 
-@pytest.mark.parametrize(("identity", "member", "spoil"), WARNS)
-def test_what_is_told_and_does_not_stop_a_run(
-    world: World, identity: str, member: str, spoil: Callable[[World], t.Any]
-):
-    spoil(world)
-    assert found(world) - {("address-not-on-host", "block", "node-3")} == {(identity, "warn", member)}
+@pytest.mark.parametrize(("check_id", "member", "inject"), WARNS)
+def test_warnings_do_not_stop_a_run(world: World, check_id: str, member: str, inject: Callable[[World], t.Any]):
+    inject(world)
+    assert found(world) - {("address-not-on-host", "block", "node-3")} == {(check_id, "warn", member)}
 
 
 @pytest.mark.parametrize(
-    ("block_time", "da_block_time", "words"),
+    ("block_time", "da_block_time", "expected_text"),
     [(1.0, 6.0, "for 4.8 hours"), (0.2, 6.0, "for 0.8 hours"), (6.0, 6.0, "never resumes block production")],
 )
-def test_how_long_forced_inclusion_stops_a_chain(world, block_time, da_block_time, words):
+def test_how_long_forced_inclusion_stops_a_chain(world, block_time, da_block_time, expected_text):
     setting("da.forced_inclusion_namespace", "forced")(world)
     world["sequencer"].update(block_time_s=block_time, da_block_time_s=da_block_time)
-    (told,) = (verdict.found for verdict in judge(Evidence(**world)) if verdict.id == "forced-inclusion")
-    assert words in told
+    (reported,) = (verdict.found for verdict in judge(Evidence(**world)) if verdict.id == "forced-inclusion")
+    assert expected_text in reported
     world["options"]["overrides"] = {"da.forced_inclusion_namespace": ""}
     assert found(world) == set()
 
@@ -398,7 +396,7 @@ def test_few_forks_do_not_matter_to_a_cluster(world):
     assert ("few-forks", "warn", "all") in found(world)
 
 
-def test_a_da_that_the_sequencer_does_not_reach_either_does_not_stop_a_run(world):
+def test_da_node_that_the_sequencer_cannot_reach_either_is_only_a_warning(world):
     for answers in world["ports"].values():
         answers[-1].update(state="filtered", reason="no answer within 2 s")
     assert found(world) == {("da-unreachable", "warn", "node-1, node-2")}
@@ -410,22 +408,22 @@ def test_a_disk_that_is_fast_enough_or_was_not_measured(world, sync):
     assert found(world) == set()
 
 
-def test_longer_timings_forgive_a_slow_disk(world):
+def test_longer_timings_tolerate_a_slow_disk(world):
     world["hosts"]["node-2"]["sync_ms"] = 140.0
     pair("node-2", "node-3", max_ms=99.0)(world)
     assert found(world) == {("distant-quorum", "warn", "node-2")}
 
 
-def apart(world: World, trips: dict[str, float]) -> None:
-    """Set the round trips between members; ``trips`` has them by two numbers of members, as in ``12``."""
-    for numbers, trip_ms in trips.items():
+def set_rtts(world: World, rtts: dict[str, float]) -> None:
+    """Set the RTTs between members. The keys of ``rtts`` are two member numbers, as in ``12``."""
+    for numbers, rtt_ms in rtts.items():
         one, other = (f"node-{number}" for number in numbers)
         for source, target in ((one, other), (other, one)):
-            pair(source, target, min_ms=trip_ms, max_ms=trip_ms + 1)(world)
+            pair(source, target, min_ms=rtt_ms, max_ms=rtt_ms + 1)(world)
 
 
 @pytest.mark.parametrize(
-    ("members", "trips", "leaders"),
+    ("members", "rtts", "leaders"),
     [
         pytest.param(3, {"12": 20.0, "13": 20.0, "23": 20.0}, "", id="near"),
         pytest.param(3, {"12": 21.0, "13": 21.0, "23": 21.0}, "node-1, node-2, node-3", id="far-apart"),
@@ -439,16 +437,16 @@ def apart(world: World, trips: dict[str, float]) -> None:
         ),
     ],
 )
-def test_a_new_leader_needs_the_last_block_in_time(world, members, trips, leaders):
-    """The quorum counts that is left when one member has died. The disks take 9 ms."""
+def test_a_new_leader_needs_the_last_block_in_time(world, members, rtts, leaders):
+    """What counts is the quorum that remains after one member has died. A disk write takes 9 ms."""
     keep(members)(world)
-    apart(world, trips)
+    set_rtts(world, rtts)
     assert found(world) == ({("distant-quorum", "warn", leaders)} if leaders else set())
 
 
-def test_what_takes_a_new_leader_too_long_is_named(world):
+def test_distant_quorum_reports_the_slowest_case(world):
     keep(3)(world)
-    apart(world, {"12": 1.0, "13": 30.0, "23": 40.0})
+    set_rtts(world, {"12": 1.0, "13": 30.0, "23": 40.0})
     (verdict,) = (verdict for verdict in judge(Evidence(**world)) if verdict.id == "distant-quorum")
     assert verdict.expected == "the last block committed within 50 ms of an election"
     assert verdict.found == (
@@ -458,7 +456,7 @@ def test_what_takes_a_new_leader_too_long_is_named(world):
 
 def test_a_longer_send_timeout_does_not_help_and_a_shorter_one_harms(world):
     keep(3)(world)
-    apart(world, {"12": 15.0, "13": 15.0, "23": 15.0})
+    set_rtts(world, {"12": 15.0, "13": 15.0, "23": 15.0})
     for send_timeout, verdicts in (("1s", 0), ("120ms", 1)):
         world["options"]["overrides"] = {"raft.send_timeout": send_timeout}
         assert len([verdict for verdict in judge(Evidence(**world)) if verdict.id == "distant-quorum"]) == verdicts
@@ -479,22 +477,22 @@ def test_an_unreachable_host_hides_nothing_of_the_others(world):
     }
 
 
-def test_nothing_at_all_was_read(world):
+def test_no_host_could_be_read(world):
     world.update(sequencer={}, hosts={name: {} for name in NAMES}, rtt={}, ports={})
-    assert {(identity, member) for identity, _severity, member in found(world)} == {
+    assert {(check_id, member) for check_id, _severity, member in found(world)} == {
         ("host-unread", ", ".join(NAMES)),
     }
 
 
-def test_a_handover_that_waits_for_a_lost_host_is_in_nobodys_way(world):
-    """It was called off, or has ended: the next one takes its port."""
+def test_handover_that_waits_for_a_lost_host_does_not_block_its_port(world):
+    """It was aborted or has finished, so the next handover takes over its port."""
     port = str(world["options"]["raft_port"])
     change_host("node-1", listening={port: True}, listeners={port: "python3[77]"}, handover_pid=77)(world)
     assert found(world) == set()
 
 
 @pytest.mark.parametrize("state", ["committed", "cluster"])
-def test_a_finished_cluster_is_not_told_to_be_empty(world, state):
+def test_existing_cluster_need_not_have_empty_directories(world, state):
     world["options"]["state"] = state
     for number, name in enumerate(NAMES, 1):
         world["hosts"][name].update(
@@ -513,8 +511,8 @@ def test_a_finished_cluster_is_not_told_to_be_empty(world, state):
     assert found(world) == set()
 
 
-def test_an_interrupted_run_is_not_in_its_own_way(world):
-    """Provisioned, sealed and following joiners are what an earlier run left, not strangers."""
+def test_leftovers_of_an_interrupted_run_are_accepted(world):
+    """Provisioned, sealed and following joiners come from an earlier run, and are not foreign installations."""
     for number in range(2, 6):
         world["hosts"][f"node-{number}"].update(
             mode="follower",
@@ -537,14 +535,14 @@ PODMAN = {"engine": "podman", "engine_user": None, "name": "seq", "compose_proje
 
 
 def started(kind: str, **values: t.Any) -> dict[str, t.Any]:
-    """A node process that the unit's main process is not, as the host describes its start."""
+    """Return a node process that is not the unit's main process, as the host describes its origin."""
     process = {"user": "op"}
     return node(runs_as="process", origin={"kind": kind, "unit": None, "container": None, "process": process, **values})
 
 
 @pytest.mark.parametrize("cause", ["unit_missing", "not_evnode", "unit_inactive"])
 @pytest.mark.parametrize(
-    ("nodes", "identity", "remedy"),
+    ("nodes", "check_id", "remedy"),
     [
         ([node()], None, "set evnode_service: chain"),
         ([node(), node(started_by="old.service")], None, "set evnode_service to the unit that produces blocks"),
@@ -561,31 +559,31 @@ def started(kind: str, **values: t.Any) -> dict[str, t.Any]:
     ],
     ids=["one unit", "two units", "container", "terminal", "script in a unit", "podman", "pm2", "systemd --user"],
 )
-def test_a_unit_without_the_sequencer_is_one_verdict(world, cause, nodes, identity, remedy):
-    """All that was read through that unit is of something else, and the node beside it makes the blocks."""
+def test_unit_without_the_sequencer_is_one_finding(world, cause, nodes, check_id, remedy):
+    """Everything read through that unit describes something else, and the node outside it produces the blocks."""
     problem(cause)(world)
     problem("home_unknown")(world)
     change_host("node-1", strays=nodes, listening={"5001": True}, listeners={"5001": "evm[9]"})(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
-    (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert (told.id, told.member) == (identity or cause.replace("_", "-"), "node-1")
-    assert told.remedy.startswith(remedy)
+    (reported,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
+    assert (reported.id, reported.member) == (check_id or cause.replace("_", "-"), "node-1")
+    assert reported.remedy.startswith(remedy)
 
 
 @pytest.mark.parametrize(("cause", "runs"), [("unit_missing", True), ("unit_inactive", True), ("not_evnode", False)])
 def test_a_sequencer_on_another_host_is_left_alone(world, cause, runs):
     problem(cause)(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
-    (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert ("one may be running on node-2" in told.found) is runs
-    assert ("put the host that produces blocks in evnode_sequencer" in told.remedy) is runs
+    (reported,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
+    assert ("one may be running on node-2" in reported.found) is runs
+    assert ("put the host that produces blocks in evnode_sequencer" in reported.remedy) is runs
 
 
-def test_a_second_node_is_not_to_be_ended_while_the_first_makes_no_block(world):
+def test_second_node_is_not_to_be_stopped_while_the_first_is_stalled(world):
     change_host("node-1", strays=[node()])(world)
-    for trouble, start in ((None, "stop that process"), ("chain_stalled", "find out which of the two nodes produces")):
-        if trouble:
-            problem(trouble)(world)
+    for cause, start in ((None, "stop that process"), ("chain_stalled", "find out which of the two nodes produces")):
+        if cause:
+            problem(cause)(world)
         (remedy,) = (verdict.remedy for verdict in judge(Evidence(**world)) if verdict.id == "second-node")
         assert remedy.startswith(start)
 
@@ -593,12 +591,12 @@ def test_a_second_node_is_not_to_be_ended_while_the_first_makes_no_block(world):
 def test_the_sequencers_own_process_is_never_to_be_stopped_for_a_port(world):
     change_options(raft_port=9090)(world)
     change_host("node-1", listening={"9090": True}, listeners={"9090": "evm[105]"})(world)
-    (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert (told.id, told.remedy[:20]) == ("port-taken", "set evnode_raft_port")
+    (reported,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
+    assert (reported.id, reported.remedy[:20]) == ("port-taken", "set evnode_raft_port")
 
 
-def tell_taken_ports(world: World, ports: dict[int, str | None], names: t.Sequence[str] = NAMES) -> None:
-    """Have hosts tell which ports chains, or only a process, have there."""
+def add_taken_ports(world: World, ports: dict[int, str | None], names: t.Sequence[str] = NAMES) -> None:
+    """Make hosts report the ports that other chains, or plain processes, use there."""
     for name in names:
         entries = [{"peer": "", "port": port, "state": "taken", "unit": unit} for port, unit in ports.items()]
         world["ports"].setdefault(name, []).extend(entries)
@@ -607,23 +605,23 @@ def tell_taken_ports(world: World, ports: dict[int, str | None], names: t.Sequen
 def test_another_chain_keeps_both_of_its_ports(world):
     world["sequencer"]["unit"] = "ev-node"
     change_options(raft_port=5001, handover_port=5002)(world)
-    tell_taken_ports(world, {5000: "testnet", 5001: "testnet"}, ["node-2"])
-    tell_taken_ports(world, {5004: None, 5001: "ev-node"}, ["node-3"])
-    (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert (told.id, told.member, told.found) == ("port-taken", "node-2", "the chain of testnet uses it")
-    assert told.remedy.endswith("free on all members, 5002 for example")
+    add_taken_ports(world, {5000: "testnet", 5001: "testnet"}, ["node-2"])
+    add_taken_ports(world, {5004: None, 5001: "ev-node"}, ["node-3"])
+    (reported,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
+    assert (reported.id, reported.member, reported.found) == ("port-taken", "node-2", "the chain of testnet uses it")
+    assert reported.remedy.endswith("free on all members, 5002 for example")
 
 
-def test_the_node_of_another_chain_is_named_where_it_has_the_port(world):
+def test_node_of_another_chain_is_reported_if_it_has_the_port(world):
     world["sequencer"].update(unit="ev-node", chain_id="c-1")
     change_host("node-1", listening={"5001": True}, listeners={"5001": "evm[9]"}, strays=[node(chain_id="c-2")])(world)
-    tell_taken_ports(world, {5001: None, 5002: None})
-    (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert (told.id, told.member, told.found) == ("port-taken", "node-1", "evm[9] listens on it")
-    assert told.remedy.endswith("free on all members, 5003 for example")
+    add_taken_ports(world, {5001: None, 5002: None})
+    (reported,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
+    assert (reported.id, reported.member, reported.found) == ("port-taken", "node-1", "evm[9] listens on it")
+    assert reported.remedy.endswith("free on all members, 5003 for example")
 
 
-def test_a_member_has_its_own_raft_port_also_where_the_sequencer_was_not_read(world):
+def test_member_may_use_its_own_raft_port_even_if_the_sequencer_was_not_read(world):
     world.update(sequencer={})
     world["options"]["state"] = "single"
     own_port = {"listening": {"5001": True}, "listeners": {"5001": "evm[7]"}, "unit_pid": 7, "mode": "raft"}
@@ -632,16 +630,16 @@ def test_a_member_has_its_own_raft_port_also_where_the_sequencer_was_not_read(wo
 
 
 @pytest.mark.parametrize(
-    ("joining", "told"), [([], {("port-filtered", "block", "node-2 -> node-1")}), (["node-2"], set())]
+    ("joining", "reported"), [([], {("port-filtered", "block", "node-2 -> node-1")}), (["node-2"], set())]
 )
-def test_a_raft_port_may_refuse_only_new_members(world, joining, told):
+def test_a_raft_port_may_refuse_only_new_members(world, joining, reported):
     change_options(state="cluster", joining=joining)(world)
     own_port = {"listening": {"5001": True}, "listeners": {"5001": "evm[105]"}, "mode": "raft"}
     change_host("node-1", **own_port)(world)
-    assert found(world) == told
+    assert found(world) == reported
 
 
-def test_a_remedy_that_restarts_the_sequencer_names_the_pause(world):
+def test_remedy_that_restarts_the_sequencer_states_the_downtime(world):
     entry = {"id": "namespace_missing", "found": "none", "remedy": "set it, and restart the sequencer"}
     world["sequencer"].update(problems=[entry], block_time_s=3.0)
     (remedy,) = (verdict.remedy for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
@@ -684,12 +682,12 @@ def test_an_override_that_the_node_would_refuse_or_ignore(world, override, remed
         setting(key, value)(world)
     world["sequencer"]["namespaces"] = {}
     change_options(settings=TYPES, overrides=override)(world)
-    told = [verdict for verdict in judge(Evidence(**world)) if verdict.id == "config-override"]
-    assert [verdict.remedy[: len(remedy)] for verdict in told] == [remedy] if remedy else not told
+    reported = [verdict for verdict in judge(Evidence(**world)) if verdict.id == "config-override"]
+    assert [verdict.remedy[: len(remedy)] for verdict in reported] == [remedy] if remedy else not reported
 
 
 @pytest.mark.parametrize(
-    ("numbers", "identity"),
+    ("numbers", "check_id"),
     [
         ({"evnode_raft_port": 5001, "evnode_watch_port": 9310, "evnode_health_timeout": "60"}, None),
         ({"evnode_raft_port": 70000}, "raft-port-range"),
@@ -700,10 +698,10 @@ def test_an_override_that_the_node_would_refuse_or_ignore(world, override, remed
         ({"evnode_copy_port": 7331}, "port-used-twice"),
     ],
 )
-def test_numbers_that_a_later_stage_would_refuse(world, numbers, identity):
+def test_numbers_that_a_later_stage_would_refuse(world, numbers, check_id):
     change_options(numbers=numbers)(world)
-    world["unmeasured"] = dict.fromkeys(NAMES, "port must be 0-65535") if identity == "raft-port-range" else {}
-    assert found(world) == ({(identity, "block", "all")} if identity else set())
+    world["unmeasured"] = dict.fromkeys(NAMES, "port must be 0-65535") if check_id == "raft-port-range" else {}
+    assert found(world) == ({(check_id, "block", "all")} if check_id else set())
 
 
 def test_ports_that_members_need_stay_open_during_the_cutover(world):
@@ -711,8 +709,8 @@ def test_ports_that_members_need_stay_open_during_the_cutover(world):
     assert found(world) == {("port-used-twice", "block", "all")}
 
 
-def test_names_without_an_address_are_one_verdict_each(world):
-    """No connection to such a member says anything of a firewall."""
+def test_each_unresolved_name_is_one_finding(world):
+    """Failed connections to such a member are no evidence of a firewall."""
     world["outside"] = [{"peer": "node-2", "address": "b", "port": 5001, "state": "open", "source": "10.9.0.1"}]
     for name in ("node-2", "node-3"):
         change_member(name, address=f"{name}.example")(world)
@@ -727,19 +725,19 @@ def test_names_without_an_address_are_one_verdict_each(world):
     assert [remedy.rpartition(" ")[2] for remedy in remedies] == ["10.0.0.2", "10.0.0.3"]
 
 
-def test_a_firewall_on_one_host_is_one_verdict(world):
+def test_firewall_on_one_host_is_one_finding(world):
     sources = [name for name in NAMES if name != "node-3"]
     for source in sources:
         world["ports"][source] = [
             {"peer": "node-3", "port": port, "state": "filtered", "reason": "no answer"} for port in (5001, 5002, 7676)
         ]
         pair(source, "node-3", received=0, reason="no answer")(world)
-    (told,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
-    assert (told.id, told.member) == ("port-filtered", f"{', '.join(sources)} -> node-3")
-    assert "open TCP ports 5001, 5002, 7676 from node-1" in told.remedy
+    (reported,) = (verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok")
+    assert (reported.id, reported.member) == ("port-filtered", f"{', '.join(sources)} -> node-3")
+    assert "open TCP ports 5001, 5002, 7676 from node-1" in reported.remedy
 
 
-def test_the_same_warning_of_several_hosts_is_one(world):
+def test_same_warning_on_several_hosts_is_merged(world):
     for name in NAMES:
         change_host(name, upgrades=["dnf-automatic.timer"])(world)
     assert found(world) == {("automatic-upgrades", "warn", ", ".join(NAMES))}
@@ -818,7 +816,7 @@ def test_the_copy_port_has_to_pass_the_firewall(world, setting, state, check):
     ("one", "other", "seconds"),
     [((-0.2, 0.2), (-0.2, 0.2), 0), ((2.8, 3.2), (-0.2, 0.2), 2.6), ((-0.2, 0.2), (2.8, 3.2), 2.6)],
 )
-def test_clocks_are_apart_by_what_can_be_proven(one, other, seconds):
+def test_clock_offset_is_the_provable_minimum(one, other, seconds):
     assert hosts.apart(one, other) == pytest.approx(seconds)
 
 
@@ -827,9 +825,9 @@ def test_a_slow_connection_proves_nothing_about_a_clock(world):
     assert found(world) == set()
 
 
-def test_a_clock_is_judged_however_long_its_host_took(world):
+def test_clock_is_checked_however_long_its_host_took(world):
     world["hosts"]["node-4"]["clock"].update(began=1003.1, ended=1007.3, controller_after=1004.4)
-    assert {identity for identity, _severity, _member in found(world)} == {"clock-offset"}
+    assert {check_id for check_id, _severity, _member in found(world)} == {"clock-offset"}
 
 
 ENV = "/etc/default/chain"
@@ -845,19 +843,19 @@ ENV = "/etc/default/chain"
         (None, "f2", f"no {ENV}, as on the sequencer"),
     ],
 )
-def test_an_environment_file_that_a_joiner_has_already(world, own, other, expected):
+def test_existing_environment_file_on_a_joiner(world, own, other, expected):
     change_host("node-1", environment_files={ENV: own})(world)
     change_host("node-3", environment_files={ENV: other})(world)
-    told = [verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok"]
+    reported = [verdict for verdict in judge(Evidence(**world)) if verdict.severity != "ok"]
     wanted = [] if expected is None else [("environment-file-differs", "block", "node-3", expected)]
-    assert [(verdict.id, verdict.severity, verdict.member, verdict.expected) for verdict in told] == wanted
+    assert [(verdict.id, verdict.severity, verdict.member, verdict.expected) for verdict in reported] == wanted
 
 
 URL, ENGINE = "http://localhost:8545", "http://127.0.0.1:8551"
 
 
 def with_clients(world: World) -> None:
-    """A client on every host, filled where the node has blocks."""
+    """Add a client on every host, with blocks if the node has blocks."""
     world["sequencer"].update(
         execution={"eth_url": URL, "engine_url": ENGINE, "genesis_hash": "0xg", "fee_recipient": None},
         jwt_file="/etc/jwt",
@@ -872,23 +870,23 @@ def client(name: str, **values: t.Any) -> Callable[[World], None]:
     return lambda world: world["hosts"][name]["execution"].update(values)
 
 
-def test_clients_that_fit(world):
+def test_matching_clients_have_no_findings(world):
     with_clients(world)
     assert found(world) == set()
     world["hosts"]["node-2"]["jwt_mark"] = "s"
-    # A node that has stored its block later than its client has executed it, and one that is about to.
+    # The client may be one block ahead of its node, or one block behind.
     client("node-1", height=21)(world)
     assert found(world) == set()
     client("node-1", height=19)(world)
     assert found(world) == set()
 
 
-def test_a_chain_without_clients_is_not_asked_for_any(world):
+def test_chain_without_clients_has_no_client_checks(world):
     assert not any(verdict.id.startswith("execution") for verdict in judge(Evidence(**world)))
 
 
 @pytest.mark.parametrize(
-    ("spoil", "identity", "member"),
+    ("inject", "check_id", "member"),
     [
         (client("node-3", height=None, reason="refused"), "execution-silent", "node-3"),
         (client("node-3", genesis_hash="other"), "execution-genesis", "node-3"),
@@ -903,17 +901,17 @@ def test_a_chain_without_clients_is_not_asked_for_any(world):
         ),
     ],
 )
-def test_clients_that_do_not_fit(world: World, spoil: Callable[[World], None], identity: str, member: str):
+def test_mismatched_clients_are_errors(world: World, inject: Callable[[World], None], check_id: str, member: str):
     with_clients(world)
-    spoil(world)
-    assert found(world) == {(identity, "block", member)}
+    inject(world)
+    assert found(world) == {(check_id, "block", member)}
 
 
 @pytest.mark.parametrize(
-    ("status", "identity"), [(401, "jwt-differs"), (403, "jwt-differs"), (503, "execution-silent")]
+    ("status", "check_id"), [(401, "jwt-differs"), (403, "jwt-differs"), (503, "execution-silent")]
 )
 def test_a_rejected_jwt_is_recognized_in_the_real_error_message(
-    world: World, serve: Callable[..., t.Any], status: int, identity: str
+    world: World, serve: Callable[..., t.Any], status: int, check_id: str
 ) -> None:
     server = serve(f"HTTP/1.1 {status} Error\r\n\r\n".encode())
     with pytest.raises(ExecutionError) as caught:
@@ -921,7 +919,7 @@ def test_a_rejected_jwt_is_recognized_in_the_real_error_message(
     refusal = {"expected": "an accepted JWT", "found": caught.value.message, "remedy": "fix the client"}
     with_clients(world)
     world["options"]["clients"] = Clients({}, "", {}, {"node-3": {"needed": False, "refused": [refusal]}})
-    assert found(world) == {(identity, "block", "node-3")}
+    assert found(world) == {(check_id, "block", "node-3")}
 
 
 @pytest.mark.parametrize(
@@ -936,7 +934,7 @@ def test_a_different_jwt_secret_is_one_finding(world: World, path: str, mark: st
     with_clients(world)
     refusal = {"expected": "no file", "found": f"{path} already exists, and is owned by user 0", "remedy": "move it"}
     change_host("node-3", jwt_mark=mark, refused_files=[refusal])(world)
-    assert found(world) == {(identity, "block", "node-3") for identity in expected}
+    assert found(world) == {(check_id, "block", "node-3") for check_id in expected}
 
 
 SAME = [f"--evm.eth-url={URL}", "--evm.engine-url", ENGINE, "--evm.genesis-hash=0xG", "--other=1"]
@@ -952,12 +950,14 @@ SAME = [f"--evm.eth-url={URL}", "--evm.engine-url", ENGINE, "--evm.genesis-hash=
         (["--evm.genesis-hash=0xg", f"--evm.engine-url={ENGINE}", "--evm.eth-url=http://localhost:1"], "eth_url"),
     ],
 )
-def test_flags_of_a_members_own_leave_the_client_as_it_is(world: World, flags: list[str], differs: str):
+def test_application_flags_of_a_member_must_not_change_the_client(world: World, flags: list[str], differs: str):
     with_clients(world)
     world["options"]["application_flags"] = {"node-1": ["--evm.fee-recipient=0xfee"], "node-2": [], "node-3": flags}
-    said = [verdict for verdict in judge(Evidence(**world)) if verdict.id == "execution-flags"]
-    assert [(verdict.severity, verdict.member) for verdict in said] == ([("block", "node-3")] if differs else [])
-    assert all(differs in verdict.found for verdict in said)
+    expected_results = [verdict for verdict in judge(Evidence(**world)) if verdict.id == "execution-flags"]
+    assert [(verdict.severity, verdict.member) for verdict in expected_results] == (
+        [("block", "node-3")] if differs else []
+    )
+    assert all(differs in verdict.found for verdict in expected_results)
 
 
 def with_copied_clients(world: World) -> None:
@@ -990,7 +990,7 @@ STOPPED = client("node-2", height=None, reason="refused")
 
 
 @pytest.mark.parametrize(
-    ("spoil", "said"),
+    ("inject", "expected_results"),
     [
         (both(), set()),
         (unit_of("node-3", reason="no unit"), {("execution-unit", "block", "node-3")}),
@@ -1004,17 +1004,19 @@ STOPPED = client("node-2", height=None, reason="refused")
         (both(STOPPED, unit_of("node-2", half_copied=True)), set()),
     ],
 )
-def test_clients_whose_data_are_to_be_copied(world: World, spoil: Callable[[World], None], said: set[t.Any]):
+def test_checks_for_clients_whose_data_is_copied(
+    world: World, inject: Callable[[World], None], expected_results: set[t.Any]
+):
     with_copied_clients(world)
-    spoil(world)
-    assert found(world) == said
+    inject(world)
+    assert found(world) == expected_results
 
 
 REFUSAL = {"expected": "nothing at /opt/geth", "found": "another program", "remedy": "move it away"}
 
 
 @pytest.mark.parametrize(
-    ("found_there", "said"),
+    ("found_there", "expected_results"),
     [
         ({"refused": [], "free_bytes": 7 * GIB}, set()),
         ({"refused": [], "free_bytes": 5 * GIB}, {("execution-space", "block", "node-3")}),
@@ -1022,16 +1024,16 @@ REFUSAL = {"expected": "nothing at /opt/geth", "found": "another program", "reme
     ],
 )
 def test_a_client_that_provisioning_installs_is_no_finding(
-    world: World, found_there: dict[str, t.Any], said: set[t.Any]
+    world: World, found_there: dict[str, t.Any], expected_results: set[t.Any]
 ) -> None:
     with_copied_clients(world)
     both(client("node-3", height=None, reason="refused"), unit_of("node-3", reason="no unit"))(world)
     source = {"program": "/opt/geth", "directories": ["/data"], "bytes": 5 * GIB}
     world["options"]["clients"] = Clients(source, "", {"node-3": found_there})
-    assert found(world) == said
+    assert found(world) == expected_results
 
 
-def test_why_a_client_is_not_installed(world: World) -> None:
+def test_reason_why_a_client_cannot_be_installed_is_in_the_remedy(world: World) -> None:
     with_clients(world)
     client("node-3", height=None, reason="refused")(world)
     world["options"]["clients"] = Clients({}, "found docker-ab.scope; start the same image", {})
@@ -1047,25 +1049,25 @@ def test_a_joiner_that_follows_already_may_have_a_client_with_blocks(world):
     assert found(world) == set()
 
 
-def test_what_provisioning_would_refuse_blocks(world: World) -> None:
+def test_refusals_of_provisioning_are_errors(world: World) -> None:
     refusal = {"expected": "/srv/h to belong to user chain", "found": "user 0", "remedy": "chown -R"}
     world["hosts"]["node-1"].update(refused_directories=[], refused_files=[])
     world["hosts"]["node-2"].update(refused_directories=[refusal], refused_files=[refusal])
     assert found(world) == {("directory-refused", "block", "node-2"), ("file-refused", "block", "node-2")}
-    # Where another chain is in the home, moving that away is all there is to do.
+    # If the home has another chain, moving that away is the only remedy needed.
     world["hosts"]["node-2"]["home_genesis_sha256"] = "g2"
     assert found(world) == {("other-chain", "block", "node-2"), ("file-refused", "block", "node-2")}
 
 
-def test_a_name_of_a_host_that_cannot_be_read_is_no_finding_of_its_own(world: World) -> None:
-    """Its address is found on the host, as soon as that answers."""
+def test_unresolved_name_of_an_unreadable_host_is_not_a_separate_finding(world: World) -> None:
+    """Its address is discovered on the host as soon as that responds."""
     world["members"][2]["address"] = "node-3.example.com"
     world["hosts"]["node-3"] = {"failed": True, "unreachable": True, "msg": "no route"}
     assert found(world) == {("unreachable", "block", "node-3")}
 
 
 def test_every_check_runs() -> None:
-    """A check is a function that takes the evidence only. One that nobody has listed would never find anything."""
+    """A check is a function that takes only the evidence. One that is not registered would never find anything."""
     modules = [
         importlib.import_module(f"{_checks.__name__}.{module.name}") for module in iter_modules(_checks.__path__)
     ]

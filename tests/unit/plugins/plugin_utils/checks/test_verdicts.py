@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Only a verdict that is declared can be issued."""
+"""Only a declared check can produce a result."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The chain after a migration: each test breaks one thing in a healthy cluster, and names who did not break."""
+"""Verification after a migration: each test breaks one thing in a healthy cluster, and only that is reported."""
 
 from __future__ import annotations
 
@@ -62,13 +62,13 @@ def chain(statuses: Statuses, **more: t.Any) -> Chain:
     return Chain(statuses=statuses, **{**wanted, **more})
 
 
-def bad(verdicts: t.Any) -> set[tuple[str, str, str]]:
+def failed_checks(verdicts: t.Any) -> set[tuple[str, str, str]]:
     return {(verdict.id, verdict.severity, verdict.member) for verdict in verdicts if verdict.severity != "ok"}
 
 
 def test_a_healthy_cluster(statuses):
     verdicts = verify(chain(statuses))
-    assert bad(verdicts) == set()
+    assert failed_checks(verdicts) == set()
     assert {"seam", "hash-equal", "leader", "follower-lags", "time-grows", "peer-ids", "namespace-equal"} <= {
         verdict.id for verdict in verdicts
     }
@@ -79,14 +79,14 @@ def test_a_healthy_cluster(statuses):
 def set_value(path: str, value: t.Any) -> Callable[[Statuses], None]:
     """Return a function that sets one value in the statuses; ``path`` has its keys."""
 
-    def spoil(statuses: Statuses) -> None:
+    def inject(statuses: Statuses) -> None:
         *keys, last = path.split("/")
         place: t.Any = statuses
         for key in keys:
             place = place[key]
         place[last] = value
 
-    return spoil
+    return inject
 
 
 def lag(statuses: Statuses) -> None:
@@ -104,7 +104,7 @@ no_leader, second_leader = set_value("node-1/leader", False), set_value("node-2/
 
 
 @pytest.mark.parametrize(
-    ("identity", "members", "spoil"),
+    ("check_id", "members", "inject"),
     [
         ("seam", "node-2", set_value("node-2/headers/11/parent", "ee" * 32)),
         ("hash-differs", "node-4", set_value("node-4/headers/13/header_digest", "another")),
@@ -122,17 +122,17 @@ no_leader, second_leader = set_value("node-1/leader", False), set_value("node-2/
         ("hash-unknown", "node-2", unreadable),
     ],
 )
-def test_one_thing_broken(statuses: Statuses, identity: str, members: str, spoil: Callable[[Statuses], None]):
-    spoil(statuses)
+def test_one_thing_broken(statuses: Statuses, check_id: str, members: str, inject: Callable[[Statuses], None]):
+    inject(statuses)
     verdicts = verify(chain(statuses))
-    assert bad(verdicts) == {(identity, "block", members)}
+    assert failed_checks(verdicts) == {(check_id, "block", members)}
     assert is_blocked(verdicts)
     assert all(verdict.remedy for verdict in verdicts if verdict.severity != "ok")
     assert verdicts[0].severity == "block"
 
 
 @pytest.mark.parametrize(("without_raft", "stops"), [(1, True), (3, False)])
-def test_only_a_member_beside_which_nobody_can_lead_may_run_without_raft(
+def test_member_without_raft_must_be_stopped_only_if_the_others_can_lead(
     statuses: Statuses, without_raft: int, stops: bool
 ) -> None:
     """No member leads at this moment, and one cannot be reached."""
@@ -143,34 +143,34 @@ def test_only_a_member_beside_which_nobody_can_lead_may_run_without_raft(
     assert [remedy.startswith("stop its unit immediately") for remedy in remedies] == [stops] * without_raft
 
 
-def test_another_block_n_breaks_the_seam_too(statuses):
+def test_different_block_n_also_fails_the_continuity_check(statuses):
     statuses["node-3"]["headers"]["10"]["hash"] = "ee" * 32
-    assert bad(verify(chain(statuses))) == {("seam", "block", "node-3"), ("hash-differs", "block", "node-3")}
+    assert failed_checks(verify(chain(statuses))) == {("seam", "block", "node-3"), ("hash-differs", "block", "node-3")}
 
 
 def test_members_that_were_read_one_after_the_other_do_not_lag(statuses):
     statuses["node-1"].update(member(1, height=25))
-    assert bad(verify(chain(statuses))) == set()
+    assert failed_checks(verify(chain(statuses))) == set()
 
 
-def test_a_whole_cluster_on_another_history_is_still_found(statuses):
-    """All five agree with each other; only the hash kept before the freeze tells that N was signed again."""
+def test_fork_of_the_whole_cluster_is_detected(statuses):
+    """All five agree with each other. Only the hash recorded before the freeze shows that N was signed again."""
     verdicts = verify(chain(statuses, last_hash="ee" * 32))
-    assert {member for name, _severity, member in bad(verdicts) if name == "seam"} == set(statuses)
+    assert {member for name, _severity, member in failed_checks(verdicts) if name == "seam"} == set(statuses)
 
 
-def test_no_majority_names_everybody(statuses):
+def test_without_a_majority_all_members_are_reported(statuses):
     for number in (1, 2):
         statuses[f"node-{number}"]["headers"]["13"]["hash"] = "aa" * 32
     for number in (3, 4):
         statuses[f"node-{number}"]["headers"]["13"]["hash"] = "bb" * 32
-    names = {member for name, _severity, member in bad(verify(chain(statuses))) if name == "hash-differs"}
+    names = {member for name, _severity, member in failed_checks(verify(chain(statuses))) if name == "hash-differs"}
     assert names == set(statuses)
 
 
 def test_a_silent_member(statuses):
     statuses["node-5"] = {"unreachable": True, "msg": "no route to host"}
-    assert bad(verify(chain(statuses))) == {("member-silent", "block", "node-5")}
+    assert failed_checks(verify(chain(statuses))) == {("member-silent", "block", "node-5")}
 
 
 def test_a_member_without_a_role_is_silent_with_its_reason(statuses):
@@ -179,31 +179,31 @@ def test_a_member_without_a_role_is_silent_with_its_reason(statuses):
     assert verdict.found == "refused the connection"
 
 
-def test_a_member_that_can_never_start_again_is_named_with_what_helps(statuses):
+def test_member_that_cannot_start_is_reported_with_its_remedy(statuses):
     reasons = {"height": "refused the connection", "start": "it has executed a block that the others have not"}
     statuses["node-5"] = {**dict.fromkeys(statuses["node-5"]), "reasons": reasons}
     (verdict,) = (verdict for verdict in verify(chain(statuses)) if verdict.id == "member-silent")
     assert verdict.found == reasons["start"] and "evnode_rebuild=node-5" in verdict.remedy
 
 
-def test_less_than_a_quorum_makes_no_block(statuses):
+def test_missing_quorum_is_an_error(statuses):
     for number in (3, 4, 5):
         statuses[f"node-{number}"] = {}
-    found = bad(verify(chain(statuses)))
+    found = failed_checks(verify(chain(statuses)))
     assert ("quorum", "block", "all") in found
     assert {("member-silent", "block", f"node-{number}") for number in (3, 4, 5)} <= found
 
 
-def test_nobody_answers():
+def test_no_member_responds():
     verdicts = verify(chain({name: {} for name in ("node-1", "node-2", "node-3")}))
     assert is_blocked(verdicts)
 
 
-def test_still_at_n_is_no_fork_and_no_seam(statuses):
+def test_cluster_still_at_n_only_warns_about_continuity(statuses):
     for number in range(1, 6):
         statuses[f"node-{number}"].update(member(number, height=SEAM))
     verdicts = verify(chain(statuses, window=[]))
-    assert bad(verdicts) == {("seam", "warn", f"node-{number}") for number in range(1, 6)}
+    assert failed_checks(verdicts) == {("seam", "warn", f"node-{number}") for number in range(1, 6)}
 
 
 def test_execution_clients(statuses):
@@ -211,22 +211,22 @@ def test_execution_clients(statuses):
         status["execution"] = {"height": TOP, "hash": "e14", "hashes": {"10": "e10", "14": "e14"}}
     assert ("execution-equal", "ok") in {(v.id, v.severity) for v in verify(chain(statuses))}
     statuses["node-3"]["execution"]["hashes"]["14"] = "x14"
-    assert bad(verify(chain(statuses))) == {("execution-differs", "block", "node-3")}
+    assert failed_checks(verify(chain(statuses))) == {("execution-differs", "block", "node-3")}
     statuses["node-3"]["execution"] = {"height": 2, "hash": "e2", "hashes": {"10": None, "14": None}}
-    assert bad(verify(chain(statuses))) == {("execution-behind", "block", "node-3")}
+    assert failed_checks(verify(chain(statuses))) == {("execution-behind", "block", "node-3")}
     statuses["node-3"]["execution"] = None
     statuses["node-3"]["reasons"] = {"execution": "http://localhost:8545 gave no answer: refused"}
-    assert bad(verify(chain(statuses))) == {("execution-silent", "block", "node-3")}
+    assert failed_checks(verify(chain(statuses))) == {("execution-silent", "block", "node-3")}
     statuses["node-3"]["reasons"] = {}
-    assert bad(verify(chain(statuses))) == set()
+    assert failed_checks(verify(chain(statuses))) == set()
 
 
 def test_hashes_in_any_case_and_integer_heights(statuses):
     """Statuses that never went through JSON have integer keys; a hash may come with 0x and capitals."""
-    turned = copy.deepcopy(statuses)
-    for status in turned.values():
+    converted = copy.deepcopy(statuses)
+    for status in converted.values():
         status["headers"] = {int(height): found for height, found in status["headers"].items()}
-    assert bad(verify(chain(turned, last_hash="0x" + hash_at(SEAM).upper()))) == set()
+    assert failed_checks(verify(chain(converted, last_hash="0x" + hash_at(SEAM).upper()))) == set()
 
 
 def test_the_table_shows_the_worst_first_and_counts_the_rest(statuses):
@@ -255,7 +255,7 @@ def stray(**changes: t.Any) -> dict[str, t.Any]:
     ],
     ids=["a writer", "of a role that cannot be told", "of a chain that cannot be told", "a full node", "another chain"],
 )
-def test_a_node_beside_the_unit_is_named(statuses: Statuses, changes: dict[str, t.Any], blocks: bool) -> None:
+def test_node_outside_the_unit_is_reported(statuses: Statuses, changes: dict[str, t.Any], blocks: bool) -> None:
     statuses["node-1"]["strays"] = [stray(**changes)]
     found = [verdict for verdict in verify(chain(statuses)) if verdict.id == "second-node"]
     assert [verdict.severity == "block" for verdict in found] == [blocks]
@@ -263,38 +263,43 @@ def test_a_node_beside_the_unit_is_named(statuses: Statuses, changes: dict[str, 
         assert found[0].member == "node-1" and "process 99, /opt/old of cron.service" in found[0].found
 
 
-def test_a_node_beside_a_unit_that_is_stopped_is_named_too(statuses: Statuses) -> None:
+def test_node_outside_a_stopped_unit_is_also_reported(statuses: Statuses) -> None:
     statuses["node-1"].update(height=None, chain_id=None, strays=[stray()])
     assert ("second-node", "block", "node-1") in {
         (verdict.id, verdict.severity, verdict.member) for verdict in verify(chain(statuses))
     }
 
 
-def test_who_produces_is_told_by_a_leader_that_has_grown(statuses: Statuses) -> None:
+def test_leader_whose_height_grew_is_reported_as_producing(statuses: Statuses) -> None:
     earlier = {name: member(1, height=TOP - 2) for name in statuses}
     statuses["node-5"] = {}
-    told = producing(chain(statuses), earlier)
-    assert told == f"The cluster is producing blocks: node-1 is the leader at height {TOP}, and 4 of 5 members respond."
+    sentence = producing(chain(statuses), earlier)
+    assert (
+        sentence
+        == f"The cluster is producing blocks: node-1 is the leader at height {TOP}, and 4 of 5 members respond."
+    )
 
 
 @pytest.mark.parametrize("change", [no_leader, second_leader, lambda statuses: statuses.update({"node-1": {}})])
-def test_without_one_leader_nobody_is_said_to_produce(statuses: Statuses, change: Callable[[Statuses], None]) -> None:
+def test_without_exactly_one_leader_no_producer_is_reported(
+    statuses: Statuses, change: Callable[[Statuses], None]
+) -> None:
     earlier = {name: member(1, height=TOP - 2) for name in statuses}
     change(statuses)
     assert "is producing blocks" not in producing(chain(statuses), earlier)
     assert producing(chain(statuses), earlier).startswith("No cluster leader was seen producing blocks")
 
 
-def test_a_leader_that_stands_still_does_not_produce(statuses: Statuses) -> None:
+def test_stalled_leader_is_not_reported_as_producing(statuses: Statuses) -> None:
     assert producing(chain(statuses), copy.deepcopy(statuses)).startswith("No cluster leader was seen")
     assert producing(chain(statuses), {}).startswith("No cluster leader was seen")
 
 
-def test_a_process_that_cannot_read_the_signer_is_named_and_blocks_nothing(statuses):
-    """Any account of a member's host can start one that looks like a node."""
+def test_process_that_cannot_read_the_signer_is_only_a_warning(statuses):
+    """Any account on a member's host can start a process that looks like a node."""
     statuses["node-3"]["strays"] = [stray(may_sign=False, user="user guest")]
     verdicts = verify(chain(statuses))
-    assert bad(verdicts) == {("second-node", "warn", "node-3")}
+    assert failed_checks(verdicts) == {("second-node", "warn", "node-3")}
     assert "started by user guest" in " ".join(table(verdicts).split())
     assert not is_blocked(verdicts)
 
@@ -303,8 +308,8 @@ def fork(height: int, block_hash: str = "aa" * 32) -> dict[str, t.Any]:
     return {"height": height, "block_hash": block_hash, "parent_hash": hash_at(height)}
 
 
-def test_a_block_of_another_history_is_named_with_the_members_and_the_remedy(statuses):
-    """Blocks far below the newest ones, which no comparison of hashes between members reaches."""
+def test_orphaned_block_is_reported_with_members_and_remedy(statuses):
+    """These blocks are far below the tip, where the comparison of hashes between members does not reach."""
     statuses["node-2"]["history"]["forks"] = [fork(7)]
     statuses["node-4"]["history"].update(lowest=5, forks=[fork(7), fork(6, "bb" * 32)])
     verdicts = [verdict for verdict in verify(chain(statuses)) if verdict.id == "second-history"]
@@ -320,14 +325,14 @@ def test_a_block_of_another_history_is_named_with_the_members_and_the_remedy(sta
     assert "-e evnode_rebuild=node-2" in text
 
 
-def test_nobody_may_have_the_block_of_the_chain(statuses):
+def test_orphaned_block_on_every_member(statuses):
     for status in statuses.values():
         status["history"]["forks"] = [fork(7)]
     (verdict,) = (verdict for verdict in verify(chain(statuses)) if verdict.id == "second-history")
     assert verdict.expected.endswith("on which the chain continues")
 
 
-def test_from_which_block_on_histories_were_compared(statuses):
+def test_compared_range_of_blocks_is_reported(statuses):
     statuses["node-3"]["history"]["lowest"] = 9
     compared = {verdict.member: verdict.found for verdict in verify(chain(statuses)) if verdict.id == "one-history"}
     assert compared["node-3"] == f"it does, from block 9 to {TOP}"
@@ -336,4 +341,4 @@ def test_from_which_block_on_histories_were_compared(statuses):
 
 def test_a_history_that_could_not_be_read_is_a_warning(statuses):
     statuses["node-3"].update(history=None, reasons={"history": "no answer within 2 s"})
-    assert bad(verify(chain(statuses))) == {("history-unread", "warn", "node-3")}
+    assert failed_checks(verify(chain(statuses))) == {("history-unread", "warn", "node-3")}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a run decides for joiners: whether a client's data are copied, and how much room they have."""
+"""What a run decides for joiners: whether a client's data is copied, and how much free space they have."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions imp
 
 
 def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> t.Any:
-    """An inventory with these results of preflight, in which every setting is unset but the client's unit."""
+    """Return an inventory with these preflight results, in which only the client's unit is set."""
     results = {name: {"host": host} for name, host in (hosts or {}).items()}
     return SimpleNamespace(
         chain={"joining": list(results), **chain},
@@ -31,7 +31,7 @@ def test_only_a_copied_chain_with_a_client_needs_the_clients_unit(seed: str, exe
     assert _decisions.client_unit(inventory(seed=seed, sequencer={"execution": execution})) == unit
 
 
-def test_joiners_have_the_room_of_the_smallest_and_what_their_own_nodes_use() -> None:
+def test_free_resources_are_the_minimum_of_the_joiners_including_their_own_nodes() -> None:
     hosts = {
         "node-2": {"free_bytes": 70, "store_bytes": None, "memory": {"available": 9, "node": None}},
         "node-3": {"free_bytes": 50, "store_bytes": 25, "memory": {"available": 5, "node": 3}},

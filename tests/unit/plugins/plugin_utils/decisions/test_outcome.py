@@ -12,15 +12,15 @@ MEMBERS = ["node-1", "node-2", "node-3", "node-4", "node-5"]
 GONE = {"unreachable": True, "msg": "no route"}
 
 
-def receipt(outcome="committed", **told):
-    return {"receipt": {"outcome": outcome, "n": 10, "hash": "aa", **told}}
+def receipt(outcome="committed", **fields):
+    return {"receipt": {"outcome": outcome, "n": 10, "hash": "aa", **fields}}
 
 
 FREEZE = {"n": 10, "hash": "h10"}
 
 
 def running(**hashes):
-    """A member at height 12, with the hashes of some more blocks."""
+    """Return a member at height 12, with the hashes of some other blocks."""
     headers = {height.lstrip("b"): {"hash": digest} for height, digest in hashes.items()}
     return {"status": {"height": 12, "head_hash": "h12", "headers": headers}}
 
@@ -32,7 +32,7 @@ def outcome(verdict, reason, healthy=()):
 COMMITTED = {"run": "r2", "outcome": "committed", "n": 10, "hash": "h10"}
 
 
-def test_a_quorum_with_the_next_block_is_healthy_and_names_the_rest():
+def test_quorum_with_the_next_block_is_healthy_and_stragglers_are_listed():
     receipts = {name: receipt(healthy=True) for name in MEMBERS[:3]}
     receipts["node-4"] = receipt(healthy=False, problem="no block above 10")
     receipts["node-5"] = GONE
@@ -51,7 +51,7 @@ def test_less_than_a_quorum_is_unhealthy():
     )
 
 
-def test_the_sequencers_host_alone_says_whether_it_was_committed():
+def test_only_the_sequencers_host_decides_whether_it_was_committed():
     receipts = {name: receipt(healthy=True) for name in MEMBERS}
     receipts["node-1"] = receipt("aborted", reason="node-3 did not agree")
     assert _outcome.handover_outcome(receipts, "node-1", 3)[::5] == ("aborted", "node-3 did not agree")
@@ -68,7 +68,7 @@ def test_the_sequencers_host_alone_says_whether_it_was_committed():
 
 
 @pytest.mark.parametrize(
-    ("told", "words"),
+    ("fields", "expected_text"),
     [
         (running(b10="h10", b11="h11"), ""),
         ({"unreachable": True, "msg": "timed out"}, "node-4 was unreachable: timed out"),
@@ -76,20 +76,20 @@ def test_the_sequencers_host_alone_says_whether_it_was_committed():
         (running(b10="x10", b11="h11"), "node-4: block 10 has hash x10, but the cutover recorded h10"),
     ],
 )
-def test_what_stands_in_the_way_is_known_before_anything_is_stopped(told, words):
-    live = {name: running(b10="h10", b11="h11") for name in MEMBERS} | {"node-4": told}
-    obstacle = _outcome.rollback_obstacle(live, FREEZE, "node-1")
-    assert words in obstacle and bool(obstacle) is bool(words)
+def test_rollback_problems_are_found_before_anything_is_stopped(fields, expected_text):
+    live = {name: running(b10="h10", b11="h11") for name in MEMBERS} | {"node-4": fields}
+    reason = _outcome.rollback_obstacle(live, FREEZE, "node-1")
+    assert expected_text in reason and bool(reason) is bool(expected_text)
 
 
-def test_the_operators_word_counts_for_the_host_that_is_to_produce():
+def test_rollback_trust_must_be_the_future_sequencer():
     live = {"node-1": running(), "node-2": GONE}
     assert _outcome.rollback_obstacle(live, FREEZE, "node-1", "node-1") == ""
     refused = _outcome.rollback_obstacle(live, FREEZE, "node-1", "node-2")
     assert "is node-2, but the host in the group evnode_sequencer is node-1" in refused
 
 
-def test_members_that_the_inventory_leaves_out_are_no_quorum():
+def test_members_missing_from_the_inventory_must_not_be_a_quorum():
     live = {name: running() for name in MEMBERS[:3]}
     assert _outcome.rollback_obstacle(live, FREEZE, "node-1", left_out=["node-4", "node-5"]) == ""
     del live["node-3"]
@@ -97,7 +97,7 @@ def test_members_that_the_inventory_leaves_out_are_no_quorum():
     assert "node-3, node-4, node-5 are missing from the inventory. They are a quorum of the cluster's 5" in refused
 
 
-def test_the_highest_block_is_one_that_somebody_told_of():
+def test_highest_block_is_the_maximum_reported():
     assert _outcome.highest({"node-1": {"height": 12}, "node-2": {"height": 14}, "node-3": {}}, FREEZE) == 14
     assert _outcome.highest({"node-1": {"height": None}}, FREEZE) == 10
 
@@ -116,21 +116,21 @@ def test_heights_to_compare(found, freeze, expected):
     assert _outcome.heights_to_compare(statuses, freeze) == expected
 
 
-def test_the_last_sentence_says_who_produces():
-    said = {
+def test_closing_sentence_reports_who_produces():
+    sentences = {
         verdict: _outcome.cutover_sentence(outcome(verdict, "why"), {})
         for verdict in ("aborted", "unknown", "unhealthy")
     }
-    assert "why. The sequencer's host has seen no new block since." in said["aborted"]
-    called_off = outcome("aborted", "why", ["node-1"])
-    goes_on = "Cutover aborted: why. The single sequencer produces blocks as before. "
+    assert "why. The sequencer's host has seen no new block since." in sentences["aborted"]
+    aborted = outcome("aborted", "why", ["node-1"])
+    continues = "Cutover aborted: why. The single sequencer produces blocks as before. "
     again = "To retry, run the same command again."
-    assert _outcome.cutover_sentence(called_off, {}) == f"{goes_on}{again}"
-    stood_still = f"{goes_on}Downtime: 7.2 s. {again}"
-    assert _outcome.cutover_sentence(called_off, {"gap_s": 7.2, "repeats": 0}) == stood_still
-    assert "aborted the previous 2 attempts. Fix it before" in _outcome.cutover_sentence(called_off, {"repeats": 2})
-    assert "run the same command again" in said["unknown"]
-    assert said["unhealthy"] == "The cluster produced no block before the timeout (why)."
+    assert _outcome.cutover_sentence(aborted, {}) == f"{continues}{again}"
+    with_downtime = f"{continues}Downtime: 7.2 s. {again}"
+    assert _outcome.cutover_sentence(aborted, {"gap_s": 7.2, "repeats": 0}) == with_downtime
+    assert "aborted the previous 2 attempts. Fix it before" in _outcome.cutover_sentence(aborted, {"repeats": 2})
+    assert "run the same command again" in sentences["unknown"]
+    assert sentences["unhealthy"] == "The cluster produced no block before the timeout (why)."
     assert _outcome.cutover_sentence(outcome("healthy", ""), {}) == ""
     back = _outcome.rollback_sentence(outcome("aborted", "node-2 unread", ["node-1"]), {})
     assert back == (
@@ -141,9 +141,9 @@ def test_the_last_sentence_says_who_produces():
     assert "no new block after the rollback (late)" in _outcome.rollback_sentence(outcome("unhealthy", "late"), {})
 
 
-def test_the_summary_tells_how_long_no_block_was_made():
-    told = {"outcome": "committed", "n": 10, "hash": "aa", "block_time_ns": {"10": 10**9, "11": 33 * 10**8}}
-    shown = _outcome.handover_summary({**told, "parts": {"wait_block_s": 0.9, "stop_s": 0.25, "first_block_s": 3.1}})
+def test_summary_reports_the_downtime():
+    fields = {"outcome": "committed", "n": 10, "hash": "aa", "block_time_ns": {"10": 10**9, "11": 33 * 10**8}}
+    shown = _outcome.handover_summary({**fields, "parts": {"wait_block_s": 0.9, "stop_s": 0.25, "first_block_s": 3.1}})
     phases = "stop the old producer 0.25 s; start, election and first block 2.05 s"
     assert shown.endswith(f"and resumed at 11. Downtime: 2.3 s. Phases: {phases}.")
     assert "node-3 lags" in _outcome.handover_summary({"outcome": "aborted", "reason": "node-3 lags"})
@@ -152,12 +152,12 @@ def test_the_summary_tells_how_long_no_block_was_made():
 @pytest.mark.parametrize(
     ("receipts", "expected"),
     [
-        # The sequencer tells, also where others tell something else.
+        # The sequencer's receipt wins, even if others differ.
         ([{"run": "r2", **FREEZE}, {**COMMITTED, "n": 11}], (10, "h10")),
-        # Its disk was full, or its host is gone: the others tell.
+        # Its disk was full, or its host is gone, so the other receipts count.
         ([{"run": "r2", "outcome": "running", "n": None}, COMMITTED, COMMITTED], (10, "h10")),
         ([None, {**COMMITTED, "run": "r1", "n": 4}, COMMITTED], (10, "h10")),
-        # Only of an earlier run, of no commit, of two blocks, without a hash, and nothing.
+        # Unusable: only an earlier run, no commit, two different blocks, no hash, and no receipt.
         ([{"run": "r3", "outcome": "running"}, COMMITTED], None),
         ([{}, {**COMMITTED, "outcome": "failed"}], None),
         ([None, COMMITTED, {**COMMITTED, "hash": "x10"}], None),
@@ -165,6 +165,6 @@ def test_the_summary_tells_how_long_no_block_was_made():
         ([], None),
     ],
 )
-def test_block_n_is_told_by_whoever_still_knows(receipts, expected):
+def test_block_n_is_taken_from_any_valid_receipt(receipts, expected):
     found = _outcome.last_block_of(dict(zip(MEMBERS, receipts, strict=False)), "node-1")
     assert (found.get("n"), found.get("hash")) == (expected or (None, None))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan: what it says, what it takes to be another one, and how long the pause is."""
+"""The plan: its text, the changes that invalidate its fingerprint, and the expected downtime."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ OPTIONS: dict[str, t.Any] = {
 
 
 def plan(profile: t.Any = None, **options: t.Any) -> planning.Plan:
-    """The plan for a sequencer with such a profile, where the run has these options."""
+    """Return the plan for a sequencer with this profile, in a run with these options."""
     return planning.plan({**PROFILE, **(profile or {})}, MEMBERS, {**OPTIONS, **options})
 
 
-def changed(change: t.Callable[[dict[str, t.Any], list[dict[str, t.Any]], dict[str, t.Any]], None]) -> list[str]:
-    """What has moved since a plan was approved."""
+def changed_parts(change: t.Callable[[dict[str, t.Any], list[dict[str, t.Any]], dict[str, t.Any]], None]) -> list[str]:
+    """Return the parts of the fingerprint that differ from the approved plan."""
     profile, members, options = copy.deepcopy((PROFILE, MEMBERS, OPTIONS))
     change(profile, members, options)
     return planning.moved(plan().fingerprint, planning.plan(profile, members, options).fingerprint)
@@ -46,7 +46,7 @@ def rows(profile: t.Any = None, **options: t.Any) -> dict[str, str]:
     return {row[0]: row[1] for row in plan(profile, **options).rows}
 
 
-def test_it_lists_what_evnode_overrides_confirms() -> None:
+def test_plan_lists_what_evnode_overrides_confirms() -> None:
     overrides = {"home": "/srv/chain", "passphrase_file": "/etc/pass"}
     assert "Confirmed" not in rows(choices={"overrides": {}})
     assert rows(choices={"overrides": overrides})["Confirmed"].startswith("home /srv/chain, passphrase_file /etc/pass")
@@ -82,30 +82,30 @@ def test_nothing_is_installed_if_members_only_leave() -> None:
     assert not {"New members", "Sync"} & rows(state="regroup", joining=[]).keys()
 
 
-def test_new_machines_that_follow_already_are_one_step() -> None:
+def test_prepared_members_are_one_step() -> None:
     assert len(plan(following=["node-2", "node-3"]).steps) == len(plan().steps) - 2
     assert "already prepared" in plan(following=["node-2", "node-3"]).steps[0]
     assert plan(following=["node-2"]).steps == plan().steps
 
 
-def test_it_says_what_happens_when_something_fails() -> None:
+def test_plan_describes_what_happens_on_failure() -> None:
     before, window, after, later = plan().failures
     assert "node-1 keeps producing" in before and "node-1 resumes" in window and "2 of 3 members" in after
     assert "--tags rollback" in later
     assert plan(state="committed").failures == []
 
 
-def test_a_cluster_has_nothing_to_do_and_no_pause() -> None:
+def test_existing_cluster_has_no_steps_and_no_downtime() -> None:
     cluster = plan(state="cluster")
     (only,) = cluster.steps
     assert only.startswith("Already migrated") and cluster.pauses == {} and cluster.failures == []
-    # A word for one machine is not to stay.
+    # evnode_wiped applies to one replacement, and must not stay set.
     assert (
         plan(state="cluster", wiped="node-4").steps[1].startswith("node-4 is a member again. Stop passing evnode_wiped")
     )
 
 
-def test_other_members_are_a_new_cluster_by_way_of_the_single_sequencer() -> None:
+def test_membership_change_goes_through_the_single_sequencer() -> None:
     regroup = plan(state="regroup")
     assert sum("Roll back to node-1" in step for step in regroup.steps) == 1
     assert [line.partition(":")[0] for line in regroup.expected] == [
@@ -128,56 +128,56 @@ def test_other_members_are_a_new_cluster_by_way_of_the_single_sequencer() -> Non
     ],
     ids=["binary", "genesis", "a setting", "home", "an address", "a member less", "a choice", "two at once"],
 )
-def test_what_has_moved_is_named(change: t.Any, moved: list[str]) -> None:
-    assert changed(change) == moved
+def test_changed_parts_of_the_plan_are_reported(change: t.Any, moved: list[str]) -> None:
+    assert changed_parts(change) == moved
 
 
-def test_what_goes_on_by_itself_moves_nothing() -> None:
+def test_volatile_facts_do_not_change_the_fingerprint() -> None:
     def later(profile: dict[str, t.Any], members: list[dict[str, t.Any]], options: dict[str, t.Any]) -> None:
         profile.update(active_state="activating")
         members[1]["peer_id"] = "12D3KooW"
         options.update(rtt_max_ms=0.4, timings={"heartbeat_timeout": "360ms"})
 
-    assert changed(later) == []
+    assert changed_parts(later) == []
 
 
 @pytest.mark.parametrize("approved", ["yes", "0123abcd", "chain-0123abcd"])
-def test_a_word_that_is_no_fingerprint_approves_nothing(approved: str) -> None:
+def test_invalid_fingerprint_approves_nothing(approved: str) -> None:
     assert planning.moved(approved, plan().fingerprint)
 
 
-def pause(profile: t.Any = None, way: str = "to the cluster", **options: t.Any) -> planning.Pause:
-    return plan(profile, state="regroup", **options).pauses[way]
+def downtime(profile: t.Any = None, direction: str = "to the cluster", **options: t.Any) -> planning.Pause:
+    return plan(profile, state="regroup", **options).pauses[direction]
 
 
-# Gaps of whole runs on two cores, with the stand-in and with the real node.
+# Downtimes measured in whole runs on two cores, with the stand-in and with the real node.
 @pytest.mark.parametrize(
-    ("way", "gap"),
+    ("direction", "gap"),
     [("to the cluster", gap) for gap in (2.07, 2.35, 2.84)]
     + [("to the single sequencer", gap) for gap in (2.3, 3.5, 4.7)],
 )
-def test_the_pause_is_foretold(way: str, gap: float) -> None:
-    foretold = pause(way=way)
-    assert foretold.low <= gap <= foretold.high
-    assert foretold.high - foretold.low <= 3
+def test_estimate_covers_the_measured_downtime(direction: str, gap: float) -> None:
+    estimate = downtime(direction=direction)
+    assert estimate.low <= gap <= estimate.high
+    assert estimate.high - estimate.low <= 3
 
 
-def test_what_takes_longer_makes_it_longer() -> None:
-    plain, late = pause(), pause({"node": {"interval_s": 3.0}})
-    assert pause({"block_time_s": 2.0}).high > plain.high and pause(rtt_max_ms=80.0).high > plain.high
+def test_slower_blocks_rtt_and_startup_increase_the_estimate() -> None:
+    plain, late = downtime(), downtime({"node": {"interval_s": 3.0}})
+    assert downtime({"block_time_s": 2.0}).high > plain.high and downtime(rtt_max_ms=80.0).high > plain.high
     assert late.low >= plain.low + 2, "a sequencer that is late with its blocks will be late with the next one"
     lazy = {**PROFILE["effective"], "node.lazy_mode": {"value": True, "origin": "yaml"}}
-    assert pause({"node": {"interval_s": 60.0}, "effective": lazy}) == plain
+    assert downtime({"node": {"interval_s": 60.0}, "effective": lazy}) == plain
     # Measured with ExecStartPre=/bin/sleep 10: 11.6 s.
-    start = pause({"start_s": 10.0})
+    start = downtime({"start_s": 10.0})
     assert start.low <= 11.6 <= start.high
-    # A node whose journal does not tell its last block starts twice. Measured with ExecStartPre=/bin/sleep 8 and the
-    # log in a file: 22.5 s on a busy machine.
-    twice = pause({"start_s": 8.0, "logs_blocks": False})
+    # A node whose journal lacks its last block starts twice. Measured with ExecStartPre=/bin/sleep 8 and the log in a
+    # file: 22.5 s on a busy machine.
+    twice = downtime({"start_s": 8.0, "logs_blocks": False})
     assert twice.low >= 2 * 0.9 * 8 and twice.high >= 22
 
 
-def test_a_lazy_chain_is_said_to_wait_for_transactions() -> None:
+def test_plan_notes_that_a_lazy_chain_waits_for_transactions() -> None:
     lazy = {"effective": {"node.lazy_mode": {"value": True, "origin": "yaml"}}, "longest_interval_s": 120.0}
     note = "In lazy mode (node.lazy_mode), without transactions, the next block follows after 120 s as usual."
     assert plan(lazy).expected[-1] == plan(lazy).headline[-1] == note
@@ -196,12 +196,12 @@ def test_a_lazy_chain_is_said_to_wait_for_transactions() -> None:
         ({}, [], "Pending transactions on node-1 are lost"),
     ],
 )
-def test_it_says_what_happens_to_accepted_transactions(profile: t.Any, ports: list[int], sentence: str) -> None:
+def test_plan_describes_what_happens_to_accepted_transactions(profile: t.Any, ports: list[int], sentence: str) -> None:
     assert rows(profile, choices={**OPTIONS["choices"], "intake_ports": ports})["Clients"].startswith(sentence)
 
 
 @pytest.mark.parametrize("seed", ["follow", "copy"])
-def test_what_is_carried_over_and_how_large(seed: str) -> None:
+def test_plan_shows_the_size_of_the_sync(seed: str) -> None:
     assert "(3 GiB each)" in rows(seed=seed, store_bytes=3 << 30)["Sync"]
     assert "each)" not in rows(seed=seed, store_bytes=None)["Sync"]
 
@@ -215,9 +215,7 @@ def test_what_is_carried_over_and_how_large(seed: str) -> None:
         (200_000_000, {"store_bytes": 20 << 30}, "3 days", "7 min"),
     ],
 )
-def test_a_plan_says_how_long_both_ways_of_filling_take(
-    height: int, options: dict[str, t.Any], following: str, copying: str
-) -> None:
+def test_plan_estimates_both_sync_methods(height: int, options: dict[str, t.Any], following: str, copying: str) -> None:
     options = {**options, "free_disk": 80 << 30, "free_memory": 7 << 30, "node_memory": 2 << 30}
     follows, copies = (rows({"node": {"height": height}}, seed=seed, **options) for seed in ("follow", "copy"))
     assert follows["Sync"].endswith(f"at least {following}, no downtime")
@@ -238,7 +236,7 @@ def test_a_plan_says_how_long_both_ways_of_filling_take(
         (None, None, "", "follow"),
     ],
 )
-def test_auto_copies_where_fetching_all_blocks_takes_minutes(
+def test_auto_copies_if_fetching_all_blocks_takes_minutes(
     height: int | None, execution: dict[str, str] | None, client_unit: str, seed: str
 ) -> None:
     profile = {**PROFILE, "node": {"height": height}, "execution": execution}
@@ -256,13 +254,13 @@ def test_a_copy_costs_a_stop_and_space_for_a_checkpoint() -> None:
     assert copy_of_node_1.pauses[stop].high > small.pauses[stop].high + 10
 
 
-def test_environment_files_are_said_to_be_roots() -> None:
+def test_plan_notes_that_root_owns_environment_files() -> None:
     files = rows({key: ["-/etc/default/chain"] for key in ("environment_files", "member_environment_files")})["Files"]
     assert files.endswith("/etc/default/chain; mode 0600, owner svc (environment files: root)")
     assert "environment files" not in rows()["Files"]
 
 
-def test_a_plan_that_is_passed_on_holds_no_checksum_of_a_token() -> None:
+def test_fingerprint_contains_no_checksum_of_a_token() -> None:
     def choices(token: str) -> str:
         flags = {"node-1": [f"--api-token={token}"]}
         chosen = {"config": {"da.auth_token": token}, "application_flags": flags}

@@ -17,7 +17,7 @@ RECORDED = {"node-1": 40, "node-2": 37, "node-3": 40}
 
 
 def stopped(**changes: t.Any) -> Report:
-    """Node-2, whose log ends where its host has recorded it."""
+    """Return a report of node-2, whose log ends where its host has recorded it."""
     whole = Report("node-2", "raft", runs=False, cluster=2, log=37, recorded=RECORDED)
     return whole._replace(**changes)
 
@@ -30,7 +30,7 @@ def test_a_stopped_member_starts_beside_one_that_runs() -> None:
     assert revival([stopped(), running()], MEMBERS) == Revival(("node-2",))
 
 
-def test_nothing_starts_where_everything_runs() -> None:
+def test_nothing_starts_if_everything_runs() -> None:
     assert revival([stopped(runs=True), running()], MEMBERS) == Revival(())
 
 
@@ -49,7 +49,7 @@ def test_nothing_starts_where_everything_runs() -> None:
         ({"obstacles": ["a fence", "a half copy"]}, "node-2 has a fence and a half copy"),
     ],
 )
-def test_a_quorum_that_needs_a_member_with_another_state_waits_for_the_host_that_is_off(
+def test_quorum_that_needs_a_stale_member_waits_for_the_host_that_is_off(
     changes: dict[str, t.Any], reason: str
 ) -> None:
     found = revival([stopped(**changes), running()], MEMBERS)
@@ -57,7 +57,7 @@ def test_a_quorum_that_needs_a_member_with_another_state_waits_for_the_host_that
     assert reason in found.reason
 
 
-def test_the_others_start_where_they_are_a_quorum_without_it() -> None:
+def test_others_start_if_they_are_a_quorum_without_the_stale_member() -> None:
     found = revival([stopped(log=1), running(), running(name="node-1", runs=False)], MEMBERS)
     assert (found.start, found.awaited) == (("node-1",), "")
     assert found.reason.startswith("node-2 has an outdated Raft log: it ends at entry 1")
@@ -69,7 +69,7 @@ def test_nothing_starts_beside_a_running_member_with_an_older_state() -> None:
     assert "node-3 has an outdated Raft log: it ends at entry 12" in found.reason
 
 
-def test_a_member_that_lags_in_a_running_quorum_keeps_no_other_one_stopped() -> None:
+def test_lagging_member_of_a_running_quorum_does_not_prevent_a_start() -> None:
     assert revival([stopped(), running(log=12), running(name="node-1")], MEMBERS) == Revival(("node-2",))
 
 

@@ -13,7 +13,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.sta
 )
 
 
-def test_the_table_tells_of_both_layers_and_of_what_is_missing():
+def test_table_shows_node_and_client_and_missing_values():
     client = {"height": 21, "syncing": True}
     leader = {
         "height": 22, "leader": True, "raft_index": 70, "unit_active": True, "unit_since_s": 7300.0,
@@ -30,7 +30,7 @@ def test_the_table_tells_of_both_layers_and_of_what_is_missing():
     ]
 
 
-def test_columns_that_say_nothing_are_left_out():
+def test_empty_columns_are_omitted():
     status = {"height": 7, "leader": None, "unit_active": False}
     rows = members({"node-1": {**status, "mode": "single"}, "node-2": {**status, "mode": "follower"}})
     assert table(rows)[:2] == [
@@ -39,7 +39,7 @@ def test_columns_that_say_nothing_are_left_out():
     ]
 
 
-def test_other_full_nodes_get_the_addresses_of_all_who_can_make_blocks():
+def test_full_node_peers_list_every_member_that_can_produce():
     def status(peer_id, **more):
         return {"peer_id": peer_id, "p2p_address": f"/ip4/127.0.0.1/tcp/7676/p2p/{peer_id}", **more}
 
@@ -65,6 +65,6 @@ def test_other_full_nodes_get_the_addresses_of_all_who_can_make_blocks():
         {"p2p_address": "/ip4/127.0.0.1/tcp/1\nsigner: none/p2p/C"},
     ],
 )
-def test_a_node_adds_no_text_of_its_own_to_the_peers_of_others(answer):
+def test_node_cannot_inject_text_into_the_peer_list(answer):
     own = {"mode": "single", "peer_id": "B", "p2p_address": "/ip4/127.0.0.1/tcp/7676/p2p/B"}
     assert full_node_peers({"node-1": {**own, **answer}}, {"node-1": "10.0.0.1"}) == ""

@@ -17,7 +17,7 @@ def modes(own, *others):
 
 
 def cluster_of(*names):
-    """What the sequencer's host says of a cluster that was made of these."""
+    """Return the sequencer host's record of a cluster with these members."""
     return {"node-1": Host("raft", membership={name: f"10.0.0.{name[-1]}:5001" for name in names})}
 
 
@@ -47,8 +47,8 @@ def test_migration_state(found, state):
     assert _members.migration_state(found, "node-1") == state
 
 
-def test_the_inventory_is_the_cluster():
-    # Two have missed the start, with a store that followed and with one that was copied.
+def test_inventory_that_matches_the_cluster_has_no_gaps():
+    # Two members have missed the start: one with a store that followed, and one with a copied store.
     for modes in (["raft"] * 4, ["raft", "raft", "follower", "unmanaged"]):
         profiles = cluster_of(*MEMBERS) | {name: Host(mode) for name, mode in zip(MEMBERS[1:], modes, strict=True)}
         assert _members.cluster_gaps(profiles, "node-1", listed(*MEMBERS)) == ([], [])
@@ -65,7 +65,7 @@ def test_an_address_may_be_written_in_several_ways(address):
     assert _members.cluster_gaps(profiles, "node-2", listed("node-2", addresses={"node-2": address})) == ([], [])
 
 
-def test_where_the_inventory_is_not_the_cluster():
+def test_differences_between_inventory_and_cluster_are_listed():
     profiles = cluster_of(*MEMBERS) | {"node-2": Host("absent"), "node-3": Host("raft")}
     members = listed("node-1", "node-2", "node-3", "node-6", addresses={"node-3": "10.0.0.33:5001"})
     assert _members.cluster_gaps(profiles, "node-1", members) == (
@@ -82,20 +82,20 @@ def test_where_the_inventory_is_not_the_cluster():
     )
 
 
-def test_a_member_of_an_older_cluster_is_none_of_this_one():
-    """As after a long downtime, in which the others have made another one."""
+def test_member_of_an_older_cluster_is_not_a_member_of_this_one():
+    """As after a long outage of that host, during which the others have created a new cluster."""
     now = {name: Host("raft", 2, cluster_of(*MEMBERS)["node-1"].membership) for name in MEMBERS}
     gaps = _members.cluster_gaps({**now, "node-3": Host("raft", 1)}, "node-1", listed(*MEMBERS))
     assert gaps == ([], ["node-3 (node-3) belongs to an older cluster, not to the running one."])
 
 
-def test_who_is_what_to_the_cluster_that_runs():
+def test_hosts_are_classified_by_their_role_in_the_running_cluster():
     others = {"node-2": Host("raft"), "node-3": Host("follower"), "node-7": Host("follower")}
     parts = _members.cluster_parts(cluster_of(*MEMBERS) | others, "node-1", listed("node-1", *others))
     assert parts == (["node-1", "node-2"], ["node-3"], 2)
 
 
-def test_a_cluster_of_other_members_is_made_by_one_that_stays_and_a_few_at_a_time():
+def test_membership_change_needs_a_remaining_member_and_removes_only_a_minority():
     profiles = cluster_of(*MEMBERS) | {"node-7": Host("follower")}
     assert _members.regroup_obstacle(profiles, "node-1", ["node-4", "node-5"], 5) == ""
     assert "Remove at most 2 at a time" in _members.regroup_obstacle(
@@ -104,7 +104,7 @@ def test_a_cluster_of_other_members_is_made_by_one_that_stays_and_a_few_at_a_tim
     assert "is in mode follower" in _members.regroup_obstacle(profiles, "node-7", [], 5)
 
 
-def test_a_profile_that_lacks_a_value_is_an_error_and_a_host_that_was_not_read_is_none() -> None:
+def test_incomplete_profile_is_an_error_and_an_unread_host_is_empty() -> None:
     profile = {
         "mode": "raft", "cluster": 2, "membership": {}, "active_state": "active", "handed_over": True,
         "node": {"leads": False},

@@ -21,7 +21,7 @@ def test_flag_over_file_over_default() -> None:
     assert found["rpc.address"] == ("127.0.0.1:7331", "default"), "an empty key of the file is no key"
 
 
-def test_flags_become_typed_settings_without_those_that_are_flags_only() -> None:
+def test_flags_become_typed_settings_except_flag_only_ones() -> None:
     assert effective.file_settings(
         {"raft.enable": "1", "raft.snap_count": "3", "da.batch_size_threshold": "0.5", "da.signing_addresses": "a, b",
          "signer.passphrase_file": "/x", "clear_cache": "true", "node.block_time": "1s"}
@@ -31,7 +31,7 @@ def test_flags_become_typed_settings_without_those_that_are_flags_only() -> None
     }  # fmt: skip
 
 
-def test_a_value_that_the_node_refuses_is_named() -> None:
+def test_invalid_value_is_reported() -> None:
     with pytest.raises(effective.SettingError, match=r"raft\.enable must be true or false, not 'yes'"):
         effective.file_settings({"raft.enable": "yes"})
     with pytest.raises(effective.SettingError, match=r"raft\.snap_count must be a number"):
@@ -50,12 +50,12 @@ def test_durations(text: t.Any, seconds: float) -> None:
 
 
 @pytest.mark.parametrize("text", ["1d", "1", "", "s", "1s2", None, True])
-def test_what_is_no_duration_is_named(text: t.Any) -> None:
+def test_invalid_duration_is_reported(text: t.Any) -> None:
     with pytest.raises(effective.SettingError, match="must be a duration"):
         effective.seconds(text, "node.block_time")
 
 
-def test_the_namespace_is_what_a_real_node_answered() -> None:
+def test_namespace_matches_that_of_a_real_node() -> None:
     # GetNamespace of a node that was started with these two names.
     assert effective.namespace_hex("rollup headers") == "0000000000000000000000000000000000000078fdbaf69b7a3c51a221"
     assert effective.namespace_hex("rollup data") == "00000000000000000000000000000000000000c5cc7c727b7305055ea2"

@@ -65,7 +65,7 @@ def request(number: int = 2, **changes: t.Any) -> files.Request:
 
 
 def settings(number: int = 2, mode: str = "raft", **changes: t.Any) -> dict[str, t.Any]:
-    """The settings in a member's evnode.yaml, flat."""
+    """Return the flattened settings of a member's evnode.yaml."""
     return _node_yaml.flatten(_node_yaml.load(files.build(request(number, **changes))[mode].yaml.decode()))
 
 
@@ -73,23 +73,23 @@ def settings(number: int = 2, mode: str = "raft", **changes: t.Any) -> dict[str,
     ("mode", "passphrase"), [("raft", " --evnode.signer.passphrase_file=/etc/pass"), ("follower", "")]
 )
 def test_arguments_have_the_flags_of_the_application(mode: str, passphrase: str) -> None:
-    """With this member's own address, where the sequencer's application listens at that of its host."""
+    """If the sequencer's application listens on its host's address, the member's own address replaces it."""
     arguments = " ".join(files.build(request())[mode].arguments)
     assert arguments.startswith("start --home /srv/n --evnode.")
     assert arguments.endswith(f"{passphrase} --kv-endpoint 10.0.0.2:9090 --evm.fee-recipient=0xAB")
 
 
 def test_a_member_uses_its_own_client_and_the_same_services() -> None:
-    words = ["--evm.eth-url=http://u:p@10.0.0.1:8545", "--evm.engine-url", "http://10.0.0.1:8551", "--oracle"]
-    words += ["http://10.0.0.1:99", "--listen=[10.0.0.1]:1", "--peer=110.0.0.1:1", "NAME=10.0.0.1:1"]
+    arguments_list = ["--evm.eth-url=http://u:p@10.0.0.1:8545", "--evm.engine-url", "http://10.0.0.1:8551", "--oracle"]
+    arguments_list += ["http://10.0.0.1:99", "--listen=[10.0.0.1]:1", "--peer=110.0.0.1:1", "NAME=10.0.0.1:1"]
     own = "--evm.eth-url=http://u:p@10.0.0.2:8545 --evm.engine-url http://10.0.0.2:8551 --oracle http://10.0.0.1:99"
     own += " --listen=[10.0.0.2]:1 --peer=110.0.0.1:1 NAME=10.0.0.2:1"
-    assert " ".join(own_address.for_host(words, "10.0.0.1", "10.0.0.2")) == own
-    assert own_address.shared_services(words, "10.0.0.1", "") == ["http://10.0.0.1:99"]
+    assert " ".join(own_address.for_host(arguments_list, "10.0.0.1", "10.0.0.2")) == own
+    assert own_address.shared_services(arguments_list, "10.0.0.1", "") == ["http://10.0.0.1:99"]
 
 
 @pytest.mark.parametrize("mode", ["raft", "follower"])
-def test_a_member_keeps_its_role_where_a_tool_writes_the_old_evnode_yaml_again(mode: str) -> None:
+def test_member_keeps_its_role_if_the_old_evnode_yaml_is_restored(mode: str) -> None:
     member = files.build(request())[mode]
     given = _node_flags.parse(member.arguments)
     assert given.duplicates == []
@@ -101,7 +101,7 @@ def test_a_member_keeps_its_role_where_a_tool_writes_the_old_evnode_yaml_again(m
         if _effective.text_of(setting.value) != _effective.text_of(beside_the_old_file.get(key, setting).value)
         or key not in beside_the_old_file
     }
-    # What is secret stays in the file, and a follower has no catch-up timeout in the old one either.
+    # Secrets stay in the file, and a follower has no catch-up timeout in the old file either.
     assert differing <= {"da.auth_token", "node.catchup_timeout"}
     assert "hush" not in str(member.arguments)
     assert beside_the_old_file["db_path"].value == "/srv/n/data.store"
@@ -117,7 +117,7 @@ def test_the_operators_keys_and_flags_are_in_the_file() -> None:
     assert not {"clear_cache", "signer.passphrase_file"} & found.keys()
 
 
-def test_a_member_knows_the_others_and_not_itself() -> None:
+def test_peers_list_the_other_members_only() -> None:
     found = settings()
     assert found["raft.node_id"] == "node-2"
     assert found["raft.raft_addr"] == "10.0.0.2:5001"
@@ -133,7 +133,7 @@ def test_the_sequencers_own_address_becomes_the_members() -> None:
     assert [settings(number)["rpc.address"] for number in (1, 2)] == ["10.0.0.1:7331", "10.0.0.2:7331"]
 
 
-def test_the_follower_dials_the_sequencer_and_is_no_sequencer() -> None:
+def test_follower_dials_the_sequencer_and_is_not_an_aggregator() -> None:
     found = settings(mode="follower", extra_peers=["/ip4/10.0.0.8/tcp/1/p2p/X "])
     assert (found["node.aggregator"], found["raft.enable"]) == (False, False)
     assert found["p2p.peers"] == (
@@ -143,12 +143,12 @@ def test_the_follower_dials_the_sequencer_and_is_no_sequencer() -> None:
 
 
 def raft_ms(number: int, **changes: t.Any) -> dict[str, float]:
-    """The timings of a member in milliseconds."""
+    """Return the timings of a member in milliseconds."""
     found = settings(number, **changes)
     return {name: _timings.duration_ms(str(found[f"raft.{name}"])) for name in _timings.NAMES}
 
 
-def test_the_first_leader_outlasts_a_stall_of_a_second_until_all_have_the_same_timings() -> None:
+def test_first_leader_survives_a_one_second_stall_until_timings_are_final() -> None:
     assert raft_ms(1) == dict(zip(_timings.NAMES, (2000, 2000, 2000, 200), strict=True))
     assert raft_ms(2) == dict(zip(_timings.NAMES, (5000, 5000, 350, 200), strict=True))
     assert raft_ms(1, stage="final") == raft_ms(2, stage="final")
@@ -157,10 +157,8 @@ def test_the_first_leader_outlasts_a_stall_of_a_second_until_all_have_the_same_t
 
 @pytest.mark.parametrize("overrides", [{}, {"raft.heartbeat_timeout": "100ms", "raft.leader_lease_timeout": "50ms"}])
 @pytest.mark.parametrize("round_trip_ms", [0.4, 90, 400])
-def test_nobody_can_lead_beside_a_leader_whose_lease_is_in_force(
-    round_trip_ms: float, overrides: dict[str, str]
-) -> None:
-    """A lease outlives the file that set it: it ends with the process."""
+def test_no_election_starts_while_a_leader_lease_is_valid(round_trip_ms: float, overrides: dict[str, str]) -> None:
+    """A lease outlives the file that set it, and ends only with the process."""
     given = {"round_trip_ms": round_trip_ms, "overrides": overrides}
     lease = raft_ms(1, **given)["leader_lease_timeout"]
     for stage in ({"stage": "first"}, {"stage": "final", "leases_ms": {"m1": lease}}):
@@ -170,37 +168,37 @@ def test_nobody_can_lead_beside_a_leader_whose_lease_is_in_force(
 @pytest.mark.parametrize("round_trip_ms", [0.4, 90, 400])
 @pytest.mark.parametrize("lease_ms", [0, 350, 2000])
 @pytest.mark.parametrize("overrides", [{}, {"raft.heartbeat_timeout": "3s", "raft.election_timeout": "3s"}])
-def test_a_leader_keeps_a_follower_that_gets_nothing_but_heartbeats(
+def test_leader_lease_covers_the_heartbeat_interval(
     round_trip_ms: float, lease_ms: float, overrides: dict[str, str]
 ) -> None:
-    """It sends one after a fifth of the heartbeat time-out at the latest."""
+    """A leader sends a heartbeat after a fifth of the heartbeat timeout at the latest."""
     found = raft_ms(2, stage="final", round_trip_ms=round_trip_ms, leases_ms={"m1": lease_ms}, overrides=overrides)
     assert found["leader_lease_timeout"] >= found["heartbeat_timeout"] / 5 + max(100, round_trip_ms / 2)
     afterwards = raft_ms(1, stage="final", round_trip_ms=round_trip_ms, overrides=overrides)
     assert found["leader_lease_timeout"] <= afterwards["heartbeat_timeout"], "else the time-outs never get short again"
 
 
-def test_the_first_leader_returns_late_as_long_as_the_others_wait_for_its_lease() -> None:
-    def returns(lease_ms: float, round_trip_ms: float = 0.4, stage: str = "final") -> tuple[int, bool]:
+def test_first_leader_has_a_restart_delay_while_the_others_wait_for_its_lease() -> None:
+    def restart_delay(lease_ms: float, round_trip_ms: float = 0.4, stage: str = "final") -> tuple[int, bool]:
         given = {"stage": stage, "leases_ms": {"m1": lease_ms}, "round_trip_ms": round_trip_ms}
-        made = files.build(request(1, **given))["raft"]
+        built = files.build(request(1, **given))["raft"]
         assert files.build(request(2, **given))["raft"].restart_delay_s == 0
         # Units of earlier versions look for the start of a comment.
-        return made.restart_delay_s, RETURNS_LATE in made.yaml.decode()
+        return built.restart_delay_s, RETURNS_LATE in built.yaml.decode()
 
-    assert [returns(2000), returns(9000), returns(175)] == [(10, True), (25, True), (0, False)]
-    # Far apart they wait longer for votes too.
-    assert returns(2000, 200) == (25, True)
-    assert returns(175, stage="first") == (25, True)
-
-
-@pytest.mark.parametrize(("measured", "said"), [(0.4, b"of up to 60 ms."), (87.5, b"of up to 87.5 ms.")])
-def test_a_member_says_for_which_round_trips_its_timings_are(measured: float, said: bytes) -> None:
-    """So that a run that finds nothing to do need not measure, and writes the same again."""
-    assert said in files.build(request(round_trip_ms=measured))["raft"].yaml
+    assert [restart_delay(2000), restart_delay(9000), restart_delay(175)] == [(10, True), (25, True), (0, False)]
+    # With a long RTT, they also wait longer for votes.
+    assert restart_delay(2000, 200) == (25, True)
+    assert restart_delay(175, stage="first") == (25, True)
 
 
-def test_the_last_joiner_is_the_first_leaders_only_peer_and_only_at_first() -> None:
+@pytest.mark.parametrize(("measured", "comment"), [(0.4, b"of up to 60 ms."), (87.5, b"of up to 87.5 ms.")])
+def test_file_records_the_rtt_that_its_timings_are_for(measured: float, comment: bytes) -> None:
+    """A run with nothing to do then need not measure the RTT, and writes the same file again."""
+    assert comment in files.build(request(round_trip_ms=measured))["raft"].yaml
+
+
+def test_last_joiner_is_the_only_peer_of_the_first_leader_at_first() -> None:
     def peers(number: int, stage: str = "first") -> list[str]:
         found = str(settings(number, stage=stage)["p2p.peers"])
         return [peer.rpartition("/")[2] for peer in found.split(",")]
@@ -218,7 +216,7 @@ def test_the_last_joiner_is_the_first_leaders_only_peer_and_only_at_first() -> N
         ("/ip4/10.0.0.1/udp/9/quic-v1", "/ip4/10.0.0.2/udp/9/quic-v1", "/ip4/10.0.0.1/udp/9/quic-v1/p2p/P1"),
     ],
 )
-def test_the_listen_address_is_this_hosts(listen: str, own: str, dialled: str) -> None:
+def test_listen_address_is_adapted_to_the_host(listen: str, own: str, dialled: str) -> None:
     base = BASE.replace(b"/ip4/0.0.0.0/tcp/7676", listen.encode())
     found = settings(mode="follower", base=base)
     assert found["p2p.listen_address"] == own
@@ -245,14 +243,14 @@ def test_ipv6_members_are_written_with_brackets() -> None:
         (("/ip4/0.0.0.0/tcp/7676", "/dns4/x/tcp/7676"), "must be an address such as"),
     ],
 )
-def test_what_cannot_work_with_raft_is_refused_by_name(change: tuple[str, str], match: str) -> None:
+def test_settings_incompatible_with_raft_are_refused(change: tuple[str, str], match: str) -> None:
     base = BASE.decode().replace(*change).encode()
     assert base != BASE
     with pytest.raises(files.MemberConfigError, match=match):
         files.build(request(base=base))
 
 
-def test_a_flag_of_the_old_command_line_is_refused_just_the_same_unless_it_is_overridden() -> None:
+def test_incompatible_flag_is_refused_unless_overridden() -> None:
     arguments = [*ARGUMENTS, "--evnode.node.catchup_timeout=9s"]
     with pytest.raises(files.MemberConfigError, match="catchup_timeout is 9s"):
         files.build(request(arguments=arguments))
@@ -263,8 +261,8 @@ def test_a_flag_of_the_old_command_line_is_refused_just_the_same_unless_it_is_ov
 def test_values_and_flags_of_the_operator_win_over_the_collections() -> None:
     assert settings(overrides={"raft.trailing_logs": 777})["raft.trailing_logs"] == 777
     assert settings()["raft.trailing_logs"] == 18000
-    made = files.build(request(application_flags=["--kv-endpoint", "10.0.0.2:9090"]))
-    assert made["raft"].arguments[-2:] == ["--kv-endpoint", "10.0.0.2:9090"]
+    built = files.build(request(application_flags=["--kv-endpoint", "10.0.0.2:9090"]))
+    assert built["raft"].arguments[-2:] == ["--kv-endpoint", "10.0.0.2:9090"]
 
 
 @pytest.mark.parametrize(
@@ -279,7 +277,7 @@ def test_values_and_flags_of_the_operator_win_over_the_collections() -> None:
         ({"Raft.Trailing_Logs": 777}, r"Raft\.Trailing_Logs.*lower case"),
     ],
 )
-def test_an_override_that_would_change_nothing_is_refused(overrides: dict[str, t.Any], match: str) -> None:
+def test_override_without_effect_is_refused(overrides: dict[str, t.Any], match: str) -> None:
     with pytest.raises(files.MemberConfigError, match=match):
         files.build(request(overrides=overrides))
 
@@ -315,25 +313,25 @@ def test_an_address_that_raft_cannot_use_is_refused(address: str, match: str) ->
         ({"peer_id": ""}, "has no peer_id"),
     ],
 )
-def test_members_that_clash_are_named(change: dict[str, t.Any], match: str) -> None:
+def test_conflicting_members_are_reported(change: dict[str, t.Any], match: str) -> None:
     with pytest.raises(files.MemberConfigError, match=match):
         files.members_from([MEMBERS[0], {**MEMBERS[1], **change}])
 
 
-def test_secrets_and_who_a_url_lets_in_are_in_the_files_and_not_in_what_is_shown() -> None:
+def test_secrets_and_url_credentials_are_written_but_redacted_for_display() -> None:
     url = "https://account:canary@10.0.0.1:26658/"
-    made = files.build(request(1, arguments=[*ARGUMENTS, f"--evnode.da.address={url}", "--db-url", url]))
-    assert made["raft"].arguments[-1] == url
-    for text in (made["raft"].yaml.decode(), unit_writer.arguments_file([*ARGUMENTS, url]) + "NAME=hush\n"):
+    built = files.build(request(1, arguments=[*ARGUMENTS, f"--evnode.da.address={url}", "--db-url", url]))
+    assert built["raft"].arguments[-1] == url
+    for text in (built["raft"].yaml.decode(), unit_writer.arguments_file([*ARGUMENTS, url]) + "NAME=hush\n"):
         shown = files.redacted(text)
         assert "hush" in text and url in text
         assert "hush" not in shown and "canary" not in shown
         assert "<hidden>" in shown and "@10.0.0.1:26658/" in shown
 
 
-def test_arguments_are_taken_as_the_material_has_them() -> None:
-    words = ["start", "--a=b c"]
-    assert files.read_arguments(base64.b64encode(json.dumps(words).encode()).decode()) == words
+def test_arguments_are_decoded_from_the_material() -> None:
+    arguments_list = ["start", "--a=b c"]
+    assert files.read_arguments(base64.b64encode(json.dumps(arguments_list).encode()).decode()) == arguments_list
     for other in ("", "%", base64.b64encode(b"start").decode()):
         with pytest.raises(files.MemberConfigError, match=r"pass material\.arguments"):
             files.read_arguments(other)

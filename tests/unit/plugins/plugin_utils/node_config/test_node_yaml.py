@@ -29,7 +29,7 @@ def test_values_are_read_as_the_node_reads_them(text: str, value: t.Any) -> None
 @pytest.mark.parametrize(
     "value", ["no", "on", "1e3", "0o17", "12:30", "", "92ms", "y", "a: b", "# x", "true", "5", "~", "ü"]
 )
-def test_texts_stay_texts_for_every_version_of_yaml(value: str) -> None:
+def test_strings_stay_strings_in_every_yaml_version(value: str) -> None:
     text = node_yaml.dump({"k": value})
     assert node_yaml.load(text) == {"k": value}
     assert yaml.safe_load(text) == {"k": value}
@@ -56,7 +56,7 @@ def test_an_empty_file_and_a_second_document_are_fine() -> None:
         ("da:\n  namespace: a\n  namespace: b\n", r"key namespace appears twice \(line 3\)"),
     ],
 )
-def test_what_the_node_would_ignore_is_an_error(text: str, match: str) -> None:
+def test_file_that_the_node_would_ignore_is_an_error(text: str, match: str) -> None:
     with pytest.raises(node_yaml.NodeYamlError, match=match):
         node_yaml.load(text)
 
@@ -79,7 +79,7 @@ def test_a_setting_replaces_every_spelling_of_its_key() -> None:
 
 def test_subclasses_of_plain_types_are_written_as_plain() -> None:
     class Tagged(str):
-        """Like the texts that Ansible hands over."""
+        """Like the strings that Ansible passes."""
 
     assert node_yaml.dump(node_yaml.with_settings({}, {"a.b": Tagged("x")})) == "a:\n  b: x\n"
 
@@ -104,14 +104,14 @@ def test_a_file_is_read_in_every_encoding_that_the_node_reads(data: bytes) -> No
 @pytest.mark.parametrize(
     ("encoding", "reason"), [("latin-1", "it is not UTF-8 text"), ("utf-16-le", "without a byte-order mark")]
 )
-def test_an_encoding_that_the_node_does_not_read_is_named(encoding: str, reason: str) -> None:
+def test_unsupported_encoding_is_reported(encoding: str, reason: str) -> None:
     with pytest.raises(node_yaml.NodeYamlError, match=reason) as caught:
         node_yaml.load(SAVED.encode(encoding))
     assert "the node silently ignores this file" in caught.value.consequence
 
 
-def _doubled(first: str, opening: str, closing: str) -> str:
-    """A text whose last value would be made of 10^8 others."""
+def _alias_bomb(first: str, opening: str, closing: str) -> str:
+    """Return a document whose last value would expand to 10^8 values."""
     lines = [f"a0: &a0 {first}"]
     for level in range(1, 9):
         parts = ", ".join(f"{f'k{part}: ' if opening == '{' else ''}*a{level - 1}" for part in range(10))
@@ -122,8 +122,8 @@ def _doubled(first: str, opening: str, closing: str) -> str:
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        (_doubled("{x: 1}", "{", "}"), r"uses a YAML alias \(line 2\)"),
-        (_doubled("[1, 2]", "[", "]"), r"uses a YAML alias \(line 2\)"),
+        (_alias_bomb("{x: 1}", "{", "}"), r"uses a YAML alias \(line 2\)"),
+        (_alias_bomb("[1, 2]", "[", "]"), r"uses a YAML alias \(line 2\)"),
         ("a: " + "[" * 100_000, r"nested more than 32 levels deep \(line 1\)"),
         ("\n".join(f"{'  ' * level}a:" for level in range(400)), r"nested more than 32 levels deep \(line 32\)"),
         ("\n".join(f"k{number}: v" for number in range(20_000)), "more than 10000 keys and values"),
@@ -131,7 +131,7 @@ def _doubled(first: str, opening: str, closing: str) -> str:
     ],
     ids=["mappings by alias", "lists by alias", "deep lists", "deep mappings", "many keys", "large"],
 )
-def test_a_file_that_would_cost_time_or_memory_is_refused_in_one_sentence(text: str, reason: str) -> None:
+def test_oversized_or_deeply_nested_file_is_refused_in_one_sentence(text: str, reason: str) -> None:
     with pytest.raises(node_yaml.NodeYamlLimitError, match=reason) as caught:
         node_yaml.load(text.encode())
     assert len(caught.value.message) < 120

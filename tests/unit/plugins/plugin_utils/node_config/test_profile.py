@@ -27,7 +27,7 @@ ADDRESS = "QWRkcmVzcw=="
 
 
 class Case:
-    """A healthy sequencer; tests spoil one thing."""
+    """A healthy sequencer, in which each test breaks one thing."""
 
     def __init__(self) -> None:
         self.overrides: dict[str, str] = {}
@@ -153,7 +153,7 @@ def case() -> Case:
         ([], {"provider": ""}),
     ],
 )
-def test_a_key_in_a_kms_is_named_as_the_node_names_it(case: Case, flags: list[str], kms: dict[str, str]) -> None:
+def test_kms_key_is_read_from_the_nodes_settings(case: Case, flags: list[str], kms: dict[str, str]) -> None:
     case.arguments += [f"--evnode.signer.{flag}" for flag in ["signer_type=kms", *flags]]
     assert case.profile()["signer"]["kms"] == kms
 
@@ -162,7 +162,7 @@ def test_a_healthy_sequencer_has_no_problems(case: Case) -> None:
     assert case.problems() == {}
 
 
-def test_a_member_names_its_cluster(case: Case) -> None:
+def test_member_reports_its_membership(case: Case) -> None:
     assert case.profile()["membership"] == {}
     peers = "b@10.0.0.2:5001, c@[fd00::3]:5001"
     text = f"raft: {{node_id: a, raft_addr: '10.0.0.1:5001', peers: '{peers}'}}\n"
@@ -180,7 +180,7 @@ def test_a_rollback_can_tell_whether_finalize_has_run(case: Case, comment: str |
 
 
 @pytest.mark.parametrize("text", [b"raft: [", b"\xff", b"raft: {enable: true}\n"])
-def test_a_member_whose_file_names_no_cluster(case: Case, text: bytes) -> None:
+def test_unusable_raft_file_has_no_membership(case: Case, text: bytes) -> None:
     case.raw["raft_yaml"] = base64.b64encode(text).decode()
     assert case.profile()["membership"] == {}
 
@@ -193,9 +193,7 @@ def test_a_member_whose_file_names_no_cluster(case: Case, text: bytes) -> None:
         pytest.param("failed", "the unit is failed", 175, id="does-not-run"),
     ],
 )
-def test_the_lease_of_a_running_node_is_never_taken_for_shorter_than_it_is(
-    case: Case, state: str, restart: str, expected: float
-) -> None:
+def test_lease_of_a_running_node_is_never_underestimated(case: Case, state: str, restart: str, expected: float) -> None:
     text = b"raft: {heartbeat_timeout: 2s, leader_lease_timeout: 175ms}\n"
     case.raw.update(raft_yaml=base64.b64encode(text).decode(), restart=restart)
     case.raw["properties"]["ActiveState"] = state
@@ -206,7 +204,7 @@ def test_a_host_that_is_no_member_has_no_lease(case: Case) -> None:
     assert (case.profile()["lease_ms"], case.profile()["heartbeat_ms"]) == (0, 0)
 
 
-def test_the_profile_says_what_was_found(case: Case) -> None:
+def test_profile_has_the_discovered_facts(case: Case) -> None:
     profile = case.profile()
     assert profile["application_flags"] == ["--kv-endpoint=0.0.0.0:1"]
     assert profile["passphrase_file"] == "/etc/pass"
@@ -231,7 +229,7 @@ def test_the_binary_is_not_run_if_the_node_has_another_account_than_its_unit(cas
     assert case.reading().request()["user"] == "chain"
 
 
-def test_what_a_url_lets_in_with_is_only_in_the_material(case: Case) -> None:
+def test_url_credentials_are_only_in_the_material(case: Case) -> None:
     url = "https://account:canary@10.0.0.9:26658/"
     case.yaml = case.yaml.replace("http://da", url)
     case.arguments += [f"--evnode.instrumentation.tracing_endpoint={url}", "--evm.eth-url", url]
@@ -287,7 +285,7 @@ def test_a_store_outside_the_home_is_confirmed_by_its_path(case: Case) -> None:
 
 
 @pytest.mark.parametrize("path", ["/etc/x/*.env", "-/etc/chain[12]", "/etc/chain?", "default/chain"])
-def test_a_path_of_an_environment_file_that_is_not_of_one_file(case: Case, path: str) -> None:
+def test_environment_file_pattern_or_relative_path_is_a_problem(case: Case, path: str) -> None:
     case.raw["unit_settings"]["environment_files"] = [path]
     problems = case.problems()
     assert set(problems) == {"environment_file_pattern"}
@@ -295,14 +293,14 @@ def test_a_path_of_an_environment_file_that_is_not_of_one_file(case: Case, path:
 
 
 @pytest.mark.parametrize(
-    ("prefix", "present", "told"),
+    ("prefix", "present", "expected_problems"),
     [("", False, {"environment_file_missing"}), ("-", False, set()), ("", True, set())],
 )
-def test_an_environment_file_that_is_gone(case: Case, prefix: str, present: bool, told: set[str]) -> None:
+def test_missing_environment_file(case: Case, prefix: str, present: bool, expected_problems: set[str]) -> None:
     case.raw["unit_settings"]["environment_files"] = [f"{prefix}/etc/default/chain"]
     assert case.reading().request()["paths"]["/etc/default/chain"] == "/etc/default/chain"
     case.probed["paths"]["/etc/default/chain"] = {"present": present, "readable": present, "open": False}
-    assert set(case.problems()) == told
+    assert set(case.problems()) == expected_problems
 
 
 def test_overrides_win(case: Case) -> None:
@@ -333,7 +331,7 @@ def test_overrides_win(case: Case) -> None:
         ("signer:", 'p2p: {listen_address: "/ip4/127.0.0.1/tcp/1"}\nsigner:', "p2p_on_loopback"),
     ],
 )
-def test_settings_that_stand_in_the_way(case: Case, old: str, new: str, problem: str) -> None:
+def test_problems_in_the_settings(case: Case, old: str, new: str, problem: str) -> None:
     assert old in YAML
     case.yaml = YAML.replace(old, new)
     if problem == "bad_setting_absent":
@@ -374,7 +372,7 @@ def test_settings_that_stand_in_the_way(case: Case, old: str, new: str, problem:
         ("probed.paths.passphrase_file.readable", False, "passphrase_file_unreadable"),
     ],
 )
-def test_what_the_host_shows(case: Case, where: str, value: t.Any, problem: str) -> None:
+def test_problems_on_the_host(case: Case, where: str, value: t.Any, problem: str) -> None:
     head, *path = where.split(".")
     place = getattr(case, head)
     for key in path[:-1]:
@@ -395,20 +393,20 @@ def test_what_the_host_shows(case: Case, where: str, value: t.Any, problem: str)
         (["start", "--evnode.raft.enable=yes"], "bad_flag"),
     ],
 )
-def test_what_the_command_line_shows(case: Case, arguments: list[str], problem: str) -> None:
+def test_problems_on_the_command_line(case: Case, arguments: list[str], problem: str) -> None:
     case.arguments = arguments
     found = case.problems()
     assert problem in found
     assert "hush" not in json.dumps(found)
 
 
-def test_a_start_within_the_clocks_slack_is_no_newer_file(case: Case) -> None:
+def test_file_within_the_clock_tolerance_is_not_newer_than_the_process(case: Case) -> None:
     case.yaml_facts["changed"] = 1001.0
     assert case.problems() == {}
 
 
 @pytest.mark.parametrize("named", ["/usr/local/bin/start.sh", "/bin/sh", ""])
-def test_where_another_program_runs_than_the_unit_names_that_is_all_there_is_to_say(case: Case, named: str) -> None:
+def test_other_binary_than_the_units_is_the_only_problem_reported(case: Case, named: str) -> None:
     case.raw["binary"] = named
     case.arguments = ["-c", "exec /opt/node start"]
     case.probed["binary_sha256"] = "cc"
@@ -426,7 +424,7 @@ def test_where_another_program_runs_than_the_unit_names_that_is_all_there_is_to_
         ({"obstacle": ["also runs geth", "give geth a unit of its own"]}, "info", "give geth a unit of its own"),
     ],
 )
-def test_a_script_that_starts_the_node_is_left_out_where_that_is_safe(
+def test_start_script_is_bypassed_if_that_is_safe(
     case: Case, facts: dict[str, t.Any], log_level: str, remedy: str | None
 ) -> None:
     case.yaml += f"log: {{level: {log_level}}}\n"
@@ -442,7 +440,7 @@ def test_a_script_that_starts_the_node_is_left_out_where_that_is_safe(
     assert [problem["remedy"][: len(remedy or "")] for problem in problems.values()] == ([remedy] if remedy else [])
 
 
-def test_a_program_that_its_account_chose_is_taken_once_the_operator_confirms_it(case: Case) -> None:
+def test_binary_chosen_by_the_account_is_accepted_once_the_operator_confirms_it(case: Case) -> None:
     case.raw["wrapper"] = {
         "command": "/opt/run.sh",
         "stays": False,
@@ -452,13 +450,13 @@ def test_a_program_that_its_account_chose_is_taken_once_the_operator_confirms_it
     }
     assert set(case.problems()) == {"started_by_script"}
     with pytest.raises(HaError, match=r"starts /opt/node, a path that .* may have chosen"):
-        case.reading().material()  # a run may begin behind preflight
+        case.reading().material()  # a run may skip preflight
     case.overrides["binary"] = "/opt/node"
     assert case.problems() == {}
     assert case.reading().material()["arguments"]
 
 
-def test_an_ev_abci_chain_is_named_as_such_and_nothing_else_is_asked_for(case: Case) -> None:
+def test_ev_abci_chain_is_the_only_problem_reported(case: Case) -> None:
     assert case.reading().request()["paths"]["cometbft_key"] == "/srv/n/config/priv_validator_key.json"
     case.probed["paths"]["cometbft_key"] = {"present": True, "readable": True, "open": False}
     assert case.problems() == {}  # a file of that name beside an ev-node signer
@@ -467,12 +465,12 @@ def test_an_ev_abci_chain_is_named_as_such_and_nothing_else_is_asked_for(case: C
     assert problem["id"] == "ev_abci" and "a second node cannot use it" in problem["remedy"]
 
 
-def test_a_program_that_the_unit_names_by_a_link_is_the_same(case: Case) -> None:
+def test_binary_behind_a_symlink_is_the_same_binary(case: Case) -> None:
     case.raw["process"]["exe"] = "/opt/node-1.1.1"
     assert case.problems() == {}
 
 
-def test_an_environment_file_that_nobody_may_read_is_told_instead_of_a_changed_unit(case: Case) -> None:
+def test_unreadable_environment_file_is_reported_instead_of_a_changed_unit(case: Case) -> None:
     exposed = {
         "path": "/srv/n/env",
         "exposed_path": "/srv/n",
@@ -489,7 +487,7 @@ def test_an_environment_file_that_nobody_may_read_is_told_instead_of_a_changed_u
 @pytest.mark.parametrize(
     ("exposed_path", "remedy"), [("/srv/n/env", "run chown -h root /srv/n/env,"), ("/srv/n", "move /srv/n/env ")]
 )
-def test_a_file_by_which_the_account_becomes_root_is_told_with_the_command(
+def test_file_that_lets_the_account_become_root_is_reported_with_the_command(
     case: Case, exposed_path: str, remedy: str
 ) -> None:
     exposed = {"path": "/srv/n/env", "exposed_path": exposed_path, "reason": f"{exposed_path} belongs to user chain"}
@@ -507,14 +505,14 @@ def test_an_armed_unit_is_not_compared_with_the_original_command(case: Case) -> 
     assert case.problems() == {}
 
 
-def test_limits_that_are_none(case: Case) -> None:
+def test_infinite_limits(case: Case) -> None:
     case.raw["properties"].update(TimeoutStopUSec=2**64 - 1, LimitNOFILE=2**64 - 1)
     profile = case.profile()
     assert (profile["timeout_stop_s"], profile["limit_nofile"], profile["problems"]) == (None, "infinity", [])
 
 
 @pytest.mark.parametrize("mode", ["follower", "raft"])
-def test_a_joiner_is_not_judged_as_a_sequencer(case: Case, mode: str) -> None:
+def test_joiner_is_not_checked_as_a_sequencer(case: Case, mode: str) -> None:
     case.raw.update(managed=True, mode=mode)
     case.yaml = YAML.replace("aggregator: true", "aggregator: false" if mode == "follower" else "aggregator: true")
     case.yaml += f"raft: {{enable: {'true' if mode == 'raft' else 'false'}}}\n"
@@ -523,7 +521,7 @@ def test_a_joiner_is_not_judged_as_a_sequencer(case: Case, mode: str) -> None:
     assert case.problems() == {}
 
 
-def test_a_node_that_does_not_answer_is_no_chain(case: Case) -> None:
+def test_unresponsive_node_is_a_problem(case: Case) -> None:
     case.probed["node"] = {"height": None, "reason": "127.0.0.1:7331 gave no answer within 3 s"}
     (problem,) = case.problems().values()
     assert problem["id"] == "rpc_silent"
@@ -550,7 +548,7 @@ def test_a_chain_that_is_slower_than_its_block_time(case: Case) -> None:
     )
 
 
-def test_a_program_that_does_not_know_raft(case: Case) -> None:
+def test_binary_without_raft_settings(case: Case) -> None:
     case.probed["binary_settings"].pop("raft.snap_count")
     assert "does not list the Raft settings raft.snap_count" in case.problems()["binary_without_raft"]["found"]
     case.probed["binary_settings"] = None
@@ -583,15 +581,13 @@ def test_the_execution_client_is_read_from_the_flags(case: Case) -> None:
     ],
     ids=["quick", "lazy", "slow", "metrics"],
 )
-def test_clients_are_where_the_process_listens_beside_the_nodes_own_ports(
-    case: Case, flag: str, ports: list[int]
-) -> None:
+def test_client_ports_are_the_open_ports_other_than_the_nodes_own(case: Case, flag: str, ports: list[int]) -> None:
     case.raw["process"]["open_ports"] = [7676, 9090, 26660]
     case.arguments.append(f"--evnode.{flag}")
     assert case.profile()["client_ports"] == ports
 
 
-def test_what_cannot_stand_in_a_members_files_is_named(case: Case) -> None:
+def test_flag_with_a_control_character_is_reported(case: Case) -> None:
     case.arguments.append("--motto=a\nb")
     assert "control character" in case.problems()["bad_flag"]["found"]
 

@@ -28,7 +28,7 @@ def test_an_environment_file_may_be_elsewhere_on_the_sequencer():
     assert _secret_files.sources(profile) == [*paths(PROFILE), "/home/chain/env", "/e"]
 
 
-def test_how_a_member_keeps_each_secret_file():
+def test_owner_mode_and_policy_of_each_secret_file():
     profile = {
         "jwt_file": "/j",
         "member_environment_files": ["/e"],

@@ -31,7 +31,7 @@ def values(found: dict[str, str]) -> tuple[str, ...]:
 
 
 @pytest.mark.parametrize(
-    ("rtt", "wanted"),
+    ("rtt", "expected"),
     [
         pytest.param(0, DEFAULTS, id="one-machine"),
         pytest.param(60, DEFAULTS, id="last-round-trip-that-the-defaults-carry"),
@@ -39,20 +39,20 @@ def values(found: dict[str, str]) -> tuple[str, ...]:
         pytest.param(120, ("960ms", "1920ms", "480ms", "360ms"), id="far-apart"),
     ],
 )
-def test_timings(rtt, wanted):
-    assert values(timings(rtt)) == wanted
+def test_timings(rtt, expected):
+    assert values(timings(rtt)) == expected
 
 
 @pytest.mark.parametrize(
     ("measured", "earlier", "lasting"),
     [(0.4, 60, 60), (72, 60, 60), (90, 60, 90), (60, 110, 110), (0.4, 130, 60), (0.4, 0, 60)],
 )
-def test_a_running_cluster_gets_other_timings_only_for_a_clearly_different_round_trip(measured, earlier, lasting):
+def test_running_cluster_gets_new_timings_only_if_the_rtt_clearly_changed(measured, earlier, lasting):
     assert lasting_trip_ms(measured, earlier) == lasting
     assert duration_ms(timings(lasting)[HEARTBEAT]) >= 3 * measured
 
 
-def test_no_round_trip_gives_what_a_member_refuses():
+def test_every_rtt_yields_valid_timings():
     for tenths in itertools.chain(range(0, 5000, 7), [99999]):
         found = {name: duration_ms(text) for name, text in timings(tenths / 10).items()}
         check(found)
@@ -60,27 +60,27 @@ def test_no_round_trip_gives_what_a_member_refuses():
         assert all(value == int(value) for value in found.values())
 
 
-@pytest.mark.parametrize(("send_timeout", "look"), [(200, 50), (360, 50), (100, 25)])
-def test_a_new_leader_looks_at_its_state_after_50_ms_at_most(send_timeout, look):
-    """A longer send_timeout does not let it wait for the last block."""
-    assert first_look_ms(send_timeout) == look
+@pytest.mark.parametrize(("send_timeout", "delay_ms"), [(200, 50), (360, 50), (100, 25)])
+def test_new_leader_checks_its_state_after_at_most_50_ms(send_timeout, delay_ms):
+    """A longer send_timeout does not make it wait longer for the last block."""
+    assert first_look_ms(send_timeout) == delay_ms
 
 
-def test_timings_of_the_operator_are_taken_as_they_are():
+def test_timings_of_the_operator_are_used_unchanged():
     found = timings(1, {"raft.send_timeout": "1.5s", "raft.election_timeout": "2s", "node.block_time": "9s"})
     assert values(found) == ("700ms", "2s", "350ms", "1500ms")
 
 
 @pytest.mark.parametrize(
-    ("name", "value", "wanted"),
+    ("name", "value", "expected"),
     [
         (ELECTION, "500ms", ("350ms", "500ms", "175ms", "200ms")),
         (HEARTBEAT, "200ms", ("200ms", "1s", "175ms", "200ms")),
         (HEARTBEAT, "900ms", ("900ms", "1s", "350ms", "200ms")),
     ],
 )
-def test_a_timing_that_was_chosen_for_the_defaults_of_ev_node_goes_with_them(name, value, wanted):
-    assert values(timings(1, {f"raft.{name}": value})) == wanted
+def test_override_that_assumes_the_defaults_of_ev_node_gets_them(name, value, expected):
+    assert values(timings(1, {f"raft.{name}": value})) == expected
 
 
 @pytest.mark.parametrize(
@@ -105,7 +105,7 @@ def test_timings_that_a_member_would_refuse(overrides, reason):
 
 
 @pytest.mark.parametrize("rtt", [-1, float("nan"), float("inf"), True])
-def test_round_trips_that_are_none(rtt):
+def test_invalid_rtt_is_refused(rtt):
     with pytest.raises(TimingError, match="maximum RTT must be"):
         timings(rtt)
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the service account controls decides nothing that root does."""
+"""Nothing that the service account controls decides what root does."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import secret_files as _secret_files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from tests.unit.plugins.conftest import CHAIN_USER, write_program
-from tests.unit.plugins.plugin_utils.sequencer_files import Sequencer, content, in_the_way
+from tests.unit.plugins.conftest import CHAIN_USER, write_script
+from tests.unit.plugins.plugin_utils.sequencer_files import Sequencer, blocking_checks, content
 
 
 @pytest.mark.parametrize(("name", "verdict"), [("node", "binary-replaced"), ("helper", "other-program")])
-def test_a_program_that_the_unit_does_not_name_is_not_taken_to_the_joiners(
+def test_binary_that_the_unit_does_not_name_is_not_copied_to_the_joiners(
     public_dir: Path, name: str, verdict: str
 ) -> None:
     sequencer = Sequencer(public_dir)
@@ -33,56 +33,56 @@ def test_a_program_that_the_unit_does_not_name_is_not_taken_to_the_joiners(
     shutil.chown(chosen, CHAIN_USER, CHAIN_USER)
     profile = sequencer.profile(program=chosen)
     assert profile["binary"] == str(sequencer.program)
-    assert in_the_way(profile) == {verdict}
+    assert blocking_checks(profile) == {verdict}
 
 
 def written_on_joiners(profile: dict[str, t.Any]) -> list[str]:
     return [*(file["path"] for file in _secret_files.secret_files(profile)), profile["db_path"]]
 
 
-def test_a_process_with_other_arguments_is_not_believed(public_dir: Path) -> None:
+def test_process_with_other_arguments_is_not_trusted(public_dir: Path) -> None:
     sequencer = Sequencer(public_dir)
     stolen = f"--evnode.signer.passphrase_file={public_dir}/etc/profile"
     profile = sequencer.profile(arguments=[*sequencer.arguments, stolen])
     assert not [path for path in written_on_joiners(profile) if path.startswith(f"{public_dir}/etc")]
-    assert in_the_way(profile) == {"unit-changed"}
+    assert blocking_checks(profile) == {"unit-changed"}
 
 
 @pytest.mark.parametrize("setting", ["signer", "db_path"])
-def test_evnode_yaml_names_no_path_outside_the_home(public_dir: Path, setting: str) -> None:
+def test_evnode_yaml_cannot_choose_a_path_outside_the_home(public_dir: Path, setting: str) -> None:
     sequencer = Sequencer(public_dir)
     stolen = f"{public_dir}/etc/systemd/system/chain.service.d"
     sequencer.write_yaml(**{setting: {"signer_path": stolen} if setting == "signer" else stolen})
     profile = sequencer.profile()
     assert not [path for path in written_on_joiners(profile) if path.startswith(f"{public_dir}/etc")]
-    assert "path-outside-home" in in_the_way(profile)
+    assert "path-outside-home" in blocking_checks(profile)
 
 
-def test_nor_does_one_of_the_account_in_a_directory_of_root(public_dir: Path) -> None:
+def test_evnode_yaml_of_the_account_in_a_directory_of_root_cannot_either(public_dir: Path) -> None:
     sequencer = Sequencer(public_dir)
     sequencer.write_yaml(db_path=f"{public_dir}/etc/systemd/system-generators")
     for path in (sequencer.home.parent, sequencer.home, sequencer.home / "config"):
         shutil.chown(path, "root", "root")
     profile = sequencer.profile()
     assert profile["db_path"] == f"{sequencer.home}/data"
-    assert in_the_way(profile) == {"path-outside-home"}
+    assert blocking_checks(profile) == {"path-outside-home"}
 
 
 @pytest.mark.parametrize("flag", ["db_path", "signer.signer_path", "signer.passphrase_file", "home"])
-def test_an_environment_file_of_the_account_names_no_path_outside_the_home(public_dir: Path, flag: str) -> None:
+def test_environment_file_of_the_account_cannot_choose_a_path_outside_the_home(public_dir: Path, flag: str) -> None:
     sequencer, stolen = Sequencer(public_dir), f"{public_dir}/etc/systemd/system-generators"
     words = [f"--{'' if flag == 'home' else 'evnode.'}{flag}={stolen}"]
     file = public_dir / "default" / "chain"
     sequencer.take_variables_from(file, *sequencer.arguments, "$MORE", MORE=" ".join(words))
     profile = sequencer.profile()
     assert not [path for path in written_on_joiners(profile) if path.startswith(f"{public_dir}/etc")]
-    assert in_the_way(profile) == {"path-outside-home"}
+    assert blocking_checks(profile) == {"path-outside-home"}
     (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path_outside_home")
     assert f"{file} belongs to user {CHAIN_USER}" in problem["found"]
-    # What the operator is told to do is enough, while the node goes on.
+    # The remedy is sufficient, and needs no restart of the node.
     command, _period, _comment = problem["remedy"].removeprefix("run ").partition(". ")
     subprocess.run(command.split(), check=True)
-    assert "path-outside-home" not in in_the_way(sequencer.profile())
+    assert "path-outside-home" not in blocking_checks(sequencer.profile())
 
 
 @pytest.mark.parametrize(
@@ -105,7 +105,7 @@ def test_a_relative_path_in_a_start_script_needs_a_confirmation(public_dir: Path
         Reading(sequencer.raw(), {}).material()
     sequencer.overrides = {name: chosen}
     profile = sequencer.profile()
-    assert "path-outside-home" not in in_the_way(profile)
+    assert "path-outside-home" not in blocking_checks(profile)
     assert [path for path in [profile["home"], *written_on_joiners(profile)] if path.startswith(chosen)]
 
 
@@ -120,7 +120,7 @@ def test_other_relative_paths_below_a_start_script_need_it_too(public_dir: Path,
         subprocess.run(["chown", "-R", "root:", str(sequencer.home.parent)], check=True)
     profile = sequencer.profile()
     assert profile["signer"]["path"] is None
-    assert "path-outside-home" in in_the_way(profile)
+    assert "path-outside-home" in blocking_checks(profile)
 
 
 def test_relative_paths_inside_the_node_home_need_no_confirmation(public_dir: Path) -> None:
@@ -128,7 +128,7 @@ def test_relative_paths_inside_the_node_home_need_no_confirmation(public_dir: Pa
     sequencer.write_yaml()
     sequencer.start_through_script(sequencer.home, *sequencer.arguments[:3], "--evnode.signer.passphrase_file=pass")
     profile = sequencer.profile()
-    assert in_the_way(profile) == set()
+    assert blocking_checks(profile) == set()
     assert profile["passphrase_file"] == f"{sequencer.home}/pass"
     assert profile["signer"]["path"] == f"{sequencer.home}/config/signer.json"
     assert Reading(sequencer.raw(), {}).material()["working_directory"] == str(sequencer.home)
@@ -138,7 +138,7 @@ def test_the_default_signer_path_does_not_matter_with_a_kms(public_dir: Path) ->
     sequencer = Sequencer(public_dir)
     sequencer.write_yaml(signer={"signer_type": "kms"})
     sequencer.start_through_script(public_dir / "etc", *sequencer.arguments)
-    assert "path-outside-home" not in in_the_way(sequencer.profile())
+    assert "path-outside-home" not in blocking_checks(sequencer.profile())
 
 
 def test_a_changed_evnode_yaml_does_not_get_from_preflight_into_the_members_files(public_dir: Path) -> None:
@@ -150,17 +150,17 @@ def test_a_changed_evnode_yaml_does_not_get_from_preflight_into_the_members_file
     assert Reading(sequencer.raw(), {"db_path": f"{public_dir}/etc"}).material()["base"]
 
 
-def test_an_environment_file_of_the_account_may_say_what_concerns_the_node_alone(public_dir: Path) -> None:
+def test_environment_file_of_the_account_may_set_what_only_affects_the_node(public_dir: Path) -> None:
     sequencer = Sequencer(public_dir)
     words = ["--evnode.da.auth_token=${TOKEN}", "--evnode.signer.passphrase_file", "${HOME_OF_NODE}/pass", "$MORE"]
     values = {"TOKEN": "secret", "HOME_OF_NODE": str(sequencer.home), "MORE": "--evnode.log.level=debug --x=y"}
     for file in (sequencer.home.parent / "node.env", public_dir / "default" / "chain"):
         sequencer.take_variables_from(file, *sequencer.arguments[:3], *words, **values)
         profile = sequencer.profile()
-        assert in_the_way(profile) == set()
+        assert blocking_checks(profile) == set()
         assert profile["effective"]["log.level"]["value"] == "debug"
         assert profile["passphrase_file"] == f"{sequencer.home}/pass"
-        # systemd reads it as root there, and would follow a link of the account.
+        # On a member, systemd would read it as root there, and follow a symlink of the account.
         kept = [f"/etc/evnode-ha/chain/environment/{str(file)[1:].replace('/', '-')}"]
         assert profile["member_environment_files"] == (kept if "chain/node.env" in str(file) else [str(file)])
 
@@ -173,7 +173,7 @@ def test_an_evnode_yaml_that_is_a_link_is_not_read_as_root(public_dir: Path, as_
     assert content("canary-of-root") not in str(sequencer.raw())
 
 
-# As the tool of AWS does it: what follows file:// is read, and the service repeats what it does not know.
+# Like the AWS CLI: it reads the file after file://, and the service echoes an unknown key ID.
 AWS = """\
 case $4 in
 file://*) echo "Invalid keyId $(cat "${4#file://}")" >&2; exit 1 ;;
@@ -182,8 +182,8 @@ esac
 """
 
 
-def asked(public_dir: Path, key_id: str) -> dict[str, t.Any]:
-    write_program(public_dir / "aws", AWS)
+def probe_kms(public_dir: Path, key_id: str) -> dict[str, t.Any]:
+    write_script(public_dir / "aws", AWS)
     file = f"signer: {{signer_type: kms, kms: {{provider: aws, aws: {{key_id: '{key_id}', region: eu-west-1}}}}}}\n"
     source = {"present": True, "content": content(file), "path": "", "content_path": ""}
     words = ["start", "--home", "/h"]
@@ -193,9 +193,9 @@ def asked(public_dir: Path, key_id: str) -> dict[str, t.Any]:
     return kms.access(key, "no-such-account-yet", run=as_user.run_as, places=str(public_dir))
 
 
-def test_root_never_runs_the_providers_tool_and_a_key_id_leads_to_no_file(public_dir: Path) -> None:
-    assert asked(public_dir, "alias/sequencer")["reason"] == "nobody"
+def test_provider_cli_never_runs_as_root_and_a_key_id_cannot_read_a_file(public_dir: Path) -> None:
+    assert probe_kms(public_dir, "alias/sequencer")["reason"] == "nobody"
     (public_dir / "secret").write_text("canary")
     (public_dir / "secret").chmod(0o644)
-    found = asked(public_dir, f"file://{public_dir}/secret")
+    found = probe_kms(public_dir, f"file://{public_dir}/secret")
     assert "canary" not in str(found) and found["readable"] is False

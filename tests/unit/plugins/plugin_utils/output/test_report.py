@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The page about a run: what it says of each kind of end, and that nobody else writes on it."""
+"""The HTML report of a run: what it shows for each outcome, and that host data cannot inject markup."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages
 
 CHAIN = {"run": "R", "sequencer": {"chain_id": "c-1"}, "before": [{"member": "node-1", "role": "single sequencer"}]}
 SECOND = 10**9
-MOVED = {
+HANDOVER = {
     "verdict": "healthy",
     "summary": "It went on.",
     "height": 10,
@@ -34,12 +34,12 @@ MOVED = {
 
 
 def stages(*failures: str) -> Stages:
-    """A run with one stage."""
+    """Return a run with one stage."""
     run = Stages(iter(range(100)).__next__)
     run.play("Hand over")
     run.all[0].ran = True
-    for words in failures:
-        run.all[0].failed[words] = ["node-1"]
+    for message in failures:
+        run.all[0].failed[message] = ["node-1"]
     run.end()
     return run
 
@@ -47,11 +47,15 @@ def stages(*failures: str) -> Stages:
 @pytest.mark.parametrize(
     ("decisions", "failures", "headline"),
     [
-        ({"cutover": MOVED}, [], "The chain runs as a cluster"),
-        ({"cutover": MOVED}, ["node-3 lags"], "The chain runs as a cluster, but the run did not complete"),
-        ({"back": MOVED}, [], "The chain runs as a single sequencer"),
-        ({"cutover": {**MOVED, "verdict": "aborted", "pause_s": None}}, ["called off"], "The run failed"),
-        ({"cutover": {**MOVED, "verdict": "unhealthy"}, "back": MOVED}, ["too late"], "The chain runs as a single"),
+        ({"cutover": HANDOVER}, [], "The chain runs as a cluster"),
+        ({"cutover": HANDOVER}, ["node-3 lags"], "The chain runs as a cluster, but the run did not complete"),
+        ({"back": HANDOVER}, [], "The chain runs as a single sequencer"),
+        ({"cutover": {**HANDOVER, "verdict": "aborted", "pause_s": None}}, ["called off"], "The run failed"),
+        (
+            {"cutover": {**HANDOVER, "verdict": "unhealthy"}, "back": HANDOVER},
+            ["too late"],
+            "The chain runs as a single",
+        ),
         (
             {"plan": {"steps": ["1. Stop."], "text": ["  1. Stop."], "fingerprint": "f"}},
             [],
@@ -60,12 +64,12 @@ def stages(*failures: str) -> Stages:
     ],
     ids=["a cluster", "a member is left", "back", "called off", "taken back", "a plan"],
 )
-def test_the_headline_says_what_the_chain_runs_as(decisions: t.Any, failures: list[str], headline: str) -> None:
+def test_headline_states_how_the_chain_runs(decisions: t.Any, failures: list[str], headline: str) -> None:
     data = report({"chain": CHAIN, **decisions}, stages(*failures), "now")
     assert data["headline"].startswith(headline)
     shown = page(data)
     assert data["headline"] in shown
-    assert all(words in shown for words in failures)
+    assert all(message in shown for message in failures)
 
 
 @pytest.mark.parametrize(
@@ -89,30 +93,30 @@ def test_the_headline_claims_no_change_in_check_mode(
     ids=["taken back", "other members"],
 )
 def test_handovers_are_in_the_order_in_which_they_happened(cutover: int, order: list[str]) -> None:
-    decisions: t.Any = {"chain": CHAIN, "cutover": {**MOVED, "height": cutover}, "back": MOVED}
+    decisions: t.Any = {"chain": CHAIN, "cutover": {**HANDOVER, "height": cutover}, "back": HANDOVER}
     decisions["verify"] = {"blocks": {"99": 99 * SECOND}}
     handovers = report(decisions, stages(), "now")["handovers"]
     assert [handover["to"] for handover in handovers] == order
     assert ["99" in handover["blocks"] for handover in handovers] == [False, True], "they were read after the last one"
 
 
-def test_the_pause_lies_between_its_blocks() -> None:
-    shown = page(report({"chain": CHAIN, "cutover": MOVED}, stages(), "now"))
-    # Of three seconds that are shown, the last two: the line is a little narrower than the page.
+def test_downtime_is_drawn_between_its_blocks() -> None:
+    shown = page(report({"chain": CHAIN, "cutover": HANDOVER}, stages(), "now"))
+    # The last two of the three seconds shown. The line is slightly narrower than the page.
     assert 'class="gap" style="left: 33.67%; width: 65.33%"' in shown
 
 
 @pytest.mark.parametrize(("downtime", "expected"), [(5.504, [0.45, 0.6, 0.17, 4.28]), (1.0, [0.45, 0.55, 0, 0])])
 def test_the_breakdown_adds_up_to_the_downtime(downtime: float, expected: list[float]) -> None:
     parts = {"wait_block_s": 1.0, "stop_s": 0.4476, "agree_s": 0.5974, "commit_s": 0.1669, "first_block_s": 4.6}
-    cutover = {**MOVED, "pause_s": downtime, "receipt": {**MOVED["receipt"], "parts": parts}}
+    cutover = {**HANDOVER, "pause_s": downtime, "receipt": {**HANDOVER["receipt"], "parts": parts}}
     data = report({"chain": CHAIN, "cutover": cutover}, stages(), "now")
     assert list(data["handovers"][0]["downtime_parts"].values()) == expected
     assert f"first block {expected[-1]:.2f} s" in page(data)
     assert data["handovers"][0]["parts"]["waited for a block"] == 1.0, "a released key of the JSON report"
 
 
-def test_a_state_of_the_beginning_is_not_shown_as_that_of_the_end() -> None:
+def test_initial_state_is_not_shown_as_the_final_state() -> None:
     failed = page(report({"chain": CHAIN}, stages("node-3 is off"), "now"))
     assert "At the end" not in failed and "single sequencer" in failed
     status = {"members": [{"member": "node-1", "role": "leader", "height": 7, "behind": 0}]}
@@ -127,8 +131,8 @@ def test_commands_are_those_of_this_run() -> None:
     assert commands.own in shown and commands.status in shown
 
 
-def test_what_a_host_says_stays_text() -> None:
-    shown = page(report({"chain": CHAIN, "cutover": MOVED}, stages("<script>alert(1)</script>"), "now"))
+def test_host_output_is_escaped() -> None:
+    shown = page(report({"chain": CHAIN, "cutover": HANDOVER}, stages("<script>alert(1)</script>"), "now"))
     assert "<script" not in shown and "&lt;script&gt;" in shown
 
 
@@ -137,7 +141,7 @@ def test_no_field_of_a_host_adds_markup_or_control_characters() -> None:
     chain = {"run": text, "sequencer": {"chain_id": text, "binary": text}, "before": [{"member": text, "role": text}]}
     decisions: t.Any = {
         "chain": chain,
-        "cutover": {**MOVED, "verdict": "unhealthy", "summary": text, "hash": text},
+        "cutover": {**HANDOVER, "verdict": "unhealthy", "summary": text, "hash": text},
         "plan": {"steps": [text], "text": [text], "fingerprint": text},
     }
     shown = page(report(decisions, stages(text), "now"))
@@ -145,7 +149,7 @@ def test_no_field_of_a_host_adds_markup_or_control_characters() -> None:
     assert "<script" not in shown and "\x1b" not in shown
 
 
-def test_bytes_that_are_no_text_cost_no_run_its_report() -> None:
+def test_invalid_utf8_does_not_break_the_report() -> None:
     name = b"chain-\xe9\x1b[2J".decode("utf-8", "surrogateescape") + "\u202e"
     data = report({"chain": {**CHAIN, "sequencer": {"chain_id": name}}}, stages(f"{name} failed"), "now")
     assert data["chain"] == r"chain-\xe9\x1b[2J\u202e"
@@ -153,7 +157,7 @@ def test_bytes_that_are_no_text_cost_no_run_its_report() -> None:
     assert json.loads(json.dumps(data, ensure_ascii=False).encode()) == data
 
 
-def test_a_task_whose_earlier_tasks_were_left_out_says_how_to_choose_stages() -> None:
+def test_task_with_skipped_prerequisites_explains_how_to_select_stages() -> None:
     run = Stages(iter(range(100)).__next__)
     run.play("Let the new machines fetch the chain")
     message = "Error while evaluating conditional: 'discovery_chain' is undefined"

@@ -31,10 +31,10 @@ Host key verification failed.
         ("Task failed: Missing sudo password", "Missing sudo password. Provide it with --ask-become-pass"),
     ],
 )
-def test_a_known_cause_has_one_sentence_with_its_remedy(message: str, shown: str) -> None:
+def test_known_cause_gets_one_sentence_with_its_remedy(message: str, shown: str) -> None:
     assert shown in readable(message)
     assert "\n" not in readable(message)
 
 
-def test_other_messages_stay_as_they_are() -> None:
+def test_other_messages_are_unchanged() -> None:
     assert readable("Permission denied (publickey).\r\n") == "Permission denied (publickey).\r\n"

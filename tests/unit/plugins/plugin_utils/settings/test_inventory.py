@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Settings of the inventory in their types, and the IP addresses of members whose inventory has DNS names."""
+"""Type conversion of inventory settings, and the IP addresses of members whose inventory has DNS names."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inve
         ("evnode_raft_port", "5001", 5001),
     ],
 )
-def test_a_setting_that_is_written_as_text_has_its_type(name: str, text: str, value: t.Any) -> None:
+def test_string_setting_is_converted_to_its_type(name: str, text: str, value: t.Any) -> None:
     groups = {"evnode_members": ["node-1"], "evnode_sequencer": ["node-1"]}
     members = _inventory.Inventory({"groups": groups, "hostvars": {"node-1": {name: text}}})
     assert members.setting(name) == value
@@ -38,7 +38,7 @@ NAMES = ["node-1", "node-2", "node-3"]
 
 
 def addresses(*interfaces: str, membership: dict[str, str] | None = None, **given: str) -> dict[str, str]:
-    """What the members are reached at, where their hosts have these interfaces and some have ``evnode_address``."""
+    """Return the members' addresses, if their hosts have these interfaces and some have ``evnode_address``."""
     hosts: dict[str, dict[str, t.Any]] = {}
     for name, texts in zip(NAMES, interfaces, strict=True):
         profile = {"membership": membership, "cluster": 2 if membership else 0}
@@ -63,24 +63,24 @@ FOUND = {"node-1": "10.0.0.1", "node-2": "10.0.0.2", "node-3": "10.0.0.3"}
     ],
     ids=["one private network", "bridges of containers", "a cloud that routes every address"],
 )
-def test_the_one_private_address_that_fits_is_taken(interfaces: tuple[str, str, str]) -> None:
+def test_only_matching_private_address_is_chosen(interfaces: tuple[str, str, str]) -> None:
     assert addresses(*interfaces) == FOUND
 
 
-def test_where_several_fit_the_name_stays_and_is_asked_about() -> None:
+def test_ambiguous_address_is_left_as_a_name() -> None:
     two = [f"10.0.0.{number}/24 192.168.7.{number}/24" for number in (1, 2, 3)]
     assert addresses(*two) == {name: f"{name}.example.com" for name in NAMES}
-    # One answer is enough: the others are where that one is.
+    # One explicit address suffices, because the others are in the same network.
     assert addresses(*two, node_2="10.0.0.2") == FOUND
 
 
-def test_a_cluster_keeps_the_addresses_it_was_made_with() -> None:
+def test_cluster_keeps_its_original_addresses() -> None:
     membership = {f"node-{number}-2": f"10.0.0.{number}:5002" for number in (1, 2, 3)}
     two = [f"192.168.7.{number}/24 10.0.0.{number}/24" for number in (1, 2, 3)]
     assert addresses(*two, membership=membership) == FOUND
     assert addresses(*two[:2], "", membership=membership) == FOUND
 
 
-def test_nothing_is_looked_for_where_the_inventory_says_all() -> None:
+def test_explicit_addresses_are_not_overridden() -> None:
     given = {"node_1": "192.0.2.1", "node_2": "192.0.2.2", "node_3": "192.0.2.3"}
     assert list(addresses("10.0.0.1/24", "10.0.0.2/24", "10.0.0.3/24", **given).values()) == list(given.values())

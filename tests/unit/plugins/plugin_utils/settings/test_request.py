@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which runs are refused before any host is contacted, and what the others are for."""
+"""Which runs are refused before any host is contacted, and which stages the others request."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ NAMES = ["node-1", "node-2", "node-3"]
 
 
 def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[str]:
-    """What a run with these tags is for, where all members have these settings."""
+    """Return the tags that a run with these tags requests, if all members have these settings."""
     variables = {
         "ansible_run_tags": list(tags) or ["all"],
         "ansible_skip_tags": list(skip),
@@ -42,7 +42,7 @@ def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[
         (["rollback", "remove"], [], "The tags remove and rollback cannot be combined"),
     ],
 )
-def test_tags_that_are_not_there_and_two_verbs_are_refused(tags: list[str], skip: list[str], message: str) -> None:
+def test_unknown_tags_and_two_actions_are_refused(tags: list[str], skip: list[str], message: str) -> None:
     with pytest.raises(_request.RequestError, match=message):
         requested(*tags, skip=skip)
 
@@ -51,7 +51,7 @@ def test_the_tags_that_molecule_skips_are_accepted() -> None:
     assert requested(skip=["molecule-notest", "notest", "molecule-idempotence-notest"]) == {"all"}
 
 
-def test_an_untested_ansible_moves_no_chain_and_keeps_nobody_from_looking(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_untested_ansible_blocks_migration_but_not_other_actions(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "ANSIBLE", "2.14.18")
     for tags in ([], ["plan"], ["cutover"]):
         with pytest.raises(_request.RequestError, match=r"with ansible-core >=2\.16\.0, but this is 2\.14\.18"):
@@ -69,7 +69,7 @@ def test_a_leader_that_is_no_member_is_refused(name: str) -> None:
         _request.RequestError, match=f"one of node-1, node-2, node-3, but it is {name!r}. .* Nothing was changed"
     ):
         requested("lead", evnode_leader=name)
-    # Other runs take no notice of it: a job of AWX sets it to the member that leads.
+    # Other runs ignore it, because an AWX job sets it to the current leader.
     assert requested("restart", evnode_leader=name) == {"restart"}
 
 
@@ -94,8 +94,8 @@ def test_a_requested_restart_is_not_ignored_by_a_run_without_tags(monkeypatch: p
         requested(evnode_restart="all")
 
 
-def test_the_leader_that_an_earlier_job_has_handed_on_is_no_wish() -> None:
-    """AWX sets the variables of an earlier job over those of a later one."""
+def test_leader_passed_on_by_an_earlier_job_is_not_a_request() -> None:
+    """In AWX, the artifacts of an earlier job override the variables of a later one."""
     handed_on = {"evnode_leader": "node-2", "evnode_summary": "node-2 makes the blocks."}
     with pytest.raises(
         _request.RequestError, match=r"evnode_successor must name the new leader, one of .*, but it is ''"
@@ -128,13 +128,13 @@ OTHERS = """
 @pytest.mark.parametrize(
     ("arguments", "shown"),
     [
-        # Nearly a tag of the collection, and one that only the other playbook has.
+        # Similar to a tag of the collection, but only the other playbook has it.
         (["restarts"], "rebooted\n✓ T  Check the inventory\nDone"),
         (["rolback"], "There is no tag rolback. Did you mean rollback? Nothing was changed.\nFAILED"),
         (["chain", "--skip-tags", "preflight"], "✗ T  Discover the chain's state\nSome members could not be queried"),
     ],
 )
-def test_a_playbook_that_imports_this_one_has_tags_of_its_own(tmp_path: Path, arguments: list[str], shown: str) -> None:
+def test_importing_playbook_may_have_its_own_tags(tmp_path: Path, arguments: list[str], shown: str) -> None:
     (tmp_path / "site.yml").write_text(OTHERS)
     (tmp_path / "hosts").write_text(
         "[evnode_sequencer]\nnode-1\n[evnode_joiners]\nnode-[2:3]\n[evnode_members:children]\nevnode_sequencer\n"
@@ -147,7 +147,7 @@ def test_a_playbook_that_imports_this_one_has_tags_of_its_own(tmp_path: Path, ar
 
 
 @pytest.mark.parametrize("setting", ["evnode_seed_from", "evnode_wiped"])
-def test_a_setting_that_names_no_member_ends_the_run_at_once(setting: str) -> None:
+def test_setting_that_names_no_member_fails_immediately(setting: str) -> None:
     assert requested(**{setting: "node-2"}) == {"all"}
     with pytest.raises(
         _request.RequestError, match=f"{setting} is .*, which is not a member. Set it to one of node-1, node-2, node-3"
@@ -162,8 +162,8 @@ def test_the_new_machine_needs_another_member_to_copy() -> None:
         requested(evnode_wiped="node-1")
 
 
-def test_a_setting_for_one_run_is_named_where_every_run_has_it() -> None:
-    """Each rollback would trust one store, whatever the others hold."""
+def test_one_time_setting_in_the_inventory_is_reported() -> None:
+    """Otherwise every rollback would trust one store, whatever the others have."""
     settings = {"evnode_rollback_trust": "node-1", "evnode_take_over": False, "evnode_watch_port": 9310}
     variables = {"groups": {"evnode_members": NAMES}, "hostvars": dict.fromkeys(NAMES, settings)}
     assert _request.request(Inventory(variables))["lasting"] == ["evnode_rollback_trust"]
@@ -180,7 +180,7 @@ def test_a_setting_for_one_run_is_named_where_every_run_has_it() -> None:
         ('{"evnode_raft_port": 5001, "evnode_summary": "of an earlier job", "rollup": "mine"}', ""),
     ],
 )
-def test_no_run_goes_on_without_a_setting_that_was_misspelt(tmp_path: Path, given: str, found: str) -> None:
+def test_misspelt_extra_variable_stops_the_run(tmp_path: Path, given: str, found: str) -> None:
     (tmp_path / "hosts").write_text("[evnode_members]\nnode-1 ansible_host=127.0.0.1 ansible_port=1\n")
     done = playbook.run(tmp_path, str(CHECKOUT / "migrate.yml"), "--tags", "restart", "-e", given)
     shown = " ".join(done.stdout.split())
@@ -202,7 +202,7 @@ def test_every_action_is_imported_by_its_tag_alone() -> None:
 
 
 @pytest.mark.parametrize("name", sorted(_request.VERBS | {"plan", "preflight", "verify"}))
-def test_a_playbook_asks_for_the_same_as_its_tag(name: str) -> None:
+def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
     required = {"evnode_leader": "node-2", "evnode_rebuild": "node-2", "evnode_new_passphrase_file": __file__}
     settings = dict.fromkeys(NAMES, required)
@@ -227,7 +227,7 @@ def test_the_plan_includes_preflight_unless_that_is_skipped() -> None:
 
 
 @pytest.mark.parametrize("unit", ["“ev-node”", "ev–node", "ev node"])  # noqa: RUF001 - as a word processor writes it
-def test_a_name_that_no_unit_can_have_is_refused(unit: str) -> None:
+def test_invalid_unit_name_is_refused(unit: str) -> None:
     with pytest.raises(_request.RequestError, match=r"evnode_service is .* not a valid systemd unit name"):
         requested(evnode_service=unit)
     assert requested("status", evnode_service="ev-node@1.service") == {"status"}
@@ -244,7 +244,7 @@ def test_a_name_that_no_unit_can_have_is_refused(unit: str) -> None:
         ("evnode_seed", "Copy", "follow or copy"),
     ],
 )
-def test_a_setting_of_another_type_is_named_once_with_its_members(name: str, value: str | None, found: str) -> None:
+def test_setting_of_a_wrong_type_is_reported_once_with_its_members(name: str, value: str | None, found: str) -> None:
     with pytest.raises(_request.RequestError, match=found) as caught:
         requested(**{name: value})
     assert caught.value.message.startswith("node-1, node-2, node-3: evnode_")

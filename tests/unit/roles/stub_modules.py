@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Run whole roles while modules of the collection only say what hosts would answer.
+"""Run whole roles with the collection's modules replaced by stubs that return canned results.
 
-The collection is used from a folder of links in which the actions of these modules are replaced.
+The run uses a symlinked copy of the collection, in which the action plugins of those modules are replaced.
 """
 
 from __future__ import annotations
@@ -34,15 +34,15 @@ class ActionModule(ActionBase):
 
 
 class Call(NamedTuple):
-    """That a module was asked on a host, and with which arguments."""
+    """A call of a stubbed module: its host and its arguments."""
 
     module: str
     host: str
     arguments: dict[str, Any]
 
 
-class Played(NamedTuple):
-    """What a run has printed, and the calls of the modules that were replaced."""
+class StubbedRun(NamedTuple):
+    """The output of a run, and the calls of the stubbed modules."""
 
     shown: str
     calls: list[Call]
@@ -51,22 +51,22 @@ class Played(NamedTuple):
         return [call for call in self.calls if call.module == module and call.arguments.get("state") == state]
 
 
-def played(
+def run_with_stubs(
     folder: Path,
     tasks: list[dict[str, Any]],
     hosts: dict[str, dict[str, Any]],
     answers: dict[str, dict[str, Any]],
     *arguments: str,
     code: int = 0,
-) -> Played:
-    """Run tasks; ``answers`` has what each module returns, or by host what it returns there."""
+) -> StubbedRun:
+    """Run tasks. ``answers`` has the result of each stubbed module, optionally by host."""
     collection = folder / "collections" / "ansible_collections" / "evnode" / "sequencer_ha"
     if not collection.exists():
         (collection / "plugins" / "action").mkdir(parents=True)
         for part in ("", "plugins", "plugins/action"):
             for real in (CHECKOUT / part).iterdir():
                 link = collection / part / real.name
-                # The checkout has a link to itself where Ansible looks for collections.
+                # The checkout contains a link to itself in its collections path.
                 if not link.exists() and real.name not in ("collections", "build") and not real.name.startswith("."):
                     link.symlink_to(real)
     for module in answers:
@@ -77,4 +77,4 @@ def played(
     (folder / "calls").write_text("")
     shown = play(folder, tasks, hosts, *arguments, code=code, collections=folder / "collections")
     calls = [Call(*json.loads(line)) for line in (folder / "calls").read_text().splitlines()]
-    return Played(shown, calls)
+    return StubbedRun(shown, calls)
