@@ -131,7 +131,6 @@ def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
     """Run without tags. Only a member whose generated settings are outdated may be restarted."""
     settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
     pids = node_pids(lab)
-    unlinked = [host for host in lab.hosts if not (machine.root(host) / lab.layout.home[1:] / "data").is_symlink()]
     outcome = cluster.today.run("plain")
     assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
@@ -140,8 +139,7 @@ def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
     assert cluster.release != NEWEST or restarted == []
-    for host in unlinked:
-        assert f"/data on {host.name} becomes a symlink, so a backup of it contains no blocks" in outcome.text
+    assert "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
     return outcome
 
 

@@ -47,29 +47,16 @@ def link_store(member: Member, *, check: bool = False, run: Runner = _run) -> Li
     If that is impossible the member runs without the link. The reason is returned as a warning, and recorded for
     ``status``.
     """
-    was_linked = _store(member).is_linked()
     changes, problem = _link(member, check, run)
     if not check:
         _record(member, problem)
     if problem is None:
-        return Linked(changes, [] if was_linked else _backup_warnings(member))
+        return Linked(changes, [])
     warning = (
         f"{member.name} has no store link, so an old configuration of {member.service} could open the block store: "
         f"{problem.reason}. To fix it, {problem.remedy}"
     )
     return Linked(changes, [warning])
-
-
-def _backup_warnings(member: Member) -> list[str]:
-    """Warn if an existing member gets the link. A migration prints this once, in its summary."""
-    if _mode.current(member.config_dir, member.unit) != "raft":
-        return []
-    path = str(member.profile["db_path"])
-    warning = (
-        f"{path} on {member.name} becomes a symlink, so a backup of it contains no blocks. Add {member_path(path)} to "
-        "your backup jobs. See docs/operate/backup.md#existing-backup-jobs."
-    )
-    return [warning]
 
 
 def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem | None]:

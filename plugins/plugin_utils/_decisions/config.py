@@ -204,7 +204,7 @@ def _derivation_note(inventory: Inventory, original: Original) -> list[str]:
 
 
 def _earlier_version_note(inventory: Inventory) -> list[str]:
-    """Announce restarts that the comparison cannot predict, because it leaves out the generated settings."""
+    """Announce what the comparison does not show: changes to the generated settings, and the store link."""
     readings = sources.cluster_readings(inventory)
     names = [name for name, on_disk in readings.items() if on_disk["mode"] == "raft" and not Applied.of(on_disk)]
     note = (
@@ -212,7 +212,12 @@ def _earlier_version_note(inventory: Inventory) -> list[str]:
         "generates have changed since (Raft timeouts and log retention, block store path), updating them takes a "
         "restart."
     )
-    return [note] if names else []
+    path = (inventory.chain.get("sequencer") or {}).get("db_path")
+    warning = (
+        f"WARNING: With this version, {path} is a symlink on every member, so a backup of it contains no blocks. Add "
+        f"{path}.store to your backup jobs. See docs/operate/backup.md#existing-backup-jobs."
+    )
+    return [note, warning] if names else []
 
 
 def _is_minor(state: ConfigState) -> bool:

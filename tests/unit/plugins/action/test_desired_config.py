@@ -419,6 +419,7 @@ def test_a_released_cluster_gets_its_original_from_the_first_sequencer(commit: s
     planned = cluster.plan()
     assert planned.startswith("The configuration of m1, m2, m3 matches the inventory.")
     assert "An earlier version of the collection configured m1, m2, m3" in planned and "restart" in planned
+    assert "/srv/n/data is a symlink on every member, so a backup of it contains no blocks" in planned
     shown = cluster.apply(restarts_leader=True)
     (record,) = {host.files[RECORD] for host in cluster.hosts.values()}
     assert Original.from_json(record.decode())[2:4] == (YAML, ARGUMENTS)

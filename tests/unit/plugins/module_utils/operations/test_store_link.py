@@ -45,19 +45,3 @@ def test_the_warning_shows_no_argument_of_a_command(tmp_path) -> None:
     unit = {"ExecStartPre": [[argv[0], argv, False]]}
     (warning,) = link_store(member, check=True, run=lambda command, **_options: systemd_reply(command, unit)).warnings
     assert "/usr/bin/restore" in warning and "s3cr3t" not in warning
-
-
-@pytest.mark.parametrize(("mode", "warns"), [("raft", True), ("single", False), ("follower", False)])
-def test_linking_the_store_of_an_existing_member_warns_about_backups_once(tmp_path, mode: str, warns: bool) -> None:
-    home, modes = tmp_path / "home", tmp_path / "etc" / "node"
-    (home / "data").mkdir(parents=True)
-    (modes / mode).mkdir(parents=True)
-    (modes / "current").symlink_to(mode)
-    profile = {"unit": "node", "user": USER, "group": GROUP, "db_path": f"{home}/data", "home": str(home)}
-    member = Member(profile, {"members": []}, "node-1", config_dir=str(modes.parent), state_dir=str(tmp_path / "state"))
-
-    def link() -> list[str]:
-        return link_store(member, run=lambda command, **_options: systemd_reply(command, {"MainPID": 0})).warnings
-
-    assert ("a backup of it contains no blocks" in " ".join(link())) is warns
-    assert (home / "data").is_symlink() and link() == []
