@@ -1,5 +1,5 @@
 ---
-# The runbook: the stages of a migration, or one action that was asked for by its tag.
+# The runbook: the stages of a migration, or one action that was requested by its tag.
 - name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   tags: [always]
@@ -7,13 +7,11 @@
 - name: Run the migration stages unless only an action was requested
   ansible.builtin.import_playbook: >-
     parts/{{ 'no_stage' if ansible_run_tags | default([]) | length == 1
-    and ansible_run_tags[0] in ['status', 'adopt', 'backup', 'lead', 'restart', 'rebuild', 'rotate', 'drill', 'rollback', 'remove'] else 'stages' }}.yml
+    and lookup('evnode.sequencer_ha.run_value', 'action') else 'stages' }}.yml
 
-# What has to be asked for is imported only then, so that a migration never speaks of a rollback.
+# An action is imported only on request, so that the output of a migration never mentions a rollback.
 - name: Release the run lock, or run the requested action
-  ansible.builtin.import_playbook: >-
-    parts/{{ (['status', 'adopt', 'backup', 'lead', 'restart', 'rebuild', 'rotate', 'drill', 'rollback', 'remove']
-    | select('in', ansible_run_tags | default([])) | list + ['end']) | first }}.yml
+  ansible.builtin.import_playbook: parts/{{ lookup('evnode.sequencer_ha.run_value', 'action') or 'end' }}.yml
   tags: [always]
 
 - name: Check the health of the chain

@@ -59,7 +59,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.t
     FIRST_LEASE_MS,
     KeptTimings,
     duration_ms,
-    lasting_trip_ms,
+    stable_rtt_ms,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
@@ -155,7 +155,7 @@ class ActionModule(ActionBase):
     ) -> Request:
         profile, cluster, round_trip_ms = inventory.chain["sequencer"], options["cluster"], options["round_trip_ms"]
         if inventory.chain["state"] == "cluster":
-            round_trip_ms = lasting_trip_ms(round_trip_ms, float(profile.get("round_trip_ms") or 0))
+            round_trip_ms = stable_rtt_ms(round_trip_ms, float(profile.get("round_trip_ms") or 0))
         return Request(
             profile=profile,
             base=original.yaml,

@@ -12,6 +12,7 @@ import typing as t
 from types import MappingProxyType
 from urllib.parse import urlsplit
 
+from .._model.rtt import max_rtt_ms
 from .._node_config.timings import timings
 
 if t.TYPE_CHECKING:
@@ -121,22 +122,19 @@ def failure(host: HostFacts | None) -> str | None:
     return None
 
 
-def longest_trip_ms(evidence: Evidence) -> float:
-    """Return the longest round trip between members that were read; 0 where none was measured."""
-    return max(
-        (
-            float(peer.get("max_ms") or 0)
-            for name, peers in evidence.rtt.items()
-            for peer in peers or []
-            if name in evidence.answering and str(peer.get("peer")) in evidence.answering
-        ),
-        default=0.0,
+def measured_rtt_ms(evidence: Evidence) -> float:
+    """Return the maximum RTT between the members that could be read, or 0 if none was measured."""
+    return max_rtt_ms(
+        peer
+        for name, peers in evidence.rtt.items()
+        for peer in peers or []
+        if name in evidence.answering and str(peer.get("peer")) in evidence.answering
     )
 
 
 def raft_timings(evidence: Evidence) -> dict[str, str]:
     """Return the Raft timings for the members; raises TimingError if the overrides are not valid timings."""
-    return timings(longest_trip_ms(evidence), evidence.options.get("overrides"))
+    return timings(measured_rtt_ms(evidence), evidence.options.get("overrides"))
 
 
 def named_pauses(verdicts: Iterable[Verdict], evidence: Evidence) -> Iterator[Verdict]:

@@ -11,7 +11,7 @@ import typing as t
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
 from .._node_config.member_files import address_problem
 from .._node_config.timings import TimingError
-from .evidence import DA, is_loopback, longest_trip_ms, raft_timings
+from .evidence import DA, is_loopback, measured_rtt_ms, raft_timings
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -111,7 +111,7 @@ def _timing(evidence: Evidence) -> Verdict:
     except TimingError as exc:
         return RAFT_TIMINGS("all", "timings that a Raft member accepts", str(exc))
     listed = ", ".join(f"{name} {value}" for name, value in member_timings.items())
-    return RAFT_TIMINGS("all", f"timeouts for an RTT of {longest_trip_ms(evidence):g} ms", listed, severity=OK)
+    return RAFT_TIMINGS("all", f"timeouts for an RTT of {measured_rtt_ms(evidence):g} ms", listed, severity=OK)
 
 
 PORT_REACHED = rule("port-reached", OK)("The first host can reach the port on the second.")

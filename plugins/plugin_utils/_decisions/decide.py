@@ -17,6 +17,7 @@ from .._checks.da_health import check_da_health
 from .._checks.preflight import Evidence, judge
 from .._checks.verify import Chain, producing, standstill, verify
 from .._model import members as _members
+from .._model.rtt import max_rtt_ms
 from .._model.running_nodes import MAX_LAG, block_times
 from .._model.verdicts import is_blocked, table, worst_first
 from .._node_config.raft_log import estimate_raft_log
@@ -126,7 +127,7 @@ def plan(inventory: Inventory) -> Planned:
     _refuse_without_node(inventory)
     chain = inventory.chain
     sequencer, members = chain["sequencer"], chain["cluster"]["members"]
-    round_trip_ms = longest_trip_ms(inventory)
+    round_trip_ms = max_rtt_ms(peer for peers in _round_trips(inventory).values() for peer in peers)
     host = (inventory.registered("host_facts", inventory.sequencer) or {}).get("host") or {}
     source = (inventory.registered("host_facts", chain["seed_from"]) or {}).get("host") or {}
     overrides = inventory.setting("evnode_config_overrides")
@@ -481,12 +482,6 @@ def _free_room(inventory: Inventory) -> tuple[int, int] | None:
 def inventory_flags(inventory: Inventory) -> dict[str, list[str]]:
     """Return the application flags that the inventory sets for each member."""
     return {name: inventory.setting("evnode_application_flags", name) or [] for name in inventory.names}
-
-
-def longest_trip_ms(inventory: Inventory) -> float:
-    """Return the longest round trip between two members, 0 where none was measured."""
-    times = [peer.get("max_ms") for peers in _round_trips(inventory).values() for peer in peers]
-    return max((float(time) for time in times if time), default=0.0)
 
 
 def _round_trips(inventory: Inventory) -> dict[str, list[RoundTrips]]:

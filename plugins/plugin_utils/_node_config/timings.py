@@ -110,7 +110,7 @@ def first_look_ms(send_timeout_ms: float) -> float:
     return min(_FIRST_LOOK_MS, send_timeout_ms / 4)
 
 
-def lasting_trip_ms(measured_ms: float, earlier_ms: float) -> float:
+def stable_rtt_ms(measured_ms: float, earlier_ms: float) -> float:
     """Return the round trip for the timings of a running cluster: the earlier one, unless the new one differs much.
 
     A busy host measures a longer round trip at times, and other timings restart every member.

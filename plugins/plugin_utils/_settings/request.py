@@ -35,9 +35,9 @@ if t.TYPE_CHECKING:
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
 STAGES = PREPARE | {"config", "cutover", "verify", "finalize"}
-VERBS = frozenset({"adopt", "backup", "status", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove"})
+ACTIONS = ("status", "adopt", "backup", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove")
 """Actions that run only if requested by tag, one per run."""
-_TAGS = STAGES | VERBS | {"prepare"}
+_TAGS = STAGES | {*ACTIONS, "prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
 # Molecule passes these to --skip-tags in every run.
 _MOLECULE = frozenset({"molecule-notest", "notest", "molecule-idempotence-notest"})
@@ -66,7 +66,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     # A playbook that imports this one may have put its own tag on all tasks.
     inherited = inventory.task_tags - _TAGS - _SPECIAL
     _refuse_unknown((requested_tags | (skipped - _MOLECULE)) - _TAGS - _SPECIAL - inherited)
-    verbs = sorted(VERBS & requested_tags - skipped)
+    verbs = sorted(requested_tags.intersection(ACTIONS) - skipped)
     if len(verbs) > 1:
         named = " and ".join(verbs)
         raise RequestError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")

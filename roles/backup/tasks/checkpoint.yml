@@ -36,5 +36,5 @@
 - name: Wait for the follower to catch up
   evnode.sequencer_ha.member:
     state: joined
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   when: backup_is_source

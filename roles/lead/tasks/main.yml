@@ -31,7 +31,7 @@
     state: relieved
     successor: "{{ lead_decision.successor }}"
     intake_ports: "{{ evnode_intake_ports }}"
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   when: inventory_hostname == lead_decision.leader and inventory_hostname != lead_decision.successor
 
 - name: Find the current leader

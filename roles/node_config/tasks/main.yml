@@ -13,7 +13,7 @@
   evnode.sequencer_ha.member_config:
     cluster: "{{ node_config_cluster }}"
     peer_ids: "{{ evnode_peer_ids }}"
-    round_trip_ms: "{{ evnode_round_trip_ms }}"
+    round_trip_ms: "{{ evnode_max_rtt_ms }}"
     stage: "{{ node_config_stage }}"
     modes: "{{ node_config_modes }}"
     after_restart: "{{ node_config_after_restart }}"

@@ -10,5 +10,5 @@
   when: discovery_chain.state != 'cluster' and evnode_peer_ids.values() | reject | length > 0
 - name: Measure the RTT
   ansible.builtin.include_tasks:
-    file: trips.yml
-  when: discovery_chain.state != 'cluster' and 'raft' in node_config_modes and evnode_round_trip_ms | float == 0
+    file: measure_rtt.yml
+  when: discovery_chain.state != 'cluster' and 'raft' in node_config_modes and evnode_max_rtt_ms | float == 0

@@ -11,7 +11,7 @@
     needs: { chain: discovery_chain }
     uses:
       host_facts: preflight_host
-      connections: preflight_trips
+      connections: preflight_rtt
       client_source: provision_client_source
       new_clients: provision_client
   run_once: true

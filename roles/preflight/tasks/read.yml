@@ -40,7 +40,7 @@
       address: "{{ evnode_me.address }}"
       ports: "{{ preflight_raft_ports }}"
   timeout: 300
-  register: preflight_trips
+  register: preflight_rtt
   ignore_errors: true # so are connections that were not measured
 
 # The systemd module fails for a transient unit that has already exited.

@@ -14,6 +14,6 @@
     raft_dir: "{{ raft_bootstrap_cluster.raft_dir }}"
     cluster: "{{ raft_bootstrap_cluster.number }}"
     intake_ports: "{{ evnode_intake_ports }}"
-    health: "{{ evnode_patience }}"
+    health: "{{ evnode_block_timeout }}"
   register: raft_bootstrap_handover
   ignore_errors: true # the results are judged together, the sequencer's first

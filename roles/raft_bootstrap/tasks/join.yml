@@ -4,5 +4,5 @@
     state: joined
     client: "{{ evnode_execution_client | default(omit, true) }}"
     intake_ports: "{{ evnode_intake_ports }}"
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   throttle: 1 # never two members down at the same time

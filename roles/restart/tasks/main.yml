@@ -22,7 +22,7 @@
 - name: Measure the current RTT
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
-    tasks_from: trips.yml
+    tasks_from: measure_rtt.yml
   when: restart_scope.down | length == 0
 
 - name: Write the configuration from the inventory

@@ -29,7 +29,7 @@
     state: relieved
     successor: "{{ restart_others.holders | first | default(omit) }}"
     intake_ports: "{{ evnode_intake_ports }}"
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   when: evnode_reboot | bool
 - name: Restart the member and wait until it is in sync
   evnode.sequencer_ha.member:
@@ -41,7 +41,7 @@
     program_sha256: "{{ restart_wanted_sha256 }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
     intake_ports: "{{ evnode_intake_ports }}"
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   register: restart_joined
   when: restart_upgrades or not evnode_reboot | bool
 - name: Reboot the host and wait until the member is in sync

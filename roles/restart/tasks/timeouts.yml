@@ -18,7 +18,7 @@
   evnode.sequencer_ha.member:
     state: joined
     client: "{{ evnode_execution_client | default(omit, true) }}"
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   throttle: 1 # never two members down at the same time
   register: restart_shortened
   when: inventory_hostname not in restart_leader

@@ -4,7 +4,7 @@
   evnode.sequencer_ha.member_config:
     cluster: "{{ rollback_cluster }}"
     peer_ids: "{{ evnode_peer_ids }}"
-    round_trip_ms: "{{ evnode_round_trip_ms }}"
+    round_trip_ms: "{{ evnode_max_rtt_ms }}"
     stage: final
     modes: ["{{ item }}"]
   loop: "{{ rollback_modes }}"

@@ -16,5 +16,5 @@
     src: "{{ evnode_new_jwt_secret_file }}"
     client: "{{ evnode_execution_client }}"
     intake_ports: "{{ evnode_intake_ports }}"
-    timeout: "{{ evnode_patience }}"
+    timeout: "{{ evnode_block_timeout }}"
   when: inventory_hostname == rotate_member

@@ -10,7 +10,7 @@
     newest: 1
     compare: 20 # beyond what the watch service has compared
     # Only if a block is overdue: long enough for a failover, or for members that this run has just started.
-    grow_timeout: "{{ [evnode_patience | float, 300] | min if (raft_bootstrap_revival | default({})).start | default([]) else 10 }}"
+    grow_timeout: "{{ [evnode_block_timeout | float, 300] | min if (raft_bootstrap_revival | default({})).start | default([]) else 10 }}"
   timeout: 720
   register: verification_health
   ignore_errors: true # a host that cannot be read is a finding

@@ -10,8 +10,8 @@
     compare: 1000 # beyond what the watch service has compared: a long chain must not delay the run
     da: true
     grow_by: 1
-    grow_timeout: "{{ evnode_patience }}"
-  timeout: "{{ evnode_patience | int + 300 }}"
+    grow_timeout: "{{ evnode_block_timeout }}"
+  timeout: "{{ evnode_block_timeout | int + 300 }}"
   register: verification_status
 
 - name: Compare the members

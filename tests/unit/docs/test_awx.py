@@ -9,7 +9,7 @@ from pathlib import Path
 
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import STAGES, VERBS
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import ACTIONS, STAGES
 
 CHECKOUT = Path(__file__).parents[3]
 OBJECTS = yaml.safe_load((CHECKOUT / "awx" / "controller.yml").read_text(encoding="utf-8"))
@@ -23,7 +23,7 @@ def test_every_template_refers_to_existing_objects() -> None:
     for template in TEMPLATES.values():
         assert (CHECKOUT / template["playbook"]).exists()
         assert template["project"] in projects and template["execution_environment"] in images
-        assert {tag for tag in template.get("job_tags", "").split(",") if tag} <= STAGES | VERBS
+        assert {tag for tag in template.get("job_tags", "").split(",") if tag} <= STAGES | set(ACTIONS)
         for question in template.get("survey_spec", {}).get("spec", []):
             assert question["variable"] in defaults
 

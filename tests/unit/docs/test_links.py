@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.modules import sequencer_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import STAGES, VERBS
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import ACTIONS, STAGES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
 
 CHECKOUT = Path(__file__).parents[3]
@@ -81,7 +81,7 @@ def test_commands_use_existing_playbooks_tags_and_settings() -> None:
         playbook = re.match(r"-i inventory evnode\.sequencer_ha\.(\S+)", command)
         assert playbook and playbook[1] in playbooks, command
         tags = {tag for group in re.findall(r"--(?:skip-)?tags ([\w,]+)", command) for tag in group.split(",")}
-        assert tags <= STAGES | VERBS | {"prepare"}, command
+        assert tags <= STAGES | set(ACTIONS) | {"prepare"}, command
         assert set(re.findall(r"-e (\w+)=", command)) <= specs().keys(), command
 
 

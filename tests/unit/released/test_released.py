@@ -76,7 +76,7 @@ def test_settings_and_values_that_have_another_name_now_do_what_they_did() -> No
 
 @each_release
 def test_tags_and_playbooks_are_there(release: dict[str, t.Any]) -> None:
-    assert set(release["tags"]) <= _request.STAGES | _request.VERBS | {"prepare"}
+    assert set(release["tags"]) <= _request.STAGES | set(_request.ACTIONS) | {"prepare"}
     assert [name for name in release["playbooks"] if not (CHECKOUT / "playbooks" / f"{name}.yml").exists()] == []
 
 

@@ -114,7 +114,7 @@ def test_unknown_decision_or_missing_input_is_refused() -> None:
     with pytest.raises(AnsibleError, match="value of about must be one of"):
         run_decision("everything", {})
     hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={})
-    assert "no member has preflight_host, preflight_trips." in preflight(hosts)["msg"]
+    assert "no member has preflight_host, preflight_rtt." in preflight(hosts)["msg"]
     assert "no member has discovery_chain" in run_decision("plan", hosts)["msg"]
 
 
@@ -504,7 +504,7 @@ def preflight(hosts: dict[str, dict[str, t.Any]]) -> dict[str, t.Any]:
 @pytest.fixture
 def preflight_hosts() -> dict[str, dict[str, t.Any]]:
     """Members that preflight has read, without any connection measurements."""
-    measured = {"preflight_host": {"host": {"clock": {}}}, "preflight_trips": {"rtt": [], "ports": []}}
+    measured = {"preflight_host": {"host": {"clock": {}}}, "preflight_rtt": {"rtt": [], "ports": []}}
     return {name: {**own, **measured} for name, own in discovered_hosts(node_1=PROFILE, node_2={}, node_3={}).items()}
 
 
@@ -542,7 +542,7 @@ NOT_SENT = 'Data could not be sent to remote host "10.0.0.2". Make sure this hos
     ],
 )
 def test_unmeasured_connections_stop_a_run(preflight_hosts: t.Any, result: t.Any, reason: str) -> None:
-    preflight_hosts["node-2"]["preflight_trips"] = result
+    preflight_hosts["node-2"]["preflight_rtt"] = result
     found = preflight(preflight_hosts)
     unread = [verdict for verdict in found["verdicts"] if verdict["id"] == "network-unread"]
     assert [(verdict["member"], verdict["found"]) for verdict in unread] == [("node-2", reason)]
@@ -578,7 +578,7 @@ def test_the_defaults_of_all_settings_pass(preflight_hosts: t.Any) -> None:
 
 def test_only_ports_opened_for_the_probe_must_be_reachable(preflight_hosts: t.Any) -> None:
     refused = {"peer": "node-2", "address": "10.0.0.2", "port": 5001, "state": "refused", "reason": "refused"}
-    preflight_hosts["node-1"]["preflight_trips"] = {"rtt": [], "ports": [refused]}
+    preflight_hosts["node-1"]["preflight_rtt"] = {"rtt": [], "ports": [refused]}
     for opened, expected in (([5001], 1), ([], 0)):
         preflight_hosts["node-2"]["preflight_host"] = {"host": {"opened": opened, "clock": {}}}
         found = preflight(preflight_hosts)["verdicts"]

@@ -75,7 +75,7 @@ def play(folder: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_node
     read = {
         "discovery_self": {"sequencer": PROFILE},
         "preflight_host": {"host": {"clock": {}}},
-        "preflight_trips": {"rtt": [], "ports": []},
+        "preflight_rtt": {"rtt": [], "ports": []},
         "node_config_material": {"material": MATERIAL},
     }
     hosts = {name: {"ansible_host": f"10.0.0.{name[-1]}"} for name in NAMES}

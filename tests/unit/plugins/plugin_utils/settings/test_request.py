@@ -195,14 +195,20 @@ def test_every_stage_of_the_migration_has_a_known_tag() -> None:
     assert set().union(*(own for own in tags.values() if "prepare" in own)) == _request.PREPARE | {"prepare"}
 
 
-def test_every_action_is_imported_by_its_tag_alone() -> None:
-    text = (CHECKOUT / "playbooks" / "migrate.yml").read_text()
-    lists = [{word.strip(" '") for word in found.split(",")} for found in re.findall(r"\['([^]]+,[^]]+)'\]", text)]
-    assert lists == [_request.VERBS] * 2
+def test_every_action_has_a_declared_tag_and_its_plays() -> None:
+    parts = CHECKOUT / "playbooks" / "parts"
+    tasks = yaml.safe_load((parts / "begin.yml").read_text())[0]["tasks"]
+    assert {tag for task in tasks for tag in task.get("tags", [])} == set(_request.ACTIONS)
+    assert [action for action in _request.ACTIONS if not (parts / f"{action}.yml").exists()] == []
 
 
+<<<<<<< HEAD
 @pytest.mark.parametrize("name", sorted(_request.VERBS | {"plan", "preflight", "verify"}))
 def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
+=======
+@pytest.mark.parametrize("name", sorted(set(_request.ACTIONS) | {"plan", "preflight", "verify"}))
+def test_a_playbook_asks_for_the_same_as_its_tag(name: str) -> None:
+>>>>>>> 0c649d2c (Give the maximum RTT and the list of actions one owner each)
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
     required = {"evnode_leader": "node-2", "evnode_rebuild": "node-2", "evnode_new_passphrase_file": __file__}
     settings = dict.fromkeys(NAMES, required)

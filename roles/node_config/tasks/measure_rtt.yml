@@ -6,4 +6,4 @@
     interval: 0.02
     port: "{{ evnode_cluster.port }}"
   timeout: 300
-  register: node_config_trips
+  register: node_config_rtt

@@ -1,0 +1,55 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: run_value
+short_description: Compute a value from the results of all members
+version_added: 1.1.0
+author: The evnode.sequencer_ha authors (@evnode)
+description:
+  - This lookup is internal to the collection. It reads the variables that earlier tasks of the run have registered, and
+    contacts no host.
+options:
+  _terms:
+    description:
+      - V(action) is the on-demand action among the tags, or an empty string.
+      - V(has_config_inputs) is whether the run has read everything from which the members' configuration is built.
+      - V(max_rtt_ms) is the maximum RTT between members. If the run has not measured it, it is the recorded one, or 0.
+      - V(peer_ids) is the peer ID of each member, or an empty string if it is not known yet.
+    type: list
+    elements: str
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Show the peer IDs
+  ansible.builtin.debug:
+    msg: "{{ lookup('evnode.sequencer_ha.run_value', 'peer_ids') }}"
+"""
+
+RETURN = r"""
+_raw:
+  description: The value of each term.
+  type: list
+  elements: raw
+"""
+
+import typing as t
+
+from ansible.errors import AnsibleLookupError
+from ansible.plugins.lookup import LookupBase
+
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.run_values import VALUES
+
+
+class LookupModule(LookupBase):
+    def run(self, terms: list[str], variables: dict[str, t.Any] | None = None, **_options: t.Any) -> list[object]:
+        for term in terms:
+            if term not in VALUES:
+                raise AnsibleLookupError(f"Unknown value {term!r}. Use one of: {', '.join(VALUES)}.")
+        inventory = Inventory(variables)
+        return [VALUES[term](inventory) for term in terms]
