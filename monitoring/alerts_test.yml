@@ -44,6 +44,7 @@ tests:
       - {eval_time: 9m, alertname: EvnodeOtherBlock}
       - {eval_time: 9m, alertname: EvnodeSecondBlock}
       - {eval_time: 9m, alertname: EvnodeUnguarded}
+      - {eval_time: 9m, alertname: EvnodeGuardCannotReadLog}
       - {eval_time: 9m, alertname: EvnodeNoMargin}
       - {eval_time: 9m, alertname: EvnodeMemberDown}
       - {eval_time: 9m, alertname: EvnodeMemberLags}
@@ -77,6 +78,22 @@ tests:
             exp_annotations:
               summary: "node-1 may have double-signed height 1234567 after its election"
               runbook_url: docs/troubleshoot/alerts.md#evnodesecondblock
+  - name: one guard cannot read the Raft log, and another one's node is no longer a member
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_raft_index{chain_id="c", instance="node-1"}', values: 9+1x20}
+      - {series: 'evnode_ha_raft_index{chain_id="c", instance="node-2"}', values: 9+1x20}
+      - {series: 'evnode_ha_guard_raft_log_readable{chain_id="c", instance="node-1"}', values: 1x20}
+      - {series: 'evnode_ha_guard_raft_log_readable{chain_id="c", instance="node-2"}', values: 0x20}
+      - {series: 'evnode_ha_guard_raft_log_readable{chain_id="c", instance="node-3"}', values: 0x20}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: EvnodeGuardCannotReadLog
+        exp_alerts:
+          - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
+            exp_annotations:
+              summary: "The guard on node-2 cannot read the Raft log, so it could double-sign if elected"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeguardcannotreadlog
   - name: block production has stopped
     interval: 15s
     input_series:

@@ -134,18 +134,18 @@ def _apply_guard(guard: Guard, state: State, index: int, holders: list[int]) -> 
                 holders=len(holders),
                 quorum=QUORUM,
                 is_last_moment=is_last_moment,
-                is_handed_on=is_last_moment,
-                ended=leader.ended,
+                is_transfer_requested=is_last_moment,
+                interventions=leader.ended,
                 is_proven=True,
             )
         )
         if step is Step.LEAD:
             yield f"{name} makes block N+1 again", state._replace(outcome="there are two blocks N+1")
-        elif step is Step.HAND_ON:
+        elif step is Step.TRANSFER:
             for successor in holders:
                 given_up = stored.put(index, _ended(leader)._replace(ended=leader.ended + 1))
                 yield f"{name} hands on to node-{successor + 1}", _elected(given_up, successor)
-        elif step is Step.END:
+        elif step is Step.KILL:
             given_up = stored.put(index, _ended(leader)._replace(ended=leader.ended + 1))
             yield f"the guard of {name} ends its process", given_up
 

@@ -41,8 +41,7 @@ options:
         aside. It refuses if this member is the leader.
       - V(joined) ensures that the node is a cluster member, is in sync and receives new blocks. The node is restarted
         if it is down or its running configuration is outdated, but not while another member is down or lagging.
-      - V(watched) installs the watch service, which transfers leadership if this member is the leader but produces no
-        blocks.
+      - V(watched) installs or upgrades the watch and guard services, and starts them unless they are disabled.
       - V(failing) injects O(fault) for ten seconds if this member is the leader. The host ends the fault by itself,
         even if the controller is lost.
       - V(relieved) transfers leadership to O(successor) if this member is the leader. This causes a downtime of two
@@ -107,6 +106,10 @@ options:
     type: list
     elements: str
     default: []
+  allow_unguarded:
+    description: Whether O(state=joined) keeps a new binary even if the guard service cannot read its Raft log.
+    type: bool
+    default: false
   leader_too:
     description: Whether to restart the member even if it is the leader. This causes a downtime of two block times.
     type: bool
@@ -193,6 +196,10 @@ is_incomplete:
   description: Whether V(joined) would enable the unit or complete an interrupted upgrade.
   returned: if O(state=examined)
   type: bool
+guard_was_active:
+  description: Whether the guard service was running before this task.
+  returned: if O(state=watched)
+  type: bool
 moved:
   description: The new path of each directory that was moved aside, keyed by its old path.
   returned: if O(state=emptied)
@@ -245,6 +252,7 @@ def main() -> None:
             "run": {"type": "str", "required": True},
             "environment": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
+            "allow_unguarded": {"type": "bool", "default": False},
             "leader_too": {"type": "bool", "default": False},
             "restart_reason": {"type": "str", "default": ""},
             "members_down": {"type": "list", "elements": "str", "default": []},

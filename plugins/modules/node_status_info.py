@@ -166,8 +166,9 @@ status:
     - If O(da=true), C(da) has the keys of RV(evnode.sequencer_ha.da_info#module:progress), and on a cluster member
       C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
-      C(protection) (V(raft-firewall), V(store-link), V(dead-connections), V(guard) or V(watch)), C(reason) and
-      C(remedy).
+      C(protection) (V(raft-firewall), V(store-link), V(dead-connections), V(guard), V(guard-raft-log) or V(watch)),
+      C(reason) and C(remedy).
+    - If O(details=true), C(services) has the version of each of the collection's services that runs on a member.
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If
       O(details=true), C(version) is the ev-node version, or the start of the binary's checksum if it reports none.
     - C(execution) has C(height) and C(hash) of the execution client's latest block, C(hashes) for the requested

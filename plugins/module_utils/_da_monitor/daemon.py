@@ -17,13 +17,16 @@ import typing as t
 
 from .._member.da_config import read_da_settings
 from .._node import da_client
-from .._system.errors import HaError
+from .._system import service_names
+from .._system.daemon import VERSION, Watchdog, start_logging
+from .._system.errors import HaError, printable
 from .._system.files import read_bytes, write_atomic
 from .._system.json_text import parse_json
 from .._system.trusted_path import TrustedPath, join
 
 POLL_INTERVAL_S = 30.0
 MAX_AGE_S = 4 * POLL_INTERVAL_S
+_HANG_TIMEOUT_S = 300.0
 _RESULT = "access.json"
 _MAX_RESULT_BYTES = 4096
 
@@ -31,11 +34,11 @@ logger = logging.getLogger(__name__)
 
 
 def runtime_directory(unit: str) -> TrustedPath:
-    return join(TrustedPath("/run"), f"evnode-da-{unit}")
+    return service_names.runtime_directory(service_names.DA_MONITOR, unit)
 
 
 def record(directory: TrustedPath, access: t.Mapping[str, t.Any]) -> None:
-    result = {"time": time.time(), "result": access["result"], "balance": access.get("balance")}
+    result = {"time": time.time(), "result": access["result"], "balance": access.get("balance"), "version": VERSION}
     write_atomic(join(directory, _RESULT), json.dumps(result).encode(), mode=0o644)
 
 
@@ -50,17 +53,27 @@ def read_metrics(directory: TrustedPath) -> dict[str, int]:
     return metrics
 
 
+def read_version(directory: TrustedPath) -> str:
+    """Return the version of the service that wrote the latest result."""
+    return printable(parse_json(read_bytes(join(directory, _RESULT), most=_MAX_RESULT_BYTES) or b"{}")["version"])
+
+
 def main(arguments: t.Sequence[str]) -> int:
     """Probe until the process is stopped, and log each change of the result."""
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    start_logging("DA monitor")
+    watchdog = Watchdog(_HANG_TIMEOUT_S)
+    watchdog.start()
     unit, previous = arguments[0], None
     while True:
+        watchdog.heartbeat("DA probe")
         try:
             access = da_client.probe(read_da_settings(unit))
         except HaError as exc:
             access = da_client.unchecked(exc.message)
         record(runtime_directory(unit), access)
         if access["result"] != previous:
-            logger.info("DA access: %s", ": ".join(filter(None, (access["result"], access["node"], access["reason"]))))
+            level = logging.INFO if access["result"] in (da_client.OK, da_client.UNCHECKED) else logging.WARNING
+            details = filter(None, (access["result"], access["node"], access["reason"]))
+            logger.log(level, "DA access: %s", ": ".join(details))
         previous = access["result"]
         time.sleep(POLL_INTERVAL_S)

@@ -10,6 +10,7 @@ import json
 import os
 import typing as t
 
+from .._member import guard_state
 from .._member.store import Store, operators_path
 from .._system import systemd, tools
 from .._system.as_account import Account
@@ -18,6 +19,7 @@ from .._system.intake import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import ProcessError
 from .._system.process import run as _run
+from .._system.service_names import GUARD, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .kernel import can_destroy_sockets
 
@@ -42,8 +44,9 @@ def find_missing(
         "raft-firewall": nft_problem(run) or _raft_rules_problem(unit, config_dir, run),
         "store-link": _store_link_problem(unit, config_dir, state_dir),
         "dead-connections": _socket_destroy_problem(run),
-        "guard": _service_problem(f"evnode-guard-{unit}.service", run),
-        "watch": _service_problem(f"evnode-watch-{unit}.service", run, may_be_disabled=True),
+        "guard": _service_problem(service_unit(GUARD, unit), run),
+        "guard-raft-log": _guard_raft_log_problem(unit),
+        "watch": _service_problem(service_unit(WATCH, unit), run, may_be_disabled=True),
     }
     return [{"protection": name, **problem._asdict()} for name, problem in problems.items() if problem]
 
@@ -126,6 +129,17 @@ def _service_problem(service: str, run: Runner, *, may_be_disabled: bool = False
     return Problem(
         f"{service} is {state.get('ActiveState')}",
         f"read 'journalctl -u {service}' on the host, and run 'systemctl enable --now {service}'",
+    )
+
+
+def _guard_raft_log_problem(unit: str) -> Problem | None:
+    status = guard_state.read_status(guard_state.guard_directory(unit))
+    if not status or not status.raft_log_error:
+        return None
+    return Problem(
+        status.raft_log_error,
+        "install an ev-node version that this collection supports, or upgrade the collection. See "
+        "docs/troubleshoot/alerts.md#evnodeguardcannotreadlog",
     )
 
 

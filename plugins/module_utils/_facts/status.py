@@ -29,6 +29,7 @@ from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import dead_end, discovery, protections, strays
 from .da import read_da_status
 from .discovery import start_arguments
+from .service_versions import read_service_versions
 from .wrapper import node_process
 
 if t.TYPE_CHECKING:
@@ -191,6 +192,8 @@ def collect(
         part("strays", lambda: {"strays": strays.find(str(questions.unit), run=run or _run)})
         if questions.protections and status["mode"] == "raft":
             part("missing_protections", lambda: _protections(str(questions.unit), run or _run))
+        if questions.details and status["mode"] == "raft":
+            part("services", lambda: {"services": read_service_versions(str(questions.unit), run or _run)})
         if questions.health:
             part("raw", lambda: {"raw": discovery.read(str(questions.unit), CONFIG_DIR, questions.overrides)})
         # Only a binary that has answered as a node is run.
@@ -355,5 +358,5 @@ def _execution(questions: Questions, heights: Sequence[int], total: float, run: 
 _FIELDS = (
     "height", "chain_id", "next_proposer", "head_hash", "headers", "namespaces", "leader", "node_id", "raft",
     "p2p_head", "peer_id", "p2p_address", "mode", "unit_active", "unit_since_s", "strays", "execution", "raft_index",
-    "history", "missing_protections", "version", "da", "ready",
+    "history", "missing_protections", "version", "da", "ready", "services",
 )  # fmt: skip

@@ -2,58 +2,64 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""End a node that never finishes its own end.
+"""Kill a node that hangs during shutdown, so that systemd restarts it.
 
-ev-node ends when it has lost its quorum, and can hang on the way: its RPC is closed, its process goes on, and systemd
-takes it for active. The cluster would have no margin until somebody looks.
+ev-node exits when it has lost its quorum, and can hang while doing so: its RPC port is closed, its process keeps
+running, and systemd reports it as active. The cluster would tolerate one failure less until an operator notices.
 """
 
 from __future__ import annotations
 
+import logging
 import typing as t
 
 from .._system.procfs import listening_sockets
 from .._system.wait import SYSTEM_CLOCK, Clock
 
-LOOK_S = 10.0
-"""The kernel needs 10 ms and more to list all sockets."""
-HANGING_S = 45.0
-"""ev-node gives up after 13 s by itself, and a leader that has lost its quorum needs up to 20 s."""
+POLL_INTERVAL_S = 10.0  # listing all sockets costs 10 ms or more
+SHUTDOWN_TIMEOUT_S = 45.0  # ev-node's own timeout is 13 s, and a shutdown after a lost quorum takes up to 20 s
+
+logger = logging.getLogger(__name__)
 
 
 class Process(t.Protocol):
     """The node's process, see ``node_process.NodeProcess``."""
 
     def find(self) -> int:
-        """Return its id, 0 if there is none."""
+        """Return its PID, or 0 if there is none."""
 
-    def end(self) -> bool:
-        """Have systemd start it again."""
+    def kill(self) -> bool:
+        """Kill it, and return whether that succeeded."""
 
 
-class Halting:
-    """Watches whether the node still serves its RPC; ``look`` has to be called every ``LOOK_S`` seconds."""
+class HungShutdownMonitor:
+    """Checks that the node still listens on its RPC port. Call ``poll`` every ``POLL_INTERVAL_S`` seconds."""
 
     def __init__(self, rpc_port: int, process: Process, clock: Clock = SYSTEM_CLOCK) -> None:
         self._rpc_port, self._process, self._clock = rpc_port, process, clock
-        self._served_by = 0
-        """The process that served the RPC last; one that has not done so yet is still starting."""
-        self._served_at = clock.monotonic()
+        self._listener_pid = 0
+        """The process that last listened on the RPC port. Any other one is still starting."""
+        self._listened_at = clock.monotonic()
 
-    def look(self) -> str:
-        """End the process if it hangs; return a sentence about it, else an empty one."""
+    def poll(self) -> None:
+        """Kill the node if its RPC port has been closed for ``SHUTDOWN_TIMEOUT_S``."""
         now = self._clock.monotonic()
+        elapsed_s = now - self._listened_at
         if self._rpc_port in listening_sockets():
-            # To find a process takes longer than to look at a port.
-            if not self._served_by or now - self._served_at > HANGING_S / 4:
-                self._served_by, self._served_at = self._process.find(), now
-            return ""
-        if not self._served_by or now - self._served_at < HANGING_S or self._process.find() != self._served_by:
-            return ""
-        self._served_by = 0
-        if not self._process.end():
-            return (
-                f"ALERT: The node closed its RPC port {HANGING_S:.0f} s ago and hangs, but could not be killed. Kill "
-                "its process manually, so that systemd restarts it."
+            # Finding the process takes longer than checking the port.
+            if not self._listener_pid or elapsed_s > SHUTDOWN_TIMEOUT_S / 4:
+                self._listener_pid, self._listened_at = self._process.find(), now
+            return
+        if not self._listener_pid or elapsed_s < SHUTDOWN_TIMEOUT_S or self._process.find() != self._listener_pid:
+            return
+        self._listener_pid = 0
+        if self._process.kill():
+            logger.warning(
+                "Killed the node: it closed its RPC port %.0f s ago and hung during shutdown.", SHUTDOWN_TIMEOUT_S
             )
-        return f"Killed the node: it closed its RPC port {HANGING_S:.0f} s ago and hung during shutdown."
+        else:
+            logger.error(
+                "ALERT: The node closed its RPC port %.0f s ago and hangs, but could not be killed. Kill its process "
+                "manually, so that systemd restarts it.",
+                SHUTDOWN_TIMEOUT_S,
+            )

@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import typing as t
 
+from .._member.guard_state import CANNOT_KILL
 from .._system.errors import HaError
 from .._system.files import write_atomic
 from .._system.procfs import listening_sockets
@@ -18,13 +20,13 @@ from .._system.trusted_path import TrustedPath, join
 if t.TYPE_CHECKING:
     from collections.abc import Callable
 
-CANNOT_KILL = "cannot_kill"
-"""A file in the guard's directory that exists while the check fails. The watch service reads it for its metrics."""
 _MAX_FAILURES = 2  # a single failure may be a node that has just exited
+
+logger = logging.getLogger(__name__)
 
 
 class KillCheck:
-    """Checks each new listener on the Raft port; ``poll`` has to be called every few seconds."""
+    """Checks each new listener on the Raft port. Call ``poll`` every few seconds."""
 
     def __init__(self, raft_port: int, find_killable: Callable[[], int | None], directory: TrustedPath) -> None:
         self._raft_port, self._find_killable = raft_port, find_killable
@@ -32,26 +34,28 @@ class KillCheck:
         self._checked_sockets: set[str] | None = None
         self._failures = 0
 
-    def poll(self) -> str | None:
-        """Return a log message if the result has changed."""
+    def poll(self) -> None:
+        """Check the listener, and log a change of the result."""
         sockets = listening_sockets().get(self._raft_port)
         if not sockets or sockets == self._checked_sockets:
             self._failures = 0
-            return None
+            return
         pid = self._find_killable()
         if pid:
             self._checked_sockets, self._failures = sockets, 0
             with contextlib.suppress(OSError):
                 os.unlink(self._marker)
-            return f"Guarding the node's process {pid}."
+            logger.info("Guarding the node's process %d.", pid)
+            return
         self._failures += 1
         if self._failures != _MAX_FAILURES:
-            return None
+            return
         with contextlib.suppress(HaError):
             write_atomic(self._marker, b"", mode=0o644)
-        return (
-            f"ALERT: Cannot find or signal the process that listens on Raft port {self._raft_port}, so the guard "
+        logger.error(
+            "ALERT: Cannot find or signal the process that listens on Raft port %d, so the guard "
             "cannot kill the node to prevent double-signing or after a hung shutdown. Check that the node runs in its "
             "systemd unit as the same user as this service, and that neither hidepid= on /proc nor a security module "
-            "denies access to it."
+            "denies access to it.",
+            self._raft_port,
         )

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find and kill the node's process with no more than the rights of its account.
+"""Find and kill the node's process with no more than the privileges of its account.
 
 The kernel shows the open files of a process only to callers that have all of its capabilities, or CAP_SYS_PTRACE. The
 guard must have neither: CAP_SYS_PTRACE gives control over root's processes. So a node that runs as root or has
@@ -35,7 +35,7 @@ class NodeProcess:
         fields = stat_fields(f"/proc/{self.find()}/stat")
         return boot_clock() - int(fields[_STARTED]) / os.sysconf("SC_CLK_TCK") if fields else 0.0
 
-    def end(self) -> bool:
+    def kill(self) -> bool:
         """Kill the node so that systemd restarts it; return False if it was not found or could not be killed.
 
         SIGKILL, because ev-node exits with status 0 on SIGTERM and would stay down.

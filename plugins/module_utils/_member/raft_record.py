@@ -18,6 +18,7 @@ import typing as t
 from .._node.raft_probe import RaftProbeError, ask
 from .._system.files import FileError, read_bytes, write_atomic
 from .._system.json_text import parse_json
+from .._system.service_names import WATCH, service_name
 from .._system.trusted_path import TrustedPath, join
 
 _NAME = "raft-logs.json"
@@ -67,7 +68,7 @@ class RaftRecord:
 
 def state_directory(unit: str) -> str:
     """Return the name that the watch service of ``unit`` has in ``StateDirectory=``."""
-    return f"evnode-watch-{unit}"
+    return service_name(WATCH, unit)
 
 
 def record_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> TrustedPath:

@@ -18,21 +18,11 @@ import re
 import typing as t
 
 from .._system import unit_file
-from .._system.paths import (
-    ANSWERED,
-    ASKED,
-    ELECTED_S,
-    FIRST_DROP_IN,
-    MARK,
-    RESTART_DELAY,
-    RETURNS_LATE,
-    fence_path,
-    guard_directory,
-    start_question,
-)
+from .._system.paths import ELECTED_S, FIRST_DROP_IN, MARK, RESTART_DELAY, RETURNS_LATE, fence_path
 from .._system.trust import CODE_LOADING
 from .._system.trusted_path import TrustedPath, join, with_suffix
 from .._system.unit_writer import AsFound, Command, Units, Value, Words, unit
+from .guard_state import START_ALLOWED, START_REQUESTED, guard_directory
 from .half_copy import marker_path
 from .store import member_path
 
@@ -156,16 +146,17 @@ def _sequencer_drop_in(plan: Member, settings: Sequence[tuple[str, str]]) -> str
 def _delay_command(plan: Member) -> list[str]:
     """Return the command that delays a restart of the first leader, also after a reboot.
 
-    Its time-outs are short, those of the other members are long. They may hold a block that it lacks, and as leader it
-    would sign that height again: another member has to be elected before it is back. So it waits until the guard has
-    answered that one is, see ``early_start``, or for as long as the election may take. Only its first start is not
+    Its Raft timeouts are short, and those of the other members are long. They may have a block that it lacks, and as
+    leader it would sign that height again, so another member must be elected before it is back. It waits until the
+    guard allows the start (see ``early_start``), or for as long as the election can take. Only its first start is not
     delayed: systemd has counted no restart, and the handover has created the directory of the fence since the boot. If
-    any of this cannot be read, the start is delayed. If no wait is possible, the start fails.
+    any of this cannot be read, the start is delayed. If waiting is not possible, the start fails.
 
-    The command has the rights of the service account, which may control the environment of its unit: by LD_PRELOAD, for
-    example, that account would decide what a command of root does.
+    The command runs as the service account, which may control the environment of its unit: with LD_PRELOAD, for
+    example, that account could take over a command that runs as root.
     """
-    # Files of an earlier version have a comment, and no number of seconds.
+    # $0: the unit. $4: the file with the delay. Earlier versions wrote only the comment $1 into evnode.yaml, $2.
+    # $3: the directory of the fence. $5 and $6: the guard's request and response files. $7: the script below.
     script = (
         # Not the PATH of the unit, which the operator may have narrowed. /bin is for hosts with a split /usr.
         "export PATH=/usr/bin:/bin; "
@@ -174,21 +165,20 @@ def _delay_command(plan: Member) -> list[str]:
         'test -d "$3" && test "$(systemctl show --property=NRestarts --value -- "$0")" = 0 && exit 0; '
         'echo "The node starts when another member leads, in $delay s at the latest."; '
         # 124: timed out. After any other failure no time has passed yet.
-        'timeout "$delay" /bin/sh -c "$8" "$5" "$6" "$7"; '
+        'timeout "$delay" /bin/sh -c "$7" "$5" "$6"; '
         'case $? in 0|124) ;; *) sleep "$delay" || '
         '{ echo "Not starting the node: the start delay that prevents double-signing failed."; exit 1; } ;; esac; '
-        'rm -f "$5"; exit 0'
+        'rm -f "$5" "$6"; exit 0'
     )
-    # The guard may not run yet after a boot. What it has answered to an earlier start does not count.
-    asking = (
-        'rm -f "$0" || exec sleep infinity; answer=; '
-        'until test "$answer" = "$2"; do test -n "$answer" || echo "$1" 2>/dev/null >"$0"; '
-        'answer=; sleep 0.25; read -r answer 2>/dev/null <"$0"; done; exit 0'
+    # After a boot, the guard's directory may not exist yet. A response to an earlier start does not count.
+    wait_for_guard = (
+        'rm -f "$0" "$1" || exec sleep infinity; '
+        'until test -e "$1"; do test -e "$0" || true 2>/dev/null >"$0"; sleep 0.25; done; exit 0'
     )
     current = f"{plan.config_dir}/{plan.unit}/current"
     files = [f"{current}/evnode.yaml", os.path.dirname(fence_path(plan.unit)), f"{current}/{RESTART_DELAY}"]
-    question = start_question(guard_directory(plan.unit))
-    return ["/bin/sh", "-c", script, plan.service, RETURNS_LATE, *files, question, ASKED, ANSWERED, asking]
+    guard_files = [join(guard_directory(plan.unit), name) for name in (START_REQUESTED, START_ALLOWED)]
+    return ["/bin/sh", "-c", script, plan.service, RETURNS_LATE, *files, *guard_files, wait_for_guard]
 
 
 def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:

@@ -19,6 +19,7 @@ from .._system.intake import close_intake, intake_table, open_intake, opening
 from .._system.process import run as _run
 from .._system.systemd import later
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from . import guard_check
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -43,6 +44,7 @@ class Settled(t.NamedTuple):
     height: int
     leader: bool
     seconds: float
+    warnings: t.Sequence[str] = ()
 
 
 def _expected_peers(member: Member) -> list[t.Mapping[str, t.Any]]:
@@ -118,6 +120,7 @@ def settle(
     role = _role(node)
     level: list[int] = []
     active = False
+    warnings: list[str] = []
     leads = bool(role and role.get("is_leader"))
     if leads and not member.leader_too:
         # A restart would stop block production. The changes take effect at the next start.
@@ -148,12 +151,28 @@ def settle(
             stack.enter_context(clients_kept_out(member, node, run, clock))
         with _with_new_program(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
             height, seconds = restart(active) if reason else growth()
+            if upgrade:
+                warnings = _require_working_guard(member, node, run, clock)
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader made no block in time.
         open_intake(intake_table(member.unit), run=run)
     if reason:
         journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
-    return Settled(bool(reason), reason, height, bool((_role(node) or {}).get("is_leader")), round(seconds, 3))
+    is_leader = bool((_role(node) or {}).get("is_leader"))
+    return Settled(bool(reason), reason, height, is_leader, round(seconds, 3), warnings)
+
+
+def _require_working_guard(member: Member, node: NodeClient, run: Runner, clock: Clock) -> list[str]:
+    """Raise SettleError if the guard cannot read the new binary's Raft log. Return a warning if that is not checked."""
+    if skip_reason := guard_check.find_skip_reason(member, run):
+        return [f"It was not checked whether the guard can read the Raft log of the new binary: {skip_reason}."]
+    if problem := guard_check.wait_for_guard(member, node, clock):
+        raise SettleError(
+            f"With the new binary, the guard on {member.name} cannot read the Raft log, so it could not prevent "
+            f"double-signing: {problem}. Upgrade the collection first, or accept that risk with "
+            "-e evnode_allow_unguarded=true"
+        )
+    return []
 
 
 def _start_again(member: Member, active: bool, run: Runner, clock: Clock) -> None:

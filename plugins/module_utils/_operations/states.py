@@ -226,14 +226,16 @@ def joined(member: Member, check: bool) -> Done:
     settled = settle(member, check=check)
     changes += [f"restart {member.service}: {settled.reason}"] if settled.changed else []
     linked = link_store(member, check=check)
-    return Done([*changes, *linked.changes], returned={"restart_reason": settled.reason}, warnings=linked.warnings)
+    warnings = [*settled.warnings, *linked.warnings]
+    return Done([*changes, *linked.changes], returned={"restart_reason": settled.reason}, warnings=warnings)
 
 
 def watched(member: Member, check: bool) -> Done:
-    """Install the service that hands the leadership on at a standstill, and answers on ``watch_port`` if it is set."""
-    from .._services.watch_service import install
+    """Install the watch and guard services, and return whether the guard was running before."""
+    from .._services import member_services
 
-    return Done(install(member, check=check))
+    guard_was_active = member_services.is_guard_active(member)
+    return Done(member_services.install(member, check=check), returned={"guard_was_active": guard_was_active})
 
 
 def failing(member: Member, check: bool) -> Done:
@@ -312,7 +314,7 @@ def _raft_port(member: Member) -> RaftPort:
 
 def left(member: Member, check: bool) -> Done:
     """Remove what a dissolved cluster has left on this host."""
-    from .._services import watch_service
+    from .._services import member_services
     from .._system.files import remove_files
     from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
     from .._system.trusted_path import join
@@ -320,7 +322,7 @@ def left(member: Member, check: bool) -> Done:
 
     changes = [*leave(member, check=check), *opened(member, check).changes]
     if not member.watch_port:
-        changes += watch_service.remove(member, check=check)  # there is no leadership to hand on
+        changes += member_services.remove(member, check=check)  # there is no leadership to hand on
     done = Done([]) if member.role == "joiner" else unmanaged(member, check)
     # They contain secrets, and the next migration records the configuration anew.
     records = [join(member.state, name) for name in (APPLIED_CONFIG, ORIGINAL_CONFIG)]
@@ -331,7 +333,7 @@ def left(member: Member, check: bool) -> Done:
 def absent(member: Member, check: bool) -> Done:
     """Stop and disable the node, and remove what the collection has installed."""
 
-    from .._services import watch_service
+    from .._services import member_services
     from .store_link import unlink_store
 
     changes, folder = [*left(member, check).changes], join(member.config_dir, member.unit)
@@ -339,7 +341,7 @@ def absent(member: Member, check: bool) -> Done:
         changes.append(f"stop {member.service}")
         if not check:
             systemd.disable(member.service)
-    changes += watch_service.remove(member, check=check)
+    changes += member_services.remove(member, check=check)
     removed = _remove_unit(member, check)
     changes += unlink_store(member, check=check)
     if os.path.isdir(folder):

@@ -2,12 +2,13 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Close the node's connections to members that are gone.
+"""The units that close the node's connections to dead members.
 
-A new leader asks all connected peers for its last block, and waits up to 8 s for one whose host stands still or is cut
-off. A leader that ends waits up to 10 s for such a member too, at the Raft port. Until it ends it keeps those: it would
-try again sooner, and then wait longer each time. The watch service, which has no rights, names the members in a file.
-A unit of root then closes the connections to their addresses at these two ports, and can do nothing else.
+A new leader queries all connected peers for its last block, and waits up to 8 s for a frozen or partitioned one. A
+leader that is shutting down waits up to 10 s for such a member too, on the Raft port. Raft connections are closed only
+during a shutdown: a running node would reconnect sooner, and then back off for longer each time. The unprivileged watch
+service lists the dead members in a file. A unit that runs as root then closes the connections to their addresses on
+these two ports, and can do nothing else.
 """
 
 from __future__ import annotations
@@ -18,11 +19,11 @@ from .._member.raft_record import state_directory
 from .._system import unit_writer
 from .._system.host_port import bracket_host, port_number
 from .._system.paths import MARK
-from .._system.trusted_path import join, parent
+from .._system.service_names import GONE_PEERS, service_name
+from .._system.trusted_path import join
 from .._system.unit_writer import Command
 from .._watch.gone_peers import FILE
-from . import install
-from .install import Service, Wanted
+from .install import Service, ServiceSpec
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -37,28 +38,28 @@ _SCRIPT = (
 """Its arguments: the file, the ports for P2P and Raft, and name and address of each other member."""
 
 
-def wanted(member: Member) -> Wanted:
-    """Return the unit that waits for a name, and the one that it starts then."""
-    return Wanted(service(member), _service_text(member).encode(), _path_text(member))
+def build_spec(member: Member) -> ServiceSpec:
+    """Return the path unit that watches the file, and the service that it starts."""
+    return ServiceSpec(locate(member), _render_service_unit(member).encode(), _render_path_unit(member))
 
 
-def service(member: Member) -> Service:
-    unit = install.named(f"evnode-gone-{member.unit}", member.unit_dir).unit
-    return Service(unit, join(parent(unit), f"evnode-gone-{member.unit}.path"))
+def locate(member: Member) -> Service:
+    name = service_name(GONE_PEERS, member.unit)
+    return Service(join(member.unit_dir, f"{name}.service"), join(member.unit_dir, f"{name}.path"))
 
 
-def _path_text(member: Member) -> str:
+def _render_path_unit(member: Member) -> str:
     return unit_writer.unit(
         {
             "Unit": [("Description", f"Watch the list of dead members of {member.unit}")],
-            "Path": [("PathChanged", _file(member))],
+            "Path": [("PathChanged", _list_path(member))],
             "Install": [("WantedBy", "multi-user.target")],
         },
         comments=[MARK],
     )
 
 
-def _service_text(member: Member) -> str:
+def _render_service_unit(member: Member) -> str:
     p2p = str((member.profile.get("ports") or {}).get("p2p") or 0)
     raft = str(port_number(member.me["raft_address"]))
     others = [word for other in member.others for word in (other["node_id"], bracket_host(other["address"]))]
@@ -70,7 +71,7 @@ def _service_text(member: Member) -> str:
             ],
             "Service": [
                 ("Type", "oneshot"),
-                ("ExecStart", Command(["/bin/sh", "-c", _SCRIPT, _file(member), p2p, raft, *others])),
+                ("ExecStart", Command(["/bin/sh", "-c", _SCRIPT, _list_path(member), p2p, raft, *others])),
                 ("CapabilityBoundingSet", "CAP_NET_ADMIN CAP_DAC_READ_SEARCH"),
                 ("ProtectSystem", "strict"),
                 ("ProtectHome", "yes"),
@@ -83,5 +84,5 @@ def _service_text(member: Member) -> str:
     )
 
 
-def _file(member: Member) -> str:
+def _list_path(member: Member) -> str:
     return f"/var/lib/private/{state_directory(member.unit)}/{FILE}"

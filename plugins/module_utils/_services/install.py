@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Install and remove the services of the collection that stay on a member: each a unit, and what that starts."""
+"""Install, upgrade and remove the services that stay on a member. Each has a unit, and a file that the unit starts."""
 
 from __future__ import annotations
 
@@ -10,22 +10,27 @@ import os
 import sys
 import typing as t
 
-from .._system import files as _files
-from .._system import systemd
-from .._system.paths import LIBRARY_DIR
+from .._system import files, systemd, unit_writer
+from .._system.daemon import WATCHDOG_S
+from .._system.paths import LIBRARY_DIR, MARK
 from .._system.process import run as _run
-from .._system.trusted_path import TrustedPath, join
+from .._system.service_names import service_name
+from .._system.trusted_path import TrustedPath, join, with_suffix
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Sequence
 
+    from .._member.member import Member
     from .._system.process import Runner
+
+_NEW, _UPGRADE = b"new\n", b"upgrade\n"
+"""The contents of ``Service.pending``."""
 
 
 class Service(t.NamedTuple):
-    """Paths of a service: everybody can read its program, and only root can change it."""
+    """The paths of a service. Every account can read these files, and only root can change them."""
 
-    program: TrustedPath
+    binary: TrustedPath
     """What the unit starts."""
     unit: TrustedPath
     """The unit that is enabled."""
@@ -34,79 +39,117 @@ class Service(t.NamedTuple):
     def name(self) -> str:
         return os.path.basename(self.unit)
 
+    @property
+    def pending(self) -> TrustedPath:
+        """Exists from before the first write until the service has restarted, so the next run can finish the job."""
+        return with_suffix(self.unit, ".pending")
 
-def named(name: str, unit_dir: TrustedPath) -> Service:
-    return Service(join(LIBRARY_DIR, f"{name}.pyz"), join(unit_dir, f"{name}.service"))
 
-
-class Wanted(t.NamedTuple):
-    """A service as it is to be."""
+class ServiceSpec(t.NamedTuple):
+    """The desired state of a service."""
 
     service: Service
-    program: bytes
+    binary: bytes
     unit_text: str
 
 
-class Installed(t.NamedTuple):
-    """``changes`` as sentences; ``running`` has no unit in check mode, and none that an operator has disabled."""
-
+class InstallResult(t.NamedTuple):
     changes: list[str]
     running: list[str]
+    """The units that must be active now, which excludes those that the operator has turned off."""
 
 
-def install(services: Sequence[Wanted], *, check: bool, run: Runner = _run) -> Installed:
-    """Write programs and units, and start each service that does not run them."""
-    changed: dict[TrustedPath, bytes] = {}
-    for service, program, unit_text in services:
-        files = {service.program: program, service.unit: unit_text.encode()}
-        changed.update({path: data for path, data in files.items() if _files.needs_write(path, data, mode=0o644)})
-    changes = [f"write {path}" for path in changed]
+def locate_service(kind: str, member: Member) -> Service:
+    name = service_name(kind, member.unit)
+    return Service(join(LIBRARY_DIR, f"{name}.pyz"), join(member.unit_dir, f"{name}.service"))
+
+
+def render_daemon_unit(
+    description: str, service: Service, argument: str, settings: Sequence[tuple[str, unit_writer.Value]]
+) -> str:
+    """Return the unit of a zipapp that uses ``_system.daemon``. No other unit depends on it."""
+    return unit_writer.unit(
+        {
+            "Unit": [
+                ("Description", description),
+                ("After", "network-online.target"),
+                ("Wants", "network-online.target"),
+                ("StartLimitIntervalSec", "0"),
+            ],
+            "Service": [
+                ("Type", "notify"),
+                ("ExecStart", unit_writer.Command([find_python(), "-I", service.binary, argument])),
+                ("SyslogIdentifier", service.name.removesuffix(".service")),
+                ("Restart", "always"),
+                ("WatchdogSec", str(WATCHDOG_S)),
+                ("WatchdogSignal", "SIGKILL"),  # the core dump after a SIGABRT could contain the DA token
+                *settings,
+            ],
+            "Install": [("WantedBy", "multi-user.target")],
+        },
+        comments=[MARK],
+    )
+
+
+def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner = _run) -> InstallResult:
+    """Write the files of the services, and restart those that do not run them yet.
+
+    A service keeps running until its files are complete. It is restarted and never stopped, because a stop would delete
+    its runtime directory.
+    """
+    states = systemd.show_each([spec.service.name for spec in specs], ["ActiveState", "UnitFileState"], run=run)
+    writes: dict[TrustedPath, bytes] = {}
+    pending: dict[TrustedPath, bytes] = {}
+    changes, running, to_enable, to_restart = [], [], [], []
+    for (service, binary, unit_text), state in zip(specs, states):
+        if state.get("UnitFileState") == "masked":
+            continue
+        # The binary comes first: it can run under an older unit, but an older binary would never report readiness.
+        contents = {service.binary: binary, service.unit: unit_text.encode()}
+        changed = {path: data for path, data in contents.items() if files.needs_write(path, data, mode=0o644)}
+        interrupted = files.read_bytes(service.pending)
+        is_new = interrupted == _NEW or not all(map(os.path.exists, service))
+        is_enabled = is_new or state.get("UnitFileState") != "disabled"
+        is_active = state.get("ActiveState") == "active"
+        writes.update(changed)
+        changes += [f"write {path}" for path in changed]
+        if changed or interrupted:
+            pending[service.pending] = _NEW if is_new else _UPGRADE
+        if not is_enabled and not is_active:
+            continue
+        running.append(service.name)
+        if service.pending in pending or not is_active:
+            to_restart.append(service.name)
+            to_enable += [service.name] if is_enabled else []
+            changes += [] if changed else [f"start {service.name}"]
     if check:
-        return Installed(changes, [])
-    states = systemd.show_each([each.service.name for each in services], ["ActiveState", "UnitFileState"], run=run)
-    running, late, active = [], [], []
-    for (service, _program, _text), state in zip(services, states):
-        is_changed = not changed.keys().isdisjoint(service)
-        if is_changed and state.get("ActiveState") not in ("inactive", "failed"):
-            active.append(service.name)
-        # The program is written last, so where it exists the service was enabled, and an operator has disabled it.
-        if state.get("UnitFileState") != "disabled" or not os.path.exists(service.program):
-            running.append(service.name)
-            late += [service.name] if is_changed or state.get("ActiveState") != "active" else []
-    if active:
-        # Before anything is written, so that a run which ends on the way leaves the next one a service to start.
-        systemd.stop(*active, run=run)
-    units = [service.unit for service, _program, _text in services]
-    _write({path: data for path, data in changed.items() if path in units})
-    if late:
-        systemd.enable(*late, run=run)
-    _write({path: data for path, data in changed.items() if path not in units})
-    if late:
-        # What a path unit runs is a unit file too, and was written after the reload in ``enable``.
+        return InstallResult(changes, running)
+    for path, data in {**pending, **writes}.items():
+        files.write_atomic(path, data, mode=0o644)
+    if to_enable:
+        systemd.enable(*to_enable, run=run)  # this reloads systemd too
+    elif pending:
         systemd.daemon_reload(run=run)
-        systemd.restart(*late, run=run)
-    return Installed(changes, running)
+    if to_restart:
+        systemd.restart(*to_restart, run=run)
+    files.remove_files(pending)
+    return InstallResult(changes, running)
 
 
-def _write(files: Mapping[TrustedPath, bytes]) -> None:
-    for path, data in files.items():
-        _files.write_atomic(path, data, mode=0o644)
-
-
-def remove(
+def remove_services(
     services: Sequence[Service], *, records: Sequence[TrustedPath] = (), check: bool, run: Runner = _run
 ) -> list[str]:
-    """Stop the services, and remove them with the files in which they have recorded something."""
-    existing = [path for service in services for path in service if os.path.exists(path)]
-    existing += [path for path in records if os.path.exists(path)]
+    """Stop the services, and remove them together with their ``records``."""
+    paths = [*(path for service in services for path in (*service, service.pending)), *records]
+    existing = [path for path in paths if os.path.exists(path)]
     if existing and not check:
         systemd.disable(*(service.name for service in services if os.path.exists(service.unit)), run=run)
-        _files.remove_files(existing)
+        files.remove_files(existing)
         systemd.daemon_reload(run=run)
     return [f"remove {path}" for path in existing]
 
 
-def python() -> str:
-    """Return this Python by the name that stays the same when the operating system is upgraded, if it has that."""
+def find_python() -> str:
+    """Return this interpreter's path, if possible one that survives an upgrade of the operating system."""
     stable = "/usr/bin/python3"
     return stable if os.path.realpath(stable) == os.path.realpath(sys.executable) else sys.executable

@@ -66,25 +66,3 @@ def variables_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedPa
 
 def handover_unit(unit: str) -> str:
     return f"evnode-handover-{unit}.service"
-
-
-UNGUARDED = "unguarded_height"
-"""The file of a guard with the newest height at which its member led although it may have lacked a block."""
-
-
-LOGGED = "logged_height"
-"""The file of a guard with the height of the newest block in its member's Raft log."""
-
-
-def guard_directory(unit: str) -> TrustedPath:
-    """Return where the guard of a member keeps what others may read. Its time of change shows that the guard runs."""
-    return join(TrustedPath("/run"), f"evnode-guard-{unit}")
-
-
-def start_question(directory: TrustedPath) -> TrustedPath:
-    """Return the file in a guard's directory in which the first leader's unit asks whether it has to wait longer."""
-    return join(directory, "start")
-
-
-ASKED, ANSWERED = "may it start", "another member leads"
-"""What that file holds."""

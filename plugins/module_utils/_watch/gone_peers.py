@@ -12,7 +12,7 @@ import os
 FILE = "gone"
 
 
-def name(folder: str, *node_ids: str, ends: bool = False) -> None:
-    """Say which members are gone, and whether this node ends, in the state directory of the watch service."""
-    with contextlib.suppress(OSError), open(os.path.join(folder, FILE), "w", encoding="utf-8") as file:
-        file.write(" ".join(node_ids) + "\n" + "ends\n" * ends)
+def report_gone(directory: str, *node_ids: str, is_shutting_down: bool = False) -> None:
+    """List the dead members in the watch service's state directory, and whether the local node is shutting down."""
+    with contextlib.suppress(OSError), open(os.path.join(directory, FILE), "w", encoding="utf-8") as file:
+        file.write(" ".join(node_ids) + ("\nends\n" if is_shutting_down else "\n"))

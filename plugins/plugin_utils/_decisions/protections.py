@@ -26,6 +26,10 @@ _PROTECTIONS = {
         "A failover can take 8 s longer than usual, because the new leader waits for the dead one.",
     ),
     "guard": ("running guard service", "After a failover, this member could sign a height twice."),
+    "guard-raft-log": (
+        "guard that can read its Raft log",
+        "After a failover, this member could sign a height twice.",
+    ),
     "watch": ("running watch service", "A failover can take longer, and this member's orphaned blocks go unnoticed."),
 }
 _OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_close_raft_ports: false"

@@ -24,6 +24,7 @@ _COLUMNS = (
     "member", "role", "height", "behind", "block_age", "raft_index", "client", "unit", "since", "version", "restart",
 )  # fmt: skip
 _DA_COLUMNS = ("member", "da_access", "da_submitted", "da_included")
+_SERVICE_COLUMNS = ("member", "watch_service", "guard_service", "da_service")
 # As in /ip4/127.0.0.1/tcp/7676/p2p/12D3KooW…
 _LISTEN_ADDRESS = re.compile(r"/ip[46]/[\w.:]+(/tcp/\d+|/udp/\d+/quic-v1)(?:/p2p/\w+)?")
 _UNIT = {True: "active", False: "not active", None: None}
@@ -59,6 +60,7 @@ def members(statuses: Mapping[str, Status]) -> list[StatusRow]:
             # Only Raft tells a follower what the leader has submitted.
             "da_submitted": None if status.get("mode") == "follower" else (status.get("da") or {}).get("submitted"),
             "da_included": (status.get("da") or {}).get("included"),
+            "services": status.get("services") or {},
             "trouble": [],
         }
         for name, status in statuses.items()
@@ -87,17 +89,23 @@ def _span(seconds: float) -> str:
 
 
 def table(rows: Sequence[StatusRow]) -> list[str]:
-    """Return the lines of a table with a header, and of a second one for the DA layer. Empty columns are left out."""
+    """Return the lines of the tables of the nodes, the DA layer and the services. Empty columns are left out."""
     values: list[dict[str, object]] = [
         {
             **row,
             "block_age": None if row["block_age_s"] is None else _span(row["block_age_s"]),
             "restart": "pending" if row["restart_pending"] else None,
+            **{f"{kind}_service": version for kind, version in row["services"].items()},
         }
         for row in rows
     ]
     has_da = any(row.get("da_submitted") is not None for row in values)
-    return _format(values, _COLUMNS) + (["", *_format(values, _DA_COLUMNS)] if has_da else [])
+    has_services = any(row["services"] for row in rows)
+    return [
+        *_format(values, _COLUMNS),
+        *(["", *_format(values, _DA_COLUMNS)] if has_da else []),
+        *(["", *_format(values, _SERVICE_COLUMNS)] if has_services else []),
+    ]
 
 
 def _format(values: Sequence[Mapping[str, object]], columns: Sequence[str]) -> list[str]:

@@ -56,6 +56,7 @@ class StatusRow(t.TypedDict):
     da_access: str | None
     da_submitted: int | None
     da_included: int | None
+    services: t.Mapping[str, str]
     trouble: t.Sequence[str]
 
 

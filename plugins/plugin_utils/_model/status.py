@@ -84,6 +84,7 @@ class Status(Beside, total=False):
     history: History
     da: DaStatus
     version: str
+    services: t.Mapping[str, str]
     ready: bool
     profile: Profile
     missing_protections: t.Sequence[ProtectionProblem]

@@ -29,6 +29,7 @@ _PORT, _NOT_NEGATIVE = (0, 65535), (0, math.inf)
 RULES = {
     "evnode_address": Rules(listed=False),
     "evnode_adopt_undo": Rules(),
+    "evnode_allow_unguarded": Rules(alike=True, once=True),
     "evnode_application_flags": Rules(planned="application_flags"),
     "evnode_approved_plan": Rules(alike=True, listed=False),
     "evnode_backup_dir": Rules(listed=False),

@@ -155,6 +155,11 @@ argument_specs:
         description: SHA-256 checksum of O(evnode_program). Required for a URL.
         type: str
         default: ""
+      evnode_allow_unguarded:
+        description: Whether C(restart) keeps O(evnode_program) on a member whose guard cannot read the Raft log of that
+          binary. The guard then does not prevent double-signing after a failover.
+        type: bool
+        default: false
       evnode_reboot:
         description: Whether C(restart) reboots the hosts, one at a time.
         type: bool

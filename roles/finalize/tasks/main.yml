@@ -51,7 +51,7 @@
   when: discovery_chain.state != 'single' and not ansible_check_mode
 
 - name: Install the watch and guard services
-  evnode.sequencer_ha.member:
-    state: watched
-    watch_port: "{{ evnode_watch_port }}"
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.node_config
+    tasks_from: services.yml
   when: discovery_chain.state != 'cluster'

@@ -17,4 +17,8 @@
 - name: Restore the unit, drop-ins and links (no restart)
   evnode.sequencer_ha.member:
     state: installed
-    watch_port: "{{ evnode_watch_port if discovery_chain.state == 'cluster' else omit }}"
+
+- name: Upgrade the watch and guard services
+  ansible.builtin.include_tasks:
+    file: services.yml
+  when: discovery_chain.state == 'cluster'

@@ -39,6 +39,7 @@
     leader_too: true
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_wanted_sha256 }}"
+    allow_unguarded: "{{ evnode_allow_unguarded }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.daemon import HELP
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.metrics import HELP
 
 CHECKOUT = Path(__file__).parents[3]
 RULES = yaml.safe_load((CHECKOUT / "monitoring" / "alerts.yml").read_text(encoding="utf-8"))["groups"][0]["rules"]

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import protections
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import store
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state, store
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import store_link
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import ProcessError, Result
@@ -113,3 +113,14 @@ def test_an_operator_may_turn_off_the_watch_service_but_not_the_guard(host: Host
     host.link()
     host.services, host.enabled = dict.fromkeys(host.services, "inactive"), "disabled"
     assert list(host.missing()) == ["guard"]
+
+
+def test_a_guard_that_cannot_read_the_raft_log_is_a_missing_protection(
+    host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host.link()
+    monkeypatch.setattr(guard_state, "guard_directory", lambda _unit: str(tmp_path))
+    guard_state.write_status(str(tmp_path), guard_state.GuardStatus("1.0.0+0", None))
+    assert host.missing() == {}
+    guard_state.write_status(str(tmp_path), guard_state.GuardStatus("1.0.0+0", "it is\x1bmissing"))
+    assert host.missing()["guard-raft-log"].startswith("it is missing; install an ev-node version")

@@ -2,31 +2,38 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The first leader's unit gets an answer only while another member really leads."""
+"""The first leader's unit is allowed to start only while another member really leads."""
 
 from __future__ import annotations
+
+import tempfile
+from pathlib import Path
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard import early_start
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard.config import GuardConfig
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
+    START_ALLOWED,
+    START_REQUESTED,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import Newest, RaftStoreError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import ANSWERED, ASKED
 
 OWN_TERM = 4
 
 
-@pytest.fixture
-def answer(tmp_path, monkeypatch):
-    """Return what the unit is answered; ``leaders`` has whom each other member hears from, and its term."""
+@pytest.fixture(params=["current unit", "unit of 0b49b61"])
+def is_allowed(request, tmp_path, monkeypatch):
+    """Return whether the unit may start. ``leaders`` has the leader and the term that each other member knows."""
 
-    def call(asked=f"{ASKED}\n", log=None, **leaders):
+    def call(is_requested=True, log=None, **leaders):
         def member(address):
             if address not in leaders:
                 raise RaftProbeError(f"{address} cannot be reached")
             return leaders[address]
 
-        def has_leader(address, leader, leader_address, **_how):
+        def has_leader(address, leader, leader_address, **_options):
             assert leader_address == f"{leader}:5001"
             return member(address)[0] in ("", leader)
 
@@ -36,24 +43,28 @@ def answer(tmp_path, monkeypatch):
             return Newest(OWN_TERM)
 
         monkeypatch.setattr(early_start, "newest_term", newest_term)
-        monkeypatch.setattr(early_start, "ask", lambda each, **_how: RaftMember(each, f"{each}:5001", member(each)[1]))
+        monkeypatch.setattr(
+            early_start, "ask", lambda each, **_options: RaftMember(each, f"{each}:5001", member(each)[1])
+        )
         monkeypatch.setattr(early_start, "has_leader", has_leader)
-        monkeypatch.setattr(early_start, "has_no_leader", lambda address, _member, **_how: member(address)[0] == "")
-        question = tmp_path / "start"
-        if asked is not None:
-            question.write_text(asked)
-        said = early_start.answer(str(question), "", ["b", "c"])
-        written = question.read_text() if question.exists() else None
-        assert bool(said) is (written != asked)
-        return written
+        monkeypatch.setattr(early_start, "has_no_leader", lambda address, _member, **_options: member(address)[0] == "")
+        directory = Path(tempfile.mkdtemp(dir=tmp_path))
+        is_legacy = request.param != "current unit"
+        path = directory / ("start" if is_legacy else START_REQUESTED)
+        if is_requested:
+            path.write_text("may it start\n" if is_legacy else "")
+        early_start.poll(GuardConfig("a", "", "", "", ["b", "c"], 1.0, str(directory)))
+        if is_legacy:
+            return path.exists() and path.read_text() == "another member leads\n"
+        return (directory / START_ALLOWED).exists()
 
     return call
 
 
-def test_a_unit_that_asks_is_answered_as_soon_as_another_member_leads(answer):
-    assert answer(b=("b", OWN_TERM + 1), c=("b", OWN_TERM + 1)) == f"{ANSWERED}\n"
-    assert answer(c=("c", OWN_TERM + 1)) == f"{ANSWERED}\n", "b is away"
-    assert answer(b=("b", OWN_TERM)) == f"{ANSWERED}\n", "this member has followed b"
+def test_the_start_is_allowed_as_soon_as_another_member_leads(is_allowed):
+    assert is_allowed(b=("b", OWN_TERM + 1), c=("b", OWN_TERM + 1))
+    assert is_allowed(c=("c", OWN_TERM + 1)), "b is down"
+    assert is_allowed(b=("b", OWN_TERM)), "this member has followed b"
 
 
 @pytest.mark.parametrize(
@@ -66,12 +77,11 @@ def test_a_unit_that_asks_is_answered_as_soon_as_another_member_leads(answer):
         {},
         {"b": ("b", OWN_TERM + 1), "log": RaftStoreError("damaged")},
     ],
-    ids=["they wait for this one", "an election", "an older leader", "hearsay", "nobody is there", "no term"],
+    ids=["they wait for this one", "an election", "an older leader", "hearsay", "all are down", "no term"],
 )
-def test_otherwise_the_unit_goes_on_waiting(answer, members):
-    assert answer(**members) == f"{ASKED}\n"
+def test_otherwise_the_unit_keeps_waiting(is_allowed, members):
+    assert not is_allowed(**members)
 
 
-def test_nobody_is_asked_for_a_node_that_does_not_wait(answer):
-    for asked in (None, "", f"{ANSWERED}\n"):
-        assert answer(asked=asked, b=("b", OWN_TERM + 1)) == asked
+def test_no_start_is_allowed_before_it_is_requested(is_allowed):
+    assert not is_allowed(is_requested=False, b=("b", OWN_TERM + 1))

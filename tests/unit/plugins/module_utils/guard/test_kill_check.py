@@ -32,6 +32,7 @@ DOWN, HIDDEN, FOUND, RESTARTED = (None, None), ("1", None), ("1", 7), ("2", 8)
 def test_each_change_is_logged_once(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
+    caplog: pytest.LogCaptureFixture,
     polls: list[tuple[str | None, int | None]],
     expected: list[str],
     is_marked: bool,
@@ -39,12 +40,13 @@ def test_each_change_is_logged_once(
     sockets: dict[int, set[str]] = {}
     pid: int | None = None
     monkeypatch.setattr(kill_check, "listening_sockets", lambda: dict(sockets))
-    check, messages = kill_check.KillCheck(5001, lambda: pid, str(tmp_path)), []
+    check = kill_check.KillCheck(5001, lambda: pid, str(tmp_path))
+    caplog.set_level("INFO")
     for state in polls:
         inode, pid = state
         sockets[5001] = {inode} if inode else set()
-        messages.append(check.poll())
-    logged = [message for message in messages if message]
+        check.poll()
+    logged = caplog.messages
     assert len(logged) == len(expected)
     assert all(part in message for part, message in zip(expected, logged))
     assert (tmp_path / kill_check.CANNOT_KILL).exists() is is_marked

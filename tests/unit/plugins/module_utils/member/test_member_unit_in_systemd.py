@@ -12,16 +12,17 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import unit as _member_unit
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
+    START_ALLOWED,
+    START_REQUESTED,
+    guard_directory,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
-    ANSWERED,
-    ASKED,
     FIRST_LEADER,
     LONG_LEASE,
     RESTART_DELAY,
-    guard_directory,
-    start_question,
 )
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
 
@@ -154,20 +155,20 @@ def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(p
     plain = Sequencer(private_systemd, "plain", delay="600")
     restricted = Sequencer(private_systemd, "restricted", "ProtectSystem=strict", delay="600")
     private_systemd.boot()
-    questions = {}
-    for unit in (plain, restricted):
-        directory = guard_directory(unit.service.removesuffix(".service"))
+    directories = {unit: guard_directory(unit.service.removesuffix(".service")) for unit in (plain, restricted)}
+    for unit, directory in directories.items():
         private_systemd.run("install", "-d", "-o", str(CHAIN), directory)
-        questions[unit] = question = start_question(directory)
-        # Of an earlier start, which did not wait for the answer.
-        private_systemd.run("sh", "-c", f"echo {ANSWERED} >{question}; chown {CHAIN} {question}")
+        # Left by an earlier start, which did not wait for the response.
+        private_systemd.run("touch", f"{directory}/{START_ALLOWED}")
         unit.start(after_a_handover=False)
-    for unit, question in questions.items():
-        private_systemd.wait(lambda question=question: private_systemd.run("cat", question).strip() == ASKED, "it asks")
+    for unit, directory in directories.items():
+        private_systemd.wait(
+            lambda path=directory: private_systemd.run("ls", path).strip() == START_REQUESTED, "it asks"
+        )
         unit.awaits(DELAYED)
-        private_systemd.run("sh", "-c", f"echo {ANSWERED} >{question}")
+        private_systemd.run("touch", f"{directory}/{START_ALLOWED}")
         unit.awaits(STARTED)
-        assert "No such file" in private_systemd.run("cat", question)
+        assert private_systemd.run("ls", directory) == ""
     # Where it cannot ask, it waits for as long as an election may take.
     Sequencer(private_systemd, "mute", "InaccessiblePaths=/usr/bin/timeout", delay="601").start(after_a_handover=False)
     private_systemd.wait(lambda: private_systemd.run("pgrep", "-fx", "sleep 601") != "", "it waits")

@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import pause
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state, pause
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client, Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
@@ -298,6 +298,55 @@ def test_a_member_that_does_not_come_back_gets_its_old_program(settle, programs)
         settle(Node([10, *DOWN, 10, 11]), host, **programs.arrives("second"))
     assert programs.installed() == {"evnode": "first"}
     assert host.order.count(f"restart {NODE}") == 2
+
+
+class Guard:
+    """A running guard, and a node whose height grows with each query. ``read`` maps it to what the guard reads."""
+
+    def __init__(self, directory, read, error=None):
+        self.directory, self.read, self.height = directory, read, 10
+        guard_state.write_status(str(directory), guard_state.GuardStatus("1.0.0+0", error))
+        self.host = Host()
+        self.host.active.add("evnode-guard-ev-node.service")
+
+    def state(self):
+        self.height += 1
+        (self.directory / guard_state.LOGGED_HEIGHT).write_text(str(self.read(self.height)))
+        return {"height": self.height}
+
+    def raft_node(self):
+        return {"is_leader": False, "node_id": "node-2"}
+
+
+@pytest.fixture
+def guard(tmp_path, monkeypatch):
+    monkeypatch.setattr(guard_state, "guard_directory", lambda _unit: str(tmp_path))
+    return lambda *arguments: Guard(tmp_path, *arguments)
+
+
+@pytest.mark.parametrize(
+    ("read", "error", "message"),
+    [
+        pytest.param(lambda _height: 12, None, "has read there is 12", id="the log is no longer written"),
+        pytest.param(lambda height: height * 1000, None, "has read there is", id="heights are misread"),
+        pytest.param(lambda height: height, "it is damaged", "it is damaged", id="the guard reports an error"),
+    ],
+)
+def test_a_binary_whose_raft_log_the_guard_cannot_read_is_rolled_back(settle, programs, guard, read, error, message):
+    node = guard(read, error)
+    with pytest.raises(SettleError, match=f"{message}.* evnode_allow_unguarded=true. It was rolled back"):
+        settle(node, node.host, **programs.arrives("second"))
+    assert programs.installed() == {"evnode": "first"}
+    (warning,) = settle(node, node.host, allow_unguarded=True, **programs.arrives("second")).warnings
+    assert "evnode_allow_unguarded is set" in warning
+    assert programs.installed() == {"evnode": "second"}
+
+
+def test_an_upgrade_warns_only_if_the_guard_could_not_be_checked(settle, programs, guard):
+    node = guard(lambda height: height + 1)
+    assert not settle(node, node.host, **programs.arrives("second")).warnings
+    (warning,) = settle(node, Host(), **programs.arrives("third")).warnings
+    assert "evnode-guard-ev-node.service is not running" in warning
 
 
 class Killed(BaseException):

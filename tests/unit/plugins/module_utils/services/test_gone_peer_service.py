@@ -21,7 +21,7 @@ from tests.unit.plugins.conftest import write_script
 
 @pytest.fixture
 def command(tmp_path: Path) -> list[str]:
-    """What systemd runs on node-2 of three, with the file in a folder."""
+    """What systemd runs on node-2 of three, with the list in a temporary directory."""
     members = [
         {"name": f"node-{number}", "node_id": f"{number}-2", "address": address, "raft_address": f"{address}:5001"}
         for number, address in ((1, "10.0.0.1"), (2, "10.0.0.2"), (3, "fd00::3"))
@@ -29,9 +29,11 @@ def command(tmp_path: Path) -> list[str]:
     member = Member(
         {"unit": "chain", "ports": {"p2p": 7676}}, {"members": members, "number": 2}, "node-2", watch_port=0
     )
-    (line,) = [line for line in gone_peer_service._service_text(member).splitlines() if line.startswith("ExecStart=")]
+    (line,) = [
+        line for line in gone_peer_service._render_service_unit(member).splitlines() if line.startswith("ExecStart=")
+    ]
     words = shlex.split(line.partition("=")[2].replace("$$", "$"))
-    return [str(tmp_path / "gone") if word == gone_peer_service._file(member) else word for word in words]
+    return [str(tmp_path / "gone") if word == gone_peer_service._list_path(member) else word for word in words]
 
 
 @pytest.mark.parametrize(
@@ -46,21 +48,23 @@ def command(tmp_path: Path) -> list[str]:
         ([], []),
     ],
 )
-@pytest.mark.parametrize("ends", [False, True])
-def test_only_other_members_are_let_go(
-    command: list[str], tmp_path: Path, names: list[str], closed: list[str], ends: bool
+@pytest.mark.parametrize("is_shutting_down", [False, True])
+def test_only_other_members_are_disconnected(
+    command: list[str], tmp_path: Path, names: list[str], closed: list[str], is_shutting_down: bool
 ) -> None:
-    """At the port for P2P, and at the Raft port where this node ends."""
+    """On the P2P port, and on the Raft port too if the local node is shutting down."""
     write_script(tmp_path / "bin" / "ss", 'echo "$@"')
-    gone_peers.name(str(tmp_path), *names, ends=ends)
+    gone_peers.report_gone(str(tmp_path), *names, is_shutting_down=is_shutting_down)
     path = f"{tmp_path}/bin:{os.environ['PATH']}"
     done = subprocess.run(command, env={"PATH": path}, capture_output=True, text=True, check=True, timeout=10)
-    ports = " or ".join(f"{end} = :{port}" for port in (7676, 5001)[: 1 + ends] for end in ("sport", "dport"))
+    ports = " or ".join(
+        f"{end} = :{port}" for port in (7676, 5001)[: 1 + is_shutting_down] for end in ("sport", "dport")
+    )
     expected = "".join(f"--kill --no-header dst {address} ( {ports} )\n" for address in closed)
     assert (done.stdout, done.stderr) == (expected, "")
 
 
-def test_nobody_is_let_go_before_somebody_is_named(command: list[str]) -> None:
+def test_nothing_is_disconnected_without_a_list(command: list[str]) -> None:
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)
     assert (done.returncode, done.stdout) == (0, "")
 

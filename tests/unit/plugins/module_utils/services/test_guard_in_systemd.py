@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The guard's real unit finds and kills a node that runs as root or has capabilities, and alerts if it cannot."""
+"""The guard's real unit: it can kill a privileged node, and systemd's watchdog restarts it."""
 
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import typing as t
@@ -32,13 +33,13 @@ signal.signal(signal.SIGUSR1, lambda *_: rpc.close())
 print(os.getpid(), flush=True)
 time.sleep(600)
 """
-# Runs the guard's packed program with shorter timeouts.
+# Runs the guard's zipapp with shorter timeouts.
 PYTHON = """\
 #!/usr/bin/python3 -I
 import sys
 sys.path.insert(0, sys.argv[2])
-from evnode_ha._guard import daemon as guard, hung_shutdown as halting
-guard.LOOK_S, halting.HANGING_S = 0.1, 0.4
+from evnode_ha._guard import daemon as guard, hung_shutdown
+hung_shutdown.POLL_INTERVAL_S, hung_shutdown.SHUTDOWN_TIMEOUT_S = 0.1, 0.4
 guard.main(sys.argv[3:])
 """
 START = "/usr/bin/python3 start"  # the script is /start, so that this looks like the command line of a node
@@ -54,21 +55,21 @@ class Host:
         profile = {"unit": "chain", "rpc_address": "127.0.0.1:7331", "block_time_s": 1.0, "user": user, "group": user}
         member = Member(profile, {"members": members, "raft_dir": "/home/chain/raft"}, "node-1")
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(install, "python", lambda: "/python")
-            patch.setattr(install, "named", lambda name, _dir: install.Service("/guard.pyz", name))
-            wanted = guard_service.wanted(member)
+            patch.setattr(install, "find_python", lambda: "/python")
+            patch.setattr(install, "locate_service", lambda _kind, _member: install.Service("/guard.pyz", GUARD))
+            spec = guard_service.build_spec(member)
         logged = "[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=append:/{}.log\n"
         machine.write(
             {
                 "/start": NODE,
                 "/python": PYTHON,
                 "/etc/systemd/system/chain.service": logged.format("node") + settings,
-                f"/etc/systemd/system/{GUARD}": wanted.unit_text,
+                f"/etc/systemd/system/{GUARD}": spec.unit_text,
                 f"/etc/systemd/system/{GUARD}.d/test.conf": logged.format("guard"),
             }
         )
         (machine.root / "python").chmod(0o755)
-        (machine.root / "guard.pyz").write_bytes(wanted.program)
+        (machine.root / "guard.pyz").write_bytes(spec.binary)
         raft = machine.root / "home/chain/raft"
         raft.mkdir(mode=0o700)
         (raft / "raft-log.db").write_bytes(log_of([entry(0, block(205), term=1)]))
@@ -85,7 +86,8 @@ class Host:
 
     def log(self, name: str) -> str:
         path = self.machine.root / f"{name}.log"
-        return path.read_text() if path.exists() else ""
+        text = path.read_text() if path.exists() else ""
+        return re.sub(r"Starting the guard service.*\n", "", text)
 
     def assert_guarded(self, pid: str) -> None:
         assert self.log("guard") == f"Guarding the node's process {pid}.\n"
@@ -130,3 +132,18 @@ def test_the_guard_alerts_if_the_node_runs_as_another_user(private_systemd: Priv
     host.start()
     assert host.log("guard").startswith("ALERT: Cannot find or signal the process that listens on Raft port 5001")
     assert "cannot_kill" in private_systemd.run("ls", "/run/evnode-guard-chain")
+
+
+def test_a_hung_guard_is_restarted_with_its_record_and_without_the_node(private_systemd: PrivateSystemd) -> None:
+    machine, record = private_systemd, "/run/evnode-guard-chain/ended.json"
+    host = Host(machine, f"User=chain\nExecStart={START}\n", "chain")
+    node_pid = host.start()
+    assert re.fullmatch(r"version=[\d.]+\+[0-9a-f]{8}", machine.show(GUARD, "StatusText"))
+    machine.run("sh", "-c", f"echo kept >{record}; chown chain: {record}")
+    # As in an upgrade.
+    machine.write({f"/etc/systemd/system/{GUARD}.d/short.conf": "[Service]\nWatchdogSec=2\n"})
+    restart = f"systemctl daemon-reload && systemctl restart {GUARD}; systemctl kill --signal=STOP {GUARD}"
+    machine.run("sh", "-c", restart)
+    machine.wait(lambda: machine.show(GUARD, "NRestarts") != "0", "the watchdog has restarted the guard")
+    assert machine.run("cat", record) == "kept\n"
+    assert machine.show("chain.service", "MainPID") == node_pid

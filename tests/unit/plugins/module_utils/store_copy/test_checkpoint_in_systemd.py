@@ -67,7 +67,7 @@ class Sequencer:
                 f"{STORE}/000001.sst": "blocks" * 100_000,
             }
         )
-        (machine.root / "collection").write_bytes(packed.pack("_store_copy.checkpoint"))
+        (machine.root / "collection").write_bytes(packed.pack("_store_copy.transfer"))
         (machine.root / "etc/systemd/system/only.target.wants").mkdir()
         (machine.root / "etc/systemd/system/only.target.wants/chain.service").symlink_to("../chain.service")
         for path in (self.store, *self.store.iterdir()):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a load balancer and Prometheus are told, with a node's recorded answers."""
+"""The watch service's HTTP responses, based on recorded responses of a node."""
 
 from __future__ import annotations
 
@@ -24,32 +24,34 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import port as _port
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.history import Fork, History, HistoryRecord
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.header_hash import header_hash
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.wait import wait_until
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import daemon as watch
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import http_server, metrics
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 
 
 @pytest.fixture
-def watched(recorded_node, monkeypatch):
-    monkeypatch.setattr(watch, "ask", lambda _address: RaftMember("node-1", "10.0.0.1:5001", 3, 70))
+def make_config(recorded_node, monkeypatch):
+    monkeypatch.setattr(metrics, "ask", lambda _address: RaftMember("node-1", "10.0.0.1:5001", 3, 70))
 
-    def of(kind: str, **more: t.Any) -> watch.Watched:
-        return watch.Watched("127.0.0.1", 0, recorded_node(kind).address, "10.0.0.1:5001", **more)
+    def of(kind: str, **more: t.Any) -> WatchConfig:
+        return WatchConfig("127.0.0.1", 0, recorded_node(kind).address, "10.0.0.1:5001", **more)
 
     return of
 
 
 @pytest.fixture
 def service():
-    """Start services, each in a thread of its own, and tell their ports."""
+    """Start services, each in a thread of its own, and return their ports."""
     with contextlib.ExitStack() as stack:
 
-        def start(wanted: watch.Watched, record: HistoryRecord | None = None) -> tuple[watch.Service, int]:
-            service, started = watch.Service(wanted, record), queue.SimpleQueue()
+        def start(config: WatchConfig, record: HistoryRecord | None = None) -> tuple[http_server.HttpServer, int]:
+            service, started = http_server.HttpServer(config, record), queue.SimpleQueue()
 
             async def serve() -> None:
                 stop = asyncio.Event()
@@ -77,41 +79,41 @@ def ask(port: int, path: str, method: str = "GET") -> tuple[int, str]:
 
 @pytest.fixture
 def get(service):
-    return lambda wanted, path, method="GET": ask(service(wanted)[1], path, method)
+    return lambda config, path, method="GET": ask(service(config)[1], path, method)
 
 
-def test_only_who_makes_blocks_is_the_leader(watched, get, tmp_path):
-    assert get(watched("raft"), "/leader") == (200, "leader\n")
-    assert get(watched("raft"), "/leader", "HEAD") == (200, "")
-    # Without Raft the link tells the single sequencer from a full node; there is none where nothing was migrated.
+def test_only_the_block_producer_is_reported_as_leader(make_config, get, tmp_path):
+    assert get(make_config("raft"), "/leader") == (200, "leader\n")
+    assert get(make_config("raft"), "/leader", "HEAD") == (200, "")
+    # Without Raft the mode link distinguishes the single sequencer from a full node. An unmigrated host has none.
     for mode, status in (("single", 200), ("follower", 503)):
         link = tmp_path / mode
         link.symlink_to(mode)
-        assert get(watched("single", switch=str(link)), "/leader")[0] == status
-    assert get(watched("single", switch=str(tmp_path / "none")), "/leader")[0] == 200
-    nobody = watch.Watched("127.0.0.1", 0, "127.0.0.1:1", "127.0.0.1:1")
+        assert get(make_config("single", switch=str(link)), "/leader")[0] == status
+    assert get(make_config("single", switch=str(tmp_path / "none")), "/leader")[0] == 200
+    nobody = WatchConfig("127.0.0.1", 0, "127.0.0.1:1", "127.0.0.1:1")
     assert get(nobody, "/leader") == (503, "not the leader\n")
     assert get(nobody, "/else")[0] == 404
 
 
-def test_metrics_have_what_the_node_does_not_tell(watched, get):
-    status, text = get(watched("raft"), "/metrics")
+def test_metrics_include_the_raft_state(make_config, get):
+    status, text = get(make_config("raft"), "/metrics")
     values = dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
-    (chain,) = {name.partition("{")[2] for name in values if "checkpoint" not in name}
+    (chain,) = {name.partition("{")[2] for name in values if "checkpoint" not in name and "service" not in name}
     assert status == 200
     assert values[f"evnode_ha_leader{{{chain}"] == "1"
     assert (values[f"evnode_ha_raft_term{{{chain}"], values[f"evnode_ha_raft_index{{{chain}"]) == ("3", "70")
     assert int(values[f"evnode_ha_height{{{chain}"]) > 0
-    assert {name.partition("{")[0].removeprefix("evnode_ha_") for name in values} <= watch.HELP.keys()
+    assert {name.partition("{")[0].removeprefix("evnode_ha_") for name in values} <= metrics.HELP.keys()
 
 
-def test_members_with_different_histories_tell_different_checkpoints(watched, monkeypatch):
-    monkeypatch.setattr(watch, "_CHECKPOINT", 5)
-    told = []
+def test_forked_members_report_different_checkpoints(make_config, monkeypatch):
+    monkeypatch.setattr(metrics, "_CHECKPOINT_INTERVAL", 5)
+    samples = []
     for name in ("raft", "single"):
-        text = watch.metrics(watched(name))
-        told += [line.rsplit(" ", 1) for line in text.splitlines() if line.startswith("evnode_ha_checkpoint{")]
-    (one, first), (other, second) = told
+        text = metrics.render_metrics(make_config(name))
+        samples += [line.rsplit(" ", 1) for line in text.splitlines() if line.startswith("evnode_ha_checkpoint{")]
+    (one, first), (other, second) = samples
     assert first != second and all(re.search(r'height="\d*[05]"', labels) for labels in (one, other))
 
 
@@ -123,8 +125,8 @@ def test_members_with_different_histories_tell_different_checkpoints(watched, mo
         pytest.param(History(1, 76, (Fork(70, "a", "b"), Fork(50, "c", "d"))), ["70"], id="two-forks"),
     ],
 )
-def test_the_newest_block_of_another_history_is_a_metric(watched, history, value):
-    lines = watch.metrics(watched("raft"), history).splitlines()
+def test_the_newest_orphaned_block_is_a_metric(make_config, history, value):
+    lines = metrics.render_metrics(make_config("raft"), history).splitlines()
     assert [line.rsplit(" ", 1)[1] for line in lines if line.startswith("evnode_ha_fork_height{")] == value
 
 
@@ -141,41 +143,57 @@ def test_the_service_compares_the_store_of_its_member(service, recorded_node):
         node.put("POST", path, {"height": height}, {"status": 200, "body": json.dumps(block)})
     record = HistoryRecord(NodeClient(node.address))
     record.update()
-    _made, port = service(watch.Watched("127.0.0.1", 0, node.address, "127.0.0.1:1"), record)
+    _server, port = service(WatchConfig("127.0.0.1", 0, node.address, "127.0.0.1:1"), record)
     assert re.search(r"^evnode_ha_fork_height\{.*\} 75$", ask(port, "/metrics")[1], re.MULTILINE)
 
 
-def test_whether_the_guard_runs_and_where_it_was_of_no_use_are_metrics(watched, tmp_path, monkeypatch):
-    monkeypatch.setattr(watch, "guard_directory", lambda unit: str(tmp_path / unit))
-    settings = watched("raft")._replace(switch="/etc/evnode-ha/chain/current")
-    assert "evnode_ha_guard_seconds" not in watch.metrics(settings)
+def test_the_guards_heartbeat_and_unguarded_height_are_metrics(make_config, tmp_path, monkeypatch):
+    monkeypatch.setattr(metrics, "guard_directory", lambda unit: str(tmp_path / unit))
+    settings = make_config("raft")._replace(switch="/etc/evnode-ha/chain/current")
+    assert "evnode_ha_guard_seconds" not in metrics.render_metrics(settings)
     (tmp_path / "chain").mkdir()
     os.utime(tmp_path / "chain", (7, 7))
-    assert re.search(r"^evnode_ha_guard_seconds\{.*\} 7.0$", watch.metrics(settings), re.MULTILINE)
-    assert re.search(r"^evnode_ha_unguarded_height\{.*\} 0$", watch.metrics(settings), re.MULTILINE)
+    assert re.search(r"^evnode_ha_guard_seconds\{.*\} 7.0$", metrics.render_metrics(settings), re.MULTILINE)
+    assert re.search(r"^evnode_ha_unguarded_height\{.*\} 0$", metrics.render_metrics(settings), re.MULTILINE)
     (tmp_path / "chain" / "unguarded_height").write_text("44")
-    assert re.search(r"^evnode_ha_unguarded_height\{.*\} 44$", watch.metrics(settings), re.MULTILINE)
+    assert re.search(r"^evnode_ha_unguarded_height\{.*\} 44$", metrics.render_metrics(settings), re.MULTILINE)
     (tmp_path / "chain" / "cannot_kill").touch()
-    assert "evnode_ha_guard_seconds" not in watch.metrics(settings)
-    assert re.search(r"^evnode_ha_unguarded_height\{.*\} 44$", watch.metrics(settings), re.MULTILINE)
+    assert "evnode_ha_guard_seconds" not in metrics.render_metrics(settings)
+    assert re.search(r"^evnode_ha_unguarded_height\{.*\} 44$", metrics.render_metrics(settings), re.MULTILINE)
     (tmp_path / "chain" / "unguarded_height").write_text("none")
     with pytest.raises(HaError, match="does not contain a valid block height"):
-        watch.published_height(settings, "unguarded_height")
+        guard_state.read_height(str(tmp_path / "chain"), "unguarded_height")
 
 
-def test_a_node_that_is_down_is_said_to_be():
-    text = watch.metrics(watch.Watched("", 0, "127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1"))
-    told = {line for line in text.splitlines() if not line.startswith("#")}
-    assert told == {"evnode_ha_up 0", "evnode_ha_leader 0", "evnode_ha_client_up 0"}
+def test_versions_and_the_raft_log_check_are_metrics(make_config, tmp_path, monkeypatch):
+    monkeypatch.setattr(metrics, "guard_directory", lambda _unit: str(tmp_path))
+    monkeypatch.setattr(metrics.da_monitor, "runtime_directory", lambda _unit: str(tmp_path))
+    config = make_config("raft")
+    assert "guard_raft_log_readable" not in metrics.render_metrics(config), "a guard of an earlier release"
+    metrics.da_monitor.record(str(tmp_path), {"result": "ok"})
+    for error, value in ((None, "1"), ("it is missing", "0")):
+        guard_state.write_status(str(tmp_path), guard_state.GuardStatus('1.0.0+"a', error))
+        text = metrics.render_metrics(config)
+        assert re.findall(r"^evnode_ha_guard_raft_log_readable\{.*\} (\d)$", text, re.MULTILINE) == [value]
+    versions = re.findall(
+        r'^evnode_ha_service_info\{chain_id=.*,service="(\w+)",version="(.*)"\} 1$', text, re.MULTILINE
+    )
+    assert versions == [("watch", "unpacked"), ("guard", '1.0.0+\\"a'), ("da", "unpacked")]
+
+
+def test_a_node_that_is_down_is_reported_as_down():
+    text = metrics.render_metrics(WatchConfig("", 0, "127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1"))
+    samples = {line for line in text.splitlines() if not line.startswith(("#", "evnode_ha_service_info"))}
+    assert samples == {"evnode_ha_up 0", "evnode_ha_leader 0", "evnode_ha_client_up 0"}
 
 
 def test_the_name_of_a_chain_stays_a_label(recorded_node):
-    """Whoever answers as the node must not write metrics of its own."""
+    """A process that responds in the node's place must not be able to inject metrics."""
     node = recorded_node("single")
     forged = 'x"} 1\nevnode_ha_leader{chain_id="other\\'
     state = {"state": {"chainId": forged, "lastBlockHeight": "7"}}
     node.put("POST", "/evnode.v1.StoreService/GetState", {}, {"status": 200, "body": json.dumps(state)})
-    text = watch.metrics(watch.Watched("", 0, node.address, "127.0.0.1:1"))
+    text = metrics.render_metrics(WatchConfig("", 0, node.address, "127.0.0.1:1"))
     lines = [line for line in text.splitlines() if line.startswith("evnode_ha_leader")]
     assert lines == ['evnode_ha_leader{chain_id="x\\"} 1 evnode_ha_leader{chain_id=\\"other\\\\"} 1']
 
@@ -190,16 +208,16 @@ sys.exit(watch.main(sys.argv[1:]))
 """
 
 
-def test_a_load_balancer_gets_its_answer_while_somebody_holds_more_connections_than_there_are_files(recorded_node):
+def test_a_load_balancer_is_served_during_a_connection_flood(recorded_node):
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
-    settings = watch.Watched("127.0.0.1", port, recorded_node("raft").address, "127.0.0.1:1")
+    settings = WatchConfig("127.0.0.1", port, recorded_node("raft").address, "127.0.0.1:1")
     arguments = [sys.executable, "-c", SERVE, json.dumps(settings._asdict())]
     ended = threading.Event()
     held: list[socket.socket] = []
 
     def hold() -> None:
-        """One byte at a time, so that no connection is ever silent for long."""
+        """One byte at a time, so that no connection is ever idle for long."""
         while not ended.wait(0.5):
             for connection in held:
                 with contextlib.suppress(OSError):
@@ -232,18 +250,18 @@ def is_open(answers: t.Any) -> bool:
     return bool(answers[0]["state"] == "open")
 
 
-def test_an_address_keeps_a_few_connections_and_the_newest_are_served(service, watched):
-    made, port = service(watched("raft"))
+def test_an_address_keeps_a_few_connections_and_the_newest_are_served(service, make_config):
+    server, port = service(make_config("raft"))
     with contextlib.ExitStack() as stack:
         held = [stack.enter_context(socket.create_connection(("127.0.0.1", port))) for _each in range(50)]
         assert ask(port, "/leader") == (200, "leader\n")
-        assert held[0].recv(1) == b""  # the oldest has given way
-        assert len(made._connections) <= 16
+        assert held[0].recv(1) == b""  # the oldest was evicted
+        assert len(server._connections) <= 16
 
 
-def test_who_never_ends_the_request_is_cut_off(service, watched, monkeypatch):
-    monkeypatch.setattr(watch, "_REQUEST_S", 0.05)
-    _made, port = service(watched("raft"))
+def test_an_incomplete_request_times_out(service, make_config, monkeypatch):
+    monkeypatch.setattr(http_server, "_REQUEST_TIMEOUT_S", 0.05)
+    _server, port = service(make_config("raft"))
     with socket.create_connection(("127.0.0.1", port), timeout=60) as connection:
         connection.sendall(b"GET /leader HTTP/1.0\r\nHost: ")
         with contextlib.suppress(ConnectionResetError):
@@ -251,10 +269,10 @@ def test_who_never_ends_the_request_is_cut_off(service, watched, monkeypatch):
 
 
 @pytest.mark.parametrize(("fresh", "asked"), [(math.inf, 1), (-1.0, 3)], ids=["while-it-is-fresh", "later"])
-def test_the_node_is_asked_once_for_all_who_ask_at_a_time(service, recorded_node, monkeypatch, fresh, asked):
-    monkeypatch.setattr(watch, "_FRESH_S", fresh)
+def test_responses_are_cached(service, recorded_node, monkeypatch, fresh, asked):
+    monkeypatch.setattr(http_server, "_CACHE_S", fresh)
     node = recorded_node("raft")
-    _made, port = service(watch.Watched("127.0.0.1", 0, node.address, "127.0.0.1:1"))
+    _server, port = service(WatchConfig("127.0.0.1", 0, node.address, "127.0.0.1:1"))
     assert {ask(port, "/leader")[0] for _each in range(3)} == {200}
     assert len(node.asked) == asked
 
@@ -263,7 +281,7 @@ def test_the_service_records_raft_logs_in_its_state_directory(serve, tmp_path):
     """In the directory that systemd names, and without a port for clients."""
     member = serve(RAFT_ANSWER)
     logs = {"cluster": 1, "members": {"node-1": member.address}}
-    settings = watch.Watched("127.0.0.1", 0, "127.0.0.1:1", member.address, raft_logs=logs)
+    settings = WatchConfig("127.0.0.1", 0, "127.0.0.1:1", member.address, raft_logs=logs)
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path), "STATE_DIRECTORY": str(tmp_path)}
     arguments = [sys.executable, "-c", SERVE, json.dumps(settings._asdict())]
     with subprocess.Popen(arguments, env=environment) as process:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""When a follower takes the place of a leader that is gone, and when it waits for Raft."""
+"""When a follower replaces a dead leader, and when it waits for Raft."""
 
 from __future__ import annotations
 
@@ -11,15 +11,18 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import fast_failover
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.fast_failover import LOOK_S, Succession
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.fast_failover import (
+    POLL_INTERVAL_S,
+    FailoverMonitor,
+)
 
 DIES_S = 10.4
 
 
 class Cluster:
-    """Five members, seen from one of them. A block a second until ``DIES_S``; then ``gone`` members are silent.
+    """Five members, seen from one of them. A block a second until ``DIES_S``; then ``gone`` members stop responding.
 
-    ``leader``: whom this member follows from then on; None where it hears nobody. ``returned``: this one leads no more.
+    ``leader``: whom this member follows from then on; None if it has no leader. ``returned``: a restarted ex-leader.
     """
 
     def __init__(
@@ -42,7 +45,7 @@ class Cluster:
         self.returns_s, self.slow_until = returns_s, slow_until
         self.members = {f"node-{n}": f"10.0.0.{n}:5001" for n in range(1, 6)}
         self.logs = {**dict.fromkeys(self.members, 70), **(logs or {})}
-        self.stood, self.elected_at, self.let_go, self.elected = [], 0.0, set(), "node-2"
+        self.elections, self.elected_at, self.disconnect, self.elected = [], 0.0, set(), "node-2"
         self.pre_votes = []
 
     def name(self, address):
@@ -56,7 +59,7 @@ class Cluster:
             raise RpcError("refused", "down")
         return {"height": int(self.clock.now if self.grows else min(self.clock.now, DIES_S))}
 
-    def answers(self, address, _patience_s):
+    def responds(self, address, _timeout_s):
         if self.clock.now < self.slow_until:
             self.clock.sleep(0.4)
         if self.clock.now > DIES_S and self.lost_packets:
@@ -67,7 +70,7 @@ class Cluster:
         return self._is_there(address)
 
     def _follows(self, address):
-        if self.stood:
+        if self.elections:
             return self.elected if self.clock.now >= self.elected_at else None
         return None if self.name(address) == self.returned else self.leader
 
@@ -81,8 +84,8 @@ class Cluster:
         self.pre_votes.append(self.clock.now - DIES_S)
         return self._follows(address) is None
 
-    def stand(self, address, *_term, **_more):
-        self.stood.append((address, self.clock.now - DIES_S))
+    def start_election(self, address, *_term, **_more):
+        self.elections.append((address, self.clock.now - DIES_S))
         self.elected_at = max(self.elected_at, self.clock.now + 0.1)
 
     def ask(self, address, **_timeout):
@@ -98,119 +101,121 @@ class Cluster:
 
 
 def attach(cluster, monkeypatch, name="node-2", *, is_lazy=False):
-    """Return the Succession of one member, connected to the simulated cluster."""
+    """Return the FailoverMonitor of one member, connected to the simulated cluster."""
     for function in ("has_leader", "has_no_leader", "ask"):
         monkeypatch.setattr(fast_failover, function, getattr(cluster, function))
-    monkeypatch.setattr(fast_failover, "_answers", cluster.answers)
+    monkeypatch.setattr(fast_failover, "_responds", cluster.responds)
     for function in ("stand_for_election", "stand_again"):
-        monkeypatch.setattr(fast_failover, function, cluster.stand)
-    return Succession(
+        monkeypatch.setattr(fast_failover, function, cluster.start_election)
+    return FailoverMonitor(
         name,
         cluster.members,
         1.0,
         cluster,
         cluster.clock,
-        let_go=lambda *names, **_ends: cluster.let_go.update(names),
+        disconnect=lambda *names, **_options: cluster.disconnect.update(names),
         logged_height=cluster.logged_height,
         is_lazy=is_lazy,
     )
 
 
-def poll(watched, clock, until_s):
+def poll(monitor, clock, until_s):
     """Poll until ``until_s`` seconds after the last block."""
     while clock.now < DIES_S + until_s:
-        watched.look()
-        clock.sleep(LOOK_S)
+        monitor.poll()
+        clock.sleep(POLL_INTERVAL_S)
 
 
 @pytest.fixture
-def watch(fake_clock, monkeypatch):
-    """Watch a cluster from one of its members; return the seconds after the leader's end at which that one stood."""
+def run_monitor(fake_clock, monkeypatch):
+    """Monitor a cluster from one member. Return when, after the leader's death, it started elections."""
 
     def call(
-        name="node-2", gone=("node-1",), lost_votes_s=0.0, elected="node-2", let_go=None, is_lazy=False, **changes
+        name="node-2", gone=("node-1",), lost_votes_s=0.0, elected="node-2", disconnect=None, is_lazy=False, **changes
     ):
         fake_clock.now = 0.0
         cluster = Cluster(fake_clock, gone, **changes)
         cluster.elected_at, cluster.elected = DIES_S + lost_votes_s, elected
         poll(attach(cluster, monkeypatch, name, is_lazy=is_lazy), fake_clock, 4)
-        assert all(address == cluster.members[name] for address, _at in cluster.stood)
-        # Their connections would keep a new leader waiting, and an old one that ends.
-        assert cluster.let_go == set(gone if let_go is None else let_go)
-        return [at for _address, at in cluster.stood]
+        assert all(address == cluster.members[name] for address, _at in cluster.elections)
+        # Their connections would keep a new leader waiting, and an old one that shuts down.
+        assert cluster.disconnect == set(gone if disconnect is None else disconnect)
+        return [at for _address, at in cluster.elections]
 
     return call
 
 
-def test_a_member_stands_soon_after_the_leader_is_gone(watch):
-    (at,) = watch()
-    assert 0.8 <= at <= 1.6, "once the next block is late, and the leader was asked twice"
+def test_an_election_starts_soon_after_the_leader_dies(run_monitor):
+    (at,) = run_monitor()
+    assert 0.8 <= at <= 1.6, "once the next block is late, and the leader was probed twice"
 
 
-def test_a_member_whose_node_lags_does_not_stand(watch):
-    """Over a slow link its node gets no blocks, and the leader's answers come late."""
-    assert watch(lacks=2, let_go=()) == []
+def test_a_lagging_member_starts_no_election(run_monitor):
+    """Over a slow link its node gets no blocks, and the leader's responds come late."""
+    assert run_monitor(lacks=2, disconnect=()) == []
 
 
-def test_a_node_may_lack_the_leaders_last_block(watch):
+def test_a_node_may_lack_the_leaders_last_block(run_monitor):
     """It was on its way, and ev-node adds it."""
-    (at,) = watch(lacks=1)
+    (at,) = run_monitor(lacks=1)
     assert 0.8 <= at <= 1.6
 
 
-def test_it_stands_again_while_nobody_is_elected(watch):
+def test_the_election_is_retried_until_there_is_a_leader(run_monitor):
     """The first requests for votes are lost where another member has been restarted."""
-    first, *again = watch(lost_votes_s=2.2)
+    first, *again = run_monitor(lost_votes_s=2.2)
     assert [round(at - first, 2) for at in again] == [0.1, 0.3, 0.7]
 
 
-def test_a_slow_network_at_its_start_does_not_make_it_patient(watch):
-    first, second, *_more = watch(lost_votes_s=2.2, slow_until=3.0)
+def test_a_slow_network_at_startup_does_not_lengthen_the_timeouts(run_monitor):
+    first, second, *_more = run_monitor(lost_votes_s=2.2, slow_until=3.0)
     assert round(second - first, 2) == 0.1
 
 
 @pytest.mark.parametrize("elected", ["node-2", "node-3", "node-5"])
-def test_it_leaves_a_new_leader_alone(watch, elected):
-    """Another member may have won: to stand again would end its leadership."""
-    assert len(watch(elected=elected)) == 1
+def test_it_leaves_a_new_leader_alone(run_monitor, elected):
+    """Another member may have won: another election would depose it."""
+    assert len(run_monitor(elected=elected)) == 1
 
 
 @pytest.mark.parametrize(
     ("logs", "successor"), [({}, "node-2"), ({"node-4": 73}, "node-4"), ({"node-3": 73, "node-5": 73}, "node-3")]
 )
-def test_only_the_first_one_with_the_longest_log_stands(watch, logs, successor):
+def test_only_the_first_member_with_the_longest_log_starts_an_election(run_monitor, logs, successor):
     others = ("node-2", "node-3", "node-4", "node-5")
-    assert [name for name in others if watch(name, logs=logs, let_go=None if name == successor else ())] == [successor]
+    assert [name for name in others if run_monitor(name, logs=logs, disconnect=None if name == successor else ())] == [
+        successor
+    ]
 
 
-def test_it_stands_where_an_election_is_under_way_that_nobody_wins(watch):
+def test_an_election_without_a_winner_is_restarted(run_monitor):
     """The others may still wait for the old leader, and Raft's own next try comes up to 4 s later."""
-    at, *_again = watch(leader=None)
+    at, *_again = run_monitor(leader=None)
     assert 0.8 <= at <= 1.6
-    assert watch("node-3", leader=None) == [], "node-2 is the next one"
+    assert run_monitor("node-3", leader=None) == [], "node-2 is the next one"
 
 
-def test_it_takes_the_place_of_a_leader_that_was_started_again(watch):
-    at, *_again = watch(gone=(), returned="node-1", let_go=["node-1"])
+def test_a_leader_that_has_restarted_is_replaced(run_monitor):
+    at, *_again = run_monitor(gone=(), returned="node-1", disconnect=["node-1"])
     assert 0.8 <= at <= 1.6
 
 
-def test_nobody_interferes_with_the_first_election_of_a_new_cluster(watch):
-    """Its Raft logs begin anew, and the handover says who leads first."""
+def test_no_interference_with_the_first_election_of_a_new_cluster(run_monitor):
+    """Its Raft logs start over, and the handover chooses the first leader."""
     begun = dict.fromkeys((f"node-{n}" for n in range(1, 6)), 2)
-    assert watch(leader=None, logs=begun) == []
-    assert watch(logs=begun, let_go=()) == []
+    assert run_monitor(leader=None, logs=begun) == []
+    assert run_monitor(logs=begun, disconnect=()) == []
 
 
 @pytest.mark.parametrize(
     "change",
     [
         {"gone": ()},
-        {"gone": ("node-3",), "let_go": ()},
-        {"grows": True, "let_go": ()},
+        {"gone": ("node-3",), "disconnect": ()},
+        {"grows": True, "disconnect": ()},
         {"votes_s": 1.2},
         {"leader": "node-2"},
-        {"gone": ("node-1", "node-3", "node-4"), "let_go": ()},
+        {"gone": ("node-1", "node-3", "node-4"), "disconnect": ()},
         {"gone": (), "lost_packets": 1},
         {"grows": None},
     ],
@@ -222,22 +227,22 @@ def test_nobody_interferes_with_the_first_election_of_a_new_cluster(watch):
         "it leads itself",
         "there is no quorum",
         "a packet was lost",
-        "its own node ends",
+        "its own node shuts down",
     ],
 )
-def test_it_waits_for_raft(watch, change):
-    assert watch(**change) == []
+def test_it_waits_for_raft(run_monitor, change):
+    assert run_monitor(**change) == []
 
 
-def test_a_node_that_starts_keeps_its_connections(watch):
-    """It listens at its Raft port before its RPC answers, and needs the others to come back."""
-    assert watch(grows=None, returns_s=1.0, let_go=()) == []
+def test_a_node_that_starts_keeps_its_connections(run_monitor):
+    """It listens at its Raft port before its RPC responds, and needs the others to come back."""
+    assert run_monitor(grows=None, returns_s=1.0, disconnect=()) == []
 
 
-def test_a_member_that_never_answered_is_not_judged(watch, monkeypatch):
+def test_a_member_that_never_responded_does_not_count_as_dead(run_monitor, monkeypatch):
     """Its port may be closed to this account, or further away than any block time."""
-    monkeypatch.setattr(fast_failover.Succession, "_measure", lambda _self, _now: None)
-    assert watch(let_go=()) == []
+    monkeypatch.setattr(fast_failover.FailoverMonitor, "_measure_rtts", lambda _self, _now: None)
+    assert run_monitor(disconnect=()) == []
 
 
 @pytest.mark.parametrize("name", ["node-1", "node-2"], ids=["leader", "follower"])
@@ -257,20 +262,20 @@ def test_pre_votes_stop_while_nothing_changes(fake_clock, monkeypatch, is_lazy, 
     assert 0 < max(cluster.pre_votes) < 7
 
 
-def test_failover_is_as_fast_on_a_lazy_chain(watch):
-    assert watch(is_lazy=True) == watch() != []
+def test_failover_is_as_fast_on_a_lazy_chain(run_monitor):
+    assert run_monitor(is_lazy=True) == run_monitor() != []
 
 
 @pytest.mark.parametrize("is_lazy", [False, True])
 @pytest.mark.parametrize("gone", [(), ("node-3",)])
 def test_a_leader_that_fails_long_after_the_last_block_is_replaced_at_once(fake_clock, monkeypatch, is_lazy, gone):
     cluster = Cluster(fake_clock, gone)
-    watched = attach(cluster, monkeypatch, is_lazy=is_lazy)
-    poll(watched, fake_clock, 40)
+    monitor = attach(cluster, monkeypatch, is_lazy=is_lazy)
+    poll(monitor, fake_clock, 40)
     cluster.gone.add("node-1")
-    poll(watched, fake_clock, 44)
-    ((_address, at),) = cluster.stood
-    assert 40 < at <= 40 + 3 * LOOK_S
+    poll(monitor, fake_clock, 44)
+    ((_address, at),) = cluster.elections
+    assert 40 < at <= 40 + 3 * POLL_INTERVAL_S
 
 
 def test_polling_continues_while_there_is_no_leader(fake_clock, monkeypatch):

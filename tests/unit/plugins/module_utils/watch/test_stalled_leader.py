@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""When a member that leads without making a block hands the leadership on, and when it leaves it alone."""
+"""When the run_monitor service transfers leadership away from a leader that produces no blocks."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_pro
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import stalled_leader
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.stalled_leader import (
-    LOOK_S,
+    POLL_INTERVAL_S,
     Cluster,
-    Standstill,
+    StalledLeaderMonitor,
 )
 
 
-class Member:
+class FakeMember:
     """A node with its execution client. It leads from the beginning; ``height`` may be a function of the time."""
 
     def __init__(self, clock, height=100, *, chain=100, client=100, leads=True, node_id="node-1"):
@@ -49,8 +49,8 @@ class Member:
 
 
 @pytest.fixture
-def watch(fake_clock, monkeypatch):
-    """Watch a member for some seconds; return when it asked which other member to lead."""
+def run_monitor(fake_clock, monkeypatch):
+    """Monitor a member for some seconds. Return the time and the target of each leadership transfer."""
     indexes, asked = {"node-2:1": 300, "node-3:1": 300}, []
 
     def ask(address):
@@ -64,10 +64,10 @@ def watch(fake_clock, monkeypatch):
     def call(member, seconds, *, others=None, has_client=True):
         indexes.update(others or {})
         cluster = Cluster("node-1", list(indexes), 1.0)
-        watched = Standstill(cluster, member, member if has_client else None, fake_clock)
+        monitor = StalledLeaderMonitor(cluster, member, member if has_client else None, fake_clock)
         while fake_clock.now < seconds:
-            watched.look()
-            fake_clock.sleep(LOOK_S)
+            monitor.poll()
+            fake_clock.sleep(POLL_INTERVAL_S)
         return asked
 
     return call
@@ -76,10 +76,10 @@ def watch(fake_clock, monkeypatch):
 @pytest.mark.parametrize(
     ("change", "within_s"),
     [({"client": None}, 4), ({"client": 0}, 4), ({"chain": 300}, 4), ({}, 9)],
-    ids=["its client is silent", "its client lags", "its node lags", "nobody knows why"],
+    ids=["its client hangs", "its client lags", "its node lags", "unknown cause"],
 )
-def test_a_leader_that_makes_no_block_hands_the_leadership_on(watch, fake_clock, change, within_s):
-    ((at, successor),) = watch(Member(fake_clock, **change), 15)
+def test_a_stalled_leader_transfers_leadership(run_monitor, fake_clock, change, within_s):
+    ((at, successor),) = run_monitor(FakeMember(fake_clock, **change), 15)
     assert successor == "node-2:1"
     assert within_s - 1.5 < at <= within_s
 
@@ -92,22 +92,22 @@ def test_a_leader_that_makes_no_block_hands_the_leadership_on(watch, fake_clock,
         {"leads": None},
         {"node_id": "node-1-2", "client": None},
     ],
-    ids=["it makes blocks", "it follows", "it is down", "it is a member of a later cluster"],
+    ids=["it produces blocks", "it follows", "it is down", "it is a member of a later cluster"],
 )
-def test_any_other_member_is_left_alone(watch, fake_clock, change):
-    assert watch(Member(fake_clock, **change), 600, has_client="client" in change) == []
+def test_any_other_member_is_left_alone(run_monitor, fake_clock, change):
+    assert run_monitor(FakeMember(fake_clock, **change), 600, has_client="client" in change) == []
 
 
-def test_an_idle_lazy_chain_is_left_alone(watch, fake_clock):
+def test_an_idle_lazy_chain_is_left_alone(run_monitor, fake_clock):
     """Its node knows that the next block is not due."""
-    member = Member(fake_clock)
+    member = FakeMember(fake_clock)
     member.is_lazy = True
-    assert watch(member, 600) == []
+    assert run_monitor(member, 600) == []
 
 
-def test_a_client_that_is_silent_for_a_moment_costs_no_election(watch, fake_clock):
+def test_a_client_that_hangs_briefly_causes_no_election(run_monitor, fake_clock):
     """On an idle lazy chain the newest block is old already."""
-    member = Member(fake_clock)
+    member = FakeMember(fake_clock)
     member.is_lazy = True
 
     def block(_height):
@@ -116,27 +116,29 @@ def test_a_client_that_is_silent_for_a_moment_costs_no_election(watch, fake_cloc
         return {"height": 100}
 
     member.block = block
-    assert watch(member, 600) == []
+    assert run_monitor(member, 600) == []
 
 
-def test_the_member_with_the_longest_raft_log_is_asked(watch, fake_clock):
-    assert watch(Member(fake_clock), 10, others={"node-2:1": 290})[0][1] == "node-3:1"
+def test_the_member_with_the_longest_raft_log_is_asked(run_monitor, fake_clock):
+    assert run_monitor(FakeMember(fake_clock), 10, others={"node-2:1": 290})[0][1] == "node-3:1"
 
 
-def test_nobody_is_asked_where_no_other_member_answers(watch, fake_clock):
-    assert watch(Member(fake_clock), 30, others={"node-2:1": None, "node-3:1": None}) == []
+def test_no_transfer_if_no_other_member_responds(run_monitor, fake_clock):
+    assert run_monitor(FakeMember(fake_clock), 30, others={"node-2:1": None, "node-3:1": None}) == []
 
 
 class Chain:
-    """Members with a watch service each. A block takes the leader ``work_s``, or for ever if its client is frozen."""
+    """Members with a watch service each. A block takes the leader ``work_s``, or forever if its client is frozen."""
 
     def __init__(self, clock, monkeypatch, work_s, *, frozen=()):
         self.clock, self.work_s, self.frozen = clock, work_s, frozen
-        self.height, self.made_at, self.elections = 100, clock.now, []
+        self.height, self.produced_at, self.elections = 100, clock.now, []
         self.elect("node-1")
         names = ["node-1", "node-2", "node-3"]
         self.services = [
-            Standstill(Cluster(name, names[at + 1 :] + names[:at], 1.0), *[ChainMember(self, name)] * 2, clock)
+            StalledLeaderMonitor(
+                Cluster(name, names[at + 1 :] + names[:at], 1.0), *[ChainMember(self, name)] * 2, clock
+            )
             for at, name in enumerate(names)
         ]
         monkeypatch.setattr(stalled_leader, "ask", lambda address: RaftMember(address, address, 1, 300))
@@ -148,14 +150,14 @@ class Chain:
         self.elections.append(self.clock.now)
 
     def run(self, seconds):
-        """Return how many blocks were made."""
+        """Return how many blocks were produced."""
         height, end = self.height, self.clock.now + seconds
         while self.clock.now < end:
             if self.leader not in self.frozen and self.clock.now - self.begun_at >= self.work_s:
-                self.height, self.made_at, self.begun_at = self.height + 1, self.clock.now, self.clock.now
+                self.height, self.produced_at, self.begun_at = self.height + 1, self.clock.now, self.clock.now
             for service in self.services:
-                service.look()
-            self.clock.sleep(LOOK_S)
+                service.poll()
+            self.clock.sleep(POLL_INTERVAL_S)
         return self.height - height
 
 
@@ -172,7 +174,7 @@ class ChainMember:
         return {"height": self.chain.height}
 
     def ready(self):
-        return self.chain.clock.now - self.chain.made_at < 5, ""
+        return self.chain.clock.now - self.chain.produced_at < 5, ""
 
     def p2p_head(self):
         return {"height": self.chain.height, "hash": None}
@@ -186,17 +188,17 @@ class ChainMember:
 @pytest.mark.parametrize(
     ("work_s", "frozen"),
     [(math.inf, ()), (1, ("node-1", "node-2", "node-3"))],
-    ids=["nobody knows why", "all clients are frozen"],
+    ids=["unknown cause", "all clients are frozen"],
 )
-def test_elections_become_rare_where_no_member_can_make_a_block(fake_clock, monkeypatch, work_s, frozen):
+def test_elections_back_off_if_no_member_can_produce_blocks(fake_clock, monkeypatch, work_s, frozen):
     chain = Chain(fake_clock, monkeypatch, work_s, frozen=frozen)
     chain.run(7200)
     assert len(chain.elections) <= 40
     assert chain.run(3600) == 0 and sum(at >= 7200 for at in chain.elections) <= 3
 
 
-def test_the_third_leader_comes_soon_where_two_wait_for_their_peers(fake_clock, monkeypatch):
-    """As ev-node does where nobody has the header of the newest block, and both were started lately."""
+def test_the_third_leader_is_elected_soon_if_two_wait_for_their_peers(fake_clock, monkeypatch):
+    """ev-node does that if no peer has the newest block's header, and both were started recently."""
     chain = Chain(fake_clock, monkeypatch, 1, frozen=("", "node-1", "node-2"))
     monkeypatch.setattr(ChainMember, "block", lambda self, _height: {"height": self.chain.height})
     chain.leader = ""

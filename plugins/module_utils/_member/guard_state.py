@@ -1,0 +1,71 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The files through which the guard communicates with the node's unit, the watch service and the playbooks.
+
+They are in the guard's runtime directory, whose modification time is the guard's heartbeat. The directory survives a
+restart of the guard, so its files are read by other versions of the collection. The node's account can write anything
+there.
+"""
+
+from __future__ import annotations
+
+import json
+import typing as t
+
+from .._system.errors import HaError, printable
+from .._system.files import read_bytes, write_atomic
+from .._system.json_text import parse_json
+from .._system.service_names import GUARD, runtime_directory
+from .._system.trusted_path import TrustedPath, join
+
+LOGGED_HEIGHT = "logged_height"
+"""The height of the newest block in the member's Raft log."""
+UNGUARDED_HEIGHT = "unguarded_height"
+"""The newest height at which the member remained the leader although it may have lacked a block."""
+CANNOT_KILL = "cannot_kill"
+"""Exists while the guard cannot find or signal the node."""
+START_REQUESTED, START_ALLOWED = "start_requested", "start_allowed"
+"""The first leader's unit creates the first while it delays its node, the guard the second if another member leads."""
+_STATUS = "status.json"
+_MAX_BYTES = 4096
+
+
+class GuardStatus(t.NamedTuple):
+    version: str
+    raft_log_error: str | None
+    """Why the guard cannot read the Raft log that the node writes."""
+
+
+def guard_directory(unit: str) -> TrustedPath:
+    return runtime_directory(GUARD, unit)
+
+
+def write_status(directory: TrustedPath, status: GuardStatus) -> None:
+    write_atomic(join(directory, _STATUS), json.dumps(status._asdict()).encode(), mode=0o644)
+
+
+def read_status(directory: TrustedPath) -> GuardStatus | None:
+    """Return None if the guard is stopped, or is of a release that writes no status."""
+    path = join(directory, _STATUS)
+    content = read_bytes(path, most=_MAX_BYTES, follow_link=False)
+    if content is None:
+        return None
+    try:
+        fields = parse_json(content)
+        error = fields["raft_log_error"]
+        return GuardStatus(printable(fields["version"]), None if error is None else printable(error))
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise HaError(f"{path} does not contain a valid status. Restart the guard service, which writes it") from None
+
+
+def read_height(directory: TrustedPath, name: str) -> int:
+    """Return ``LOGGED_HEIGHT`` or ``UNGUARDED_HEIGHT``, or 0 if the guard has not written it."""
+    path = join(directory, name)
+    try:
+        return int(read_bytes(path, most=_MAX_BYTES, follow_link=False) or 0)
+    except ValueError:
+        raise HaError(
+            f"{path} does not contain a valid block height: it should hold one integer, written by the guard service"
+        ) from None

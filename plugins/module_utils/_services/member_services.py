@@ -1,0 +1,46 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Install and remove all services of a member together."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._member.history import history_path
+from .._member.raft_record import record_path
+from .._system import systemd
+from .._system.process import run as _run
+from .._system.wait import SYSTEM_CLOCK
+from . import da_monitor_service, gone_peer_service, guard_service, watch_service
+from .install import install_services, remove_services
+
+if t.TYPE_CHECKING:
+    from .._member.member import Member
+    from .._system.process import Runner
+    from .._system.wait import Clock
+
+_ALWAYS = (watch_service, gone_peer_service, guard_service)
+_FOR_METRICS = (da_monitor_service,)
+
+
+def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
+    """Install and start the services, wait until the watch service responds, and return the changes."""
+    used, unused = ((*_ALWAYS, *_FOR_METRICS), ()) if member.watch_port else (_ALWAYS, _FOR_METRICS)
+    installed = install_services([service.build_spec(member) for service in used], check=check, run=run)
+    removed = remove_services([service.locate(member) for service in unused], check=check, run=run)
+    is_predicted = check and installed.changes
+    if member.watch_port and watch_service.locate(member).name in installed.running and not is_predicted:
+        watch_service.wait_for_http(member, run, clock)
+    return [*installed.changes, *removed]
+
+
+def is_guard_active(member: Member, *, run: Runner = _run) -> bool:
+    return systemd.active_state(guard_service.locate(member).name, run=run) == "active"
+
+
+def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
+    services = [service.locate(member) for service in (*_ALWAYS, *_FOR_METRICS)]
+    records = (record_path(member.unit), history_path(member.unit))
+    return remove_services(services, records=records, check=check, run=run)

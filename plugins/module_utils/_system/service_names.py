@@ -1,0 +1,27 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The names of the services that stay on a member. A service's unit, zipapp and directories all have its name."""
+
+from __future__ import annotations
+
+from .trusted_path import TrustedPath, join
+
+WATCH, GUARD, DA_MONITOR, GONE_PEERS = "watch", "guard", "da", "gone"
+DAEMONS = (WATCH, GUARD, DA_MONITOR)
+"""The services that keep running, and report a version."""
+
+
+def service_name(kind: str, unit: str) -> str:
+    """Return the name, without a suffix, of the service of this kind for the node's ``unit``."""
+    return f"evnode-{kind}-{unit}"
+
+
+def service_unit(kind: str, unit: str) -> str:
+    return f"{service_name(kind, unit)}.service"
+
+
+def runtime_directory(kind: str, unit: str) -> TrustedPath:
+    """Return the service's ``RuntimeDirectory=``, which belongs to the node's account."""
+    return join(TrustedPath("/run"), service_name(kind, unit))

@@ -1,0 +1,34 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The watch service's configuration."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+
+class WatchConfig(t.NamedTuple):
+    """The JSON argument in the watch service's unit. Installed units contain these field names."""
+
+    listen: str
+    port: int
+    """0 if the service does not serve HTTP."""
+    rpc_address: str
+    raft_address: str
+    execution_rpc: str | None = None
+    switch: str = ""
+    """The node's mode link; empty for a sequencer that the collection does not manage."""
+    cluster: t.Mapping[str, t.Any] | None = None
+    """Fields of ``stalled_leader.Cluster``; None if the service must not trigger elections."""
+    raft_logs: t.Mapping[str, t.Any] | None = None
+    """Fields of ``RaftLogs``; None if no Raft indexes are recorded."""
+    is_lazy: bool = False
+    """Whether the chain runs in lazy mode, in which it produces few blocks while it is idle."""
+
+    @property
+    def unit(self) -> str:
+        """The name of the node's unit."""
+        return os.path.basename(os.path.dirname(self.switch))

@@ -1,0 +1,106 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Serve ``/leader`` for load balancers and ``/metrics`` for Prometheus.
+
+A follower accepts transactions but never includes them in a block, so clients must be routed to the leader.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import http
+import math
+import resource
+import typing as t
+
+from .._member.history import History, HistoryRecord
+from .config import WatchConfig
+from .metrics import is_producer, render_metrics
+
+_REQUEST_TIMEOUT_S = 5.0
+_CACHE_S = 0.2
+_MAX_CONNECTIONS = 256
+_MAX_CONNECTIONS_PER_ADDRESS = 16
+_MAX_REQUEST_BYTES = 16384
+
+
+class HttpServer:
+    """HTTP server that idle connections cannot block.
+
+    At the limit for an address, or for all together, a new connection replaces the oldest: the request of a load
+    balancer takes milliseconds, so an old connection is an idle one.
+    """
+
+    def __init__(self, config: WatchConfig, record: HistoryRecord | None = None) -> None:
+        self._config, self._record = config, record
+        self._max_connections = min(_MAX_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2)
+        self._connections: dict[asyncio.StreamWriter, str] = {}
+        self._cache: dict[str, tuple[float, asyncio.Future[tuple[int, str]]]] = {}
+        self._workers = concurrent.futures.ThreadPoolExecutor(len(_ROUTES))
+
+    async def start(self) -> asyncio.AbstractServer:
+        """Start listening, and return the server."""
+        return await asyncio.start_server(
+            self._handle_connection, self._config.listen, self._config.port, limit=_MAX_REQUEST_BYTES
+        )
+
+    async def _handle_connection(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        address = str((writer.get_extra_info("peername") or [""])[0])
+        self._evict_oldest_if_full(address)
+        self._connections[writer] = address
+        try:
+            await asyncio.wait_for(self._reply(reader, writer), _REQUEST_TIMEOUT_S)
+        except (asyncio.TimeoutError, asyncio.IncompleteReadError, asyncio.LimitOverrunError, OSError):
+            writer.transport.abort()
+        finally:
+            self._connections.pop(writer, None)
+            writer.close()
+
+    def _evict_oldest_if_full(self, address: str) -> None:
+        of_address = [writer for writer, peer in self._connections.items() if peer == address]
+        if len(of_address) >= _MAX_CONNECTIONS_PER_ADDRESS:
+            oldest = of_address[0]
+        elif len(self._connections) >= self._max_connections:
+            oldest = next(iter(self._connections))
+        else:
+            return
+        del self._connections[oldest]
+        oldest.transport.abort()
+
+    async def _reply(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        head = await reader.readuntil(b"\r\n\r\n")
+        method, _space, rest = head.partition(b"\r\n")[0].decode("latin-1").partition(" ")
+        path = rest.partition(" ")[0]
+        status, text = await self._get_response(path) if path in _ROUTES else (404, "ask for /leader or /metrics\n")
+        body = text.encode()
+        lines = [
+            f"HTTP/1.0 {status} {http.HTTPStatus(status).phrase}",
+            "Content-Type: text/plain; version=0.0.4; charset=utf-8",
+            f"Content-Length: {len(body)}",
+            "Connection: close",
+        ]
+        writer.write("\r\n".join([*lines, "", ""]).encode() + (b"" if method == "HEAD" else body))
+        await writer.drain()
+
+    async def _get_response(self, path: str) -> tuple[int, str]:
+        """Return a response that is at most ``_CACHE_S`` old. Concurrent requests share one."""
+        loop = asyncio.get_running_loop()
+        created_at, response = self._cache.get(path, (-math.inf, None))
+        history = self._record.history if self._record else None
+        if response is None or (response.done() and loop.time() - created_at > _CACHE_S):
+            response = loop.run_in_executor(self._workers, _ROUTES[path], self._config, history)
+            self._cache[path] = loop.time(), response
+        return await asyncio.shield(response)
+
+
+def _render_leader(config: WatchConfig, _history: History | None) -> tuple[int, str]:
+    return (200, "leader\n") if is_producer(config) else (503, "not the leader\n")
+
+
+_ROUTES: dict[str, t.Callable[[WatchConfig, History | None], tuple[int, str]]] = {
+    "/leader": _render_leader,
+    "/metrics": lambda config, history: (200, render_metrics(config, history)),
+}

@@ -1,0 +1,157 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The member's Prometheus metrics. Those of ev-node cover neither Raft, nor block hashes, nor the execution client."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import contextlib
+import os
+import typing as t
+
+from .._da_monitor import daemon as da_monitor
+from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
+from .._node.da_progress import included_height, submitted_height
+from .._node.execution import ExecutionClient
+from .._node.raft_probe import ask
+from .._node.rpc import NodeClient
+from .._system.daemon import VERSION
+from .._system.errors import HaError, printable
+from .._system.files import read_link
+from .._system.service_names import DA_MONITOR, GUARD, WATCH
+
+if t.TYPE_CHECKING:
+    from .._member.history import History
+    from .config import WatchConfig
+
+_RPC_TIMEOUT_S = 1.0
+_TOTAL_TIMEOUT_S = 3.0  # Prometheus times out after 5 s
+_CHECKPOINT_INTERVAL = 100
+"""The hash of every block at a multiple of this height is a metric: if it differs between members, they have forked."""
+_READ_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
+
+HELP = {
+    "up": "1 if the node responds.",
+    "leader": "1 if this member is the leader, which produces the blocks.",
+    "height": "Height of the latest block in the member's block store.",
+    "last_block_seconds": "Unix time of the latest block, in seconds.",
+    "da_included_height": "Latest height included in the data availability layer.",
+    "da_submitted_height": "Height up to which the leader has submitted headers and data to the DA layer.",
+    "da_can_publish": "1 if the member's DA node accepts its token for submissions, and the account has funds.",
+    "da_balance_utia": "Balance of the account that pays for the member's submissions, in utia.",
+    "raft_term": "Raft term; increases with each election.",
+    "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
+    "client_up": "1 if the execution client responds.",
+    "client_height": "Height of the execution client's latest block.",
+    "fork_height": "Latest height at which this member's block is not the parent of the next block, 0 if none.",
+    "guard_seconds": "Unix time at which this member's guard last read the Raft log.",
+    "guard_raft_log_readable": "1 if this member's guard can read the Raft log that the node writes.",
+    "service_info": "Always 1. The labels have the name and the version of each of the collection's services.",
+    "unguarded_height": "Latest height at which this member led and may have been missing a block, 0 if none.",
+    "checkpoint": f"First 48 bits of the hash of the latest block at a multiple of {_CHECKPOINT_INTERVAL}.",
+}
+
+
+def is_producer(config: WatchConfig) -> bool:
+    """Return whether this node responds, and is the cluster's leader or the single sequencer."""
+    try:
+        member = NodeClient(config.rpc_address, timeout=0.5).raft_node()
+    except HaError:
+        return False
+    return (
+        bool(member.get("is_leader")) if member else os.path.basename(read_link(config.switch) or "single") == "single"
+    )
+
+
+def render_metrics(config: WatchConfig, history: History | None = None) -> str:
+    """Return the member's metrics in Prometheus' text format, without those that could not be read.
+
+    ``history``: the result of the orphaned block detection.
+    """
+    values: dict[str, t.Any] = {"up": 0}
+    chain, label = "", ""
+
+    def node() -> dict[str, t.Any]:
+        nonlocal chain, label
+        client = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S, total=_TOTAL_TIMEOUT_S)
+        state = client.state()
+        chain = _escape_label(str(state["chain_id"]))
+        last = state["height"] // _CHECKPOINT_INTERVAL * _CHECKPOINT_INTERVAL
+        label = f',height="{last}"'
+        digest = client.hash_of(last) if last else None
+        return {
+            "up": 1,
+            "height": state["height"],
+            "last_block_seconds": client.block(state["height"])["time_ns"] / 1e9 if state["height"] else None,
+            "checkpoint": int(digest[:12], 16) if digest else None,
+            "fork_height": max((fork.height for fork in history.forks), default=0) if history else None,
+        }
+
+    def da() -> dict[str, t.Any]:
+        client = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S, total=_TOTAL_TIMEOUT_S)
+        return {"da_included_height": included_height(client), "da_submitted_height": submitted_height(client)}
+
+    def da_access() -> dict[str, t.Any]:
+        return da_monitor.read_metrics(da_monitor.runtime_directory(config.unit))
+
+    def raft() -> dict[str, t.Any]:
+        member = ask(config.raft_address)
+        return {"raft_term": member.term, "raft_index": member.last_index}
+
+    def guard() -> dict[str, t.Any]:
+        directory = guard_directory(config.unit)
+        # A guard that cannot kill the node counts as down, so that EvnodeUnguarded fires.
+        seen_at = None if os.path.exists(os.path.join(directory, CANNOT_KILL)) else os.stat(directory).st_mtime
+        return {"guard_seconds": seen_at, "unguarded_height": read_height(directory, UNGUARDED_HEIGHT)}
+
+    def guard_raft_log() -> dict[str, t.Any]:
+        status = read_status(guard_directory(config.unit))
+        return {"guard_raft_log_readable": int(status.raft_log_error is None) if status else None}
+
+    def client() -> dict[str, t.Any]:
+        newest = ExecutionClient(str(config.execution_rpc), timeout=_RPC_TIMEOUT_S).block(None)
+        return {"client_up": 1, "client_height": newest["height"]}
+
+    def read_part(read: t.Callable[[], dict[str, t.Any]]) -> dict[str, t.Any]:
+        try:
+            return {name: value for name, value in read().items() if value is not None}
+        except _READ_ERRORS:
+            return {}
+
+    parts = [lambda: {"leader": int(is_producer(config))}, node, da, da_access, raft, guard, guard_raft_log]
+    if config.execution_rpc:
+        values["client_up"] = 0
+        parts.append(client)
+    # In parallel, so that Prometheus gets a response in time even if one source hangs.
+    with concurrent.futures.ThreadPoolExecutor(len(parts)) as pool:
+        for part in pool.map(read_part, parts):
+            values.update(part)
+    versions = _read_versions(config).items()
+    lines = []
+    for name, value in {**values, "service_info": 1}.items():
+        lines += [f"# HELP evnode_ha_{name} {HELP[name]}", f"# TYPE evnode_ha_{name} gauge"]
+        common = [f'chain_id="{chain}"{label if name == "checkpoint" else ""}'] if chain else []
+        series = [common]
+        if name == "service_info":
+            series = [[*common, f'service="{kind}"', f'version="{_escape_label(text)}"'] for kind, text in versions]
+        for labels in series:
+            lines.append(f"evnode_ha_{name}{{{','.join(labels)}}} {value}" if labels else f"evnode_ha_{name} {value}")
+    return "\n".join([*lines, ""])
+
+
+def _read_versions(config: WatchConfig) -> dict[str, str]:
+    """Return the version of each service that reports one."""
+    versions = {WATCH: VERSION}
+    with contextlib.suppress(*_READ_ERRORS):
+        if status := read_status(guard_directory(config.unit)):
+            versions[GUARD] = status.version
+    with contextlib.suppress(*_READ_ERRORS):
+        versions[DA_MONITOR] = da_monitor.read_version(da_monitor.runtime_directory(config.unit))
+    return versions
+
+
+def _escape_label(text: str) -> str:
+    """Return untrusted text as the value of a label, with the escapes of Prometheus' text format."""
+    return printable(text).replace("\\", "\\\\").replace('"', '\\"')

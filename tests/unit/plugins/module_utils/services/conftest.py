@@ -1,0 +1,29 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import functools
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import (
+    da_monitor_service,
+    guard_service,
+    install,
+    watch_service,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.packed import pack
+from tests.unit.plugins.module_utils.services.fake_host import FakeHost
+
+_pack_once = functools.lru_cache(pack)
+
+
+@pytest.fixture
+def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeHost:
+    monkeypatch.setattr(install, "LIBRARY_DIR", str(tmp_path))
+    for module in (da_monitor_service, guard_service, watch_service):
+        monkeypatch.setattr(module, "pack", _pack_once)
+    return FakeHost(tmp_path)

@@ -1,0 +1,34 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The order in which a run restarts the watch and guard services."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from .runs import role
+from .stub_modules import run_with_stubs
+
+RUNNING = {"changes": ["write the guard"], "guard_was_active": True}
+
+
+def test_stopped_guards_start_first_and_current_ones_are_left_alone(tmp_path: Path) -> None:
+    answers = {
+        "node-1": RUNNING,
+        "node-2": {**RUNNING, "changes": []},
+        "node-3": {**RUNNING, "guard_was_active": False},
+        "node-4": RUNNING,
+    }
+    run = run_with_stubs(
+        tmp_path, [role("node_config", "services")], {name: {} for name in answers}, {"member": answers}
+    )
+    assert [call.host for call in run.calls[len(answers) :]] == ["node-3", "node-1", "node-4"]
+
+
+def test_a_failed_upgrade_reaches_no_other_member(tmp_path: Path) -> None:
+    hosts = {name: {"node_config_services": RUNNING} for name in ("node-1", "node-2", "node-3")}
+    upgrades = [role("node_config", "services_upgrade", node_config_member=name) for name in hosts]
+    run = run_with_stubs(tmp_path, upgrades, hosts, {"member": {"failed": True}}, code=2)
+    assert [call.host for call in run.calls] == ["node-1"]
