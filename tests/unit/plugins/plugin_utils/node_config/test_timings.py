@@ -47,13 +47,8 @@ def test_timings(rtt, expected):
     ("measured", "earlier", "lasting"),
     [(0.4, 60, 60), (72, 60, 60), (90, 60, 90), (60, 110, 110), (0.4, 130, 60), (0.4, 0, 60)],
 )
-<<<<<<< HEAD
 def test_running_cluster_gets_new_timings_only_if_the_rtt_clearly_changed(measured, earlier, lasting):
-    assert lasting_trip_ms(measured, earlier) == lasting
-=======
-def test_a_running_cluster_gets_other_timings_only_for_a_clearly_different_round_trip(measured, earlier, lasting):
     assert stable_rtt_ms(measured, earlier) == lasting
->>>>>>> 0c649d2c (Give the maximum RTT and the list of actions one owner each)
     assert duration_ms(timings(lasting)[HEARTBEAT]) >= 3 * measured
 
 

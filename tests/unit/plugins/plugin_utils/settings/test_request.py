@@ -202,13 +202,8 @@ def test_every_action_has_a_declared_tag_and_its_plays() -> None:
     assert [action for action in _request.ACTIONS if not (parts / f"{action}.yml").exists()] == []
 
 
-<<<<<<< HEAD
-@pytest.mark.parametrize("name", sorted(_request.VERBS | {"plan", "preflight", "verify"}))
-def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
-=======
 @pytest.mark.parametrize("name", sorted(set(_request.ACTIONS) | {"plan", "preflight", "verify"}))
-def test_a_playbook_asks_for_the_same_as_its_tag(name: str) -> None:
->>>>>>> 0c649d2c (Give the maximum RTT and the list of actions one owner each)
+def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
     required = {"evnode_leader": "node-2", "evnode_rebuild": "node-2", "evnode_new_passphrase_file": __file__}
     settings = dict.fromkeys(NAMES, required)
