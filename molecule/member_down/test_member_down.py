@@ -77,8 +77,12 @@ def test_the_member_catches_up_at_a_later_run(lab: Settings, controller: Control
     returned = lab.hosts[1]
     fleet.power_on(lab, [returned])
     history.wait_for_height(lab, history.height(lab, lab.hosts[0]) or 0, timeout=120)
+    outcome = controller.run("outdated", "--tags", "status", *CHANGE)
+    assert outcome.code == 0, outcome.errors()
+    assert "Health: degraded" in outcome.text, outcome.tail()
     outcome = controller.run("returned", "--tags", "restart", *CHANGE)
     assert outcome.code == 0, outcome.errors()
+    assert "Health: healthy" in outcome.text, outcome.tail()
     assert f"Restarted {returned.name}:" in outcome.text
     rafts = [config(lab, host)["raft"] for host in lab.hosts]
     assert {(raft["trailing_logs"], raft["heartbeat_timeout"]) for raft in rafts} == {(17000, "700ms")}
