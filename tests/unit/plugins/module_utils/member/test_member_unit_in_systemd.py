@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import os
+import re
 import typing as t
 
 import pytest
@@ -20,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
+    ELECTED_S,
     FIRST_LEADER,
     LONG_LEASE,
     RESTART_DELAY,
@@ -30,7 +32,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
 DELAYED = (CHAIN, "/bin/sh -c export PATH=")
-STARTED = (CHAIN, "/usr/bin/sleep 300")
+STARTED = (CHAIN, "/usr/bin/sleep infinity")
 
 
 class Sequencer:
@@ -41,6 +43,7 @@ class Sequencer:
     ) -> None:
         self.service = f"{unit}.service"
         written = f"[Unit]\nDefaultDependencies=no\n[Service]\nUser=chain\n{settings}\nExecStart=/usr/bin/sleep 1\n"
+        written += f"StandardOutput=append:/root/{self.service}.out\n"
         profile = {"unit": unit, "binary": "/usr/bin/sleep", "timeout_stop_s": 30}
         plan = Member(
             profile=profile, cluster={"raft_dir": f"/home/chain/{unit}/raft"}, name="node-1", role="sequencer"
@@ -50,7 +53,7 @@ class Sequencer:
         files: Mapping[str, str] = {
             f"/etc/systemd/system/{self.service}": written,
             f"/etc/systemd/system/{self.service}.d/zz-evnode-ha.conf": text,
-            f"{folder}/raft/args.env": unit_writer.arguments_file(["300"]),
+            f"{folder}/raft/args.env": unit_writer.arguments_file(["infinity"]),
             f"{folder}/raft/evnode.yaml": f"# Ours\n{yaml}\n",
             **({f"{folder}/raft/{RESTART_DELAY}": f"{delay}\n"} if delay else {}),
         }
@@ -72,17 +75,27 @@ class Sequencer:
 
         self.machine.wait(runs, f"{self.service} runs {process}")
 
+    @property
+    def delays(self) -> list[int]:
+        """The start delays that the unit has announced, in seconds. A busy machine may never see the delay itself."""
+        output = self.machine.root / "root" / f"{self.service}.out"
+        return [int(found) for found in re.findall(r"in (\d+) s at", output.read_text() if output.exists() else "")]
+
+    def awaits_delays(self, delays: list[int]) -> None:
+        self.machine.wait(lambda: self.delays == delays, f"{self.service} has the start delays {delays}")
+
 
 def test_no_command_of_the_drop_in_has_roots_rights(private_systemd: PrivateSystemd) -> None:
     # What the account sets there would work on every command of its unit, whoever runs it.
     controlled = "EnvironmentFile=/home/chain/node.env"
-    plain = Sequencer(private_systemd, "plain", controlled)
+    plain = Sequencer(private_systemd, "plain", controlled, delay="600")
     older = Sequencer(
         private_systemd,
         "older",
         f"{controlled}\nPermissionsStartOnly=yes\n"
         "ExecStartPre=/bin/sh -c '/usr/bin/id -u >/root/id' ; /bin/sh -c '/usr/bin/id -u; exit 0 ; >/root/second'"
         " ; /bin/sh -c '/usr/bin/id -u >/root/third'",
+        delay="600",
     )
     programs = private_systemd.root / "home/chain/bin"
     programs.mkdir()
@@ -123,32 +136,29 @@ def test_a_first_leader_that_has_ended_starts_again_only_after_the_others_have_e
     booted.start(after_a_handover=False)
     finished.start(after_a_handover=False)
     unreadable.start(after_a_handover=False)
-    for unit, process in (
-        (first, STARTED),
-        (leased, STARTED),
-        (settled, STARTED),
-        (healed, STARTED),
-        (restricted, STARTED),
-        (finished, STARTED),
-        (booted, DELAYED),
-        (unreadable, DELAYED),
-    ):
-        unit.awaits(process)
+    for unit in (first, leased, settled, healed, restricted, finished):
+        unit.awaits(STARTED)
+        assert unit.delays == [], unit.service
+    for unit in (booted, unreadable):
+        unit.awaits_delays([ELECTED_S])
     for unit in (first, leased, settled, restricted, finished):
         private_systemd.run("systemctl", "kill", "--signal=KILL", unit.service)
-    for unit, process in (
-        (first, DELAYED),
-        (leased, DELAYED),
-        (restricted, DELAYED),
-        (finished, STARTED),
-        (settled, STARTED),
+    for unit, delays in (
+        (first, [ELECTED_S]),
+        (leased, [ELECTED_S]),
+        (restricted, [ELECTED_S]),
+        (finished, []),
+        (settled, [1]),
     ):
         private_systemd.wait(lambda unit=unit: private_systemd.show(unit.service, "NRestarts") == "1", "restarted")
-        unit.awaits(process)
+        if ELECTED_S not in delays:
+            unit.awaits(STARTED)
+        unit.awaits_delays(delays)
     # What a handover does once the Raft log has shown that nobody can have a block of that leader.
     private_systemd.run("systemctl", "reset-failed", first.service)
     private_systemd.run("systemctl", "restart", "--no-block", first.service)
     first.awaits(STARTED)
+    assert first.delays == [ELECTED_S]
 
 
 def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(private_systemd: PrivateSystemd) -> None:
@@ -271,7 +281,7 @@ def test_the_operators_unit_on_a_joiner_starts_a_member_all_the_same(private_sys
             **_member_unit.drop_in_texts(plan),
             # The operator's own settings of this host stay in force.
             f"{plan.unit_path}.d/limits.conf": "[Service]\nEnvironment=REGION=eu\nNice=3\n",
-            "/etc/evnode-ha/node/raft/args.env": unit_writer.arguments_file(["300"]),
+            "/etc/evnode-ha/node/raft/args.env": unit_writer.arguments_file(["infinity"]),
         }
     )
     (private_systemd.root / "etc/evnode-ha/node/current").symlink_to("raft")
