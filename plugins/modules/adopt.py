@@ -100,31 +100,31 @@ _UNFINISHED = (record.ADOPTING, record.RETURNING)
 
 def _move(params: dict[str, t.Any]) -> dict[str, t.Any]:
     """Start the move, or the one that an earlier run has begun, and return how it has ended."""
-    folder = record.folder(STATE_DIR, params["unit"])
-    adoption = record.load(folder)
+    directory = record.record_directory(STATE_DIR, params["unit"])
+    adoption = record.load(directory)
     if adoption and adoption.phase in _UNFINISHED:
         move.resume(adoption)
     elif params["state"] == "adopted":
         plan = _plan(params)
-        with unit_files.claim(folder, prepare.written_paths(plan)):
-            adoption = prepare.prepare(plan, folder)
-            move.record(folder, adoption)
+        with unit_files.claim(directory, prepare.written_paths(plan)):
+            adoption = prepare.prepare(plan, directory)
+            move.record(directory, adoption)
         move.resume(adoption)
     else:
         adoption = _reversed(params["unit"], adoption, params["plan"]["run"])
-        move.begin(folder, adoption)
-    ended = move.follow(folder, move.longest_s(adoption))
+        move.begin(directory, adoption)
+    ended = move.follow(directory, move.max_duration_s(adoption))
     return {"phase": ended.phase, "reason": ended.reason, "pause_s": ended.pause_s, "old": ended.old.name}
 
 
 def _check(params: dict[str, t.Any]) -> None:
     """Refuse what ``_move`` would refuse, and change nothing."""
-    folder = record.folder(STATE_DIR, params["unit"])
-    adoption = record.load(folder)
+    directory = record.record_directory(STATE_DIR, params["unit"])
+    adoption = record.load(directory)
     if adoption and adoption.phase in _UNFINISHED:
         return
     if params["state"] == "adopted":
-        prepare.check(_plan(params), folder)
+        prepare.check(_plan(params), directory)
     else:
         _reversed(params["unit"], adoption, params["plan"]["run"])
 

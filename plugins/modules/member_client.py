@@ -136,13 +136,13 @@ def _look(source: client_source.Source, target: install.Target) -> dict[str, t.A
     refused: list[Refusal | None] = []
     if needed:
         refused += install.refusals(source, target)
-    elif source.jwt and install.answers(target):
+    elif source.jwt and install.is_responding(target):
         refused.append(install.jwt_refusal(source, target))
-    elif install.answers(target):
-        install.prove(source, target)
+    elif install.is_responding(target):
+        install.verify(source, target)
     return {
         "needed": needed,
-        "lacking": install.lacking(source) if needed else [],
+        "lacking": install.missing_binaries(source) if needed else [],
         "refused": [refusal._asdict() for refusal in refused if refusal],
         "free_bytes": disk.free_bytes(source.directories[0]),
     }

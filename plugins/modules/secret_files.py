@@ -278,7 +278,7 @@ def _read(module: AnsibleModule) -> list[dict[str, t.Any]]:
         module.fail_json(msg=exc.message)
     for path in module.params["paths"]:
         try:
-            content = read_file(rights_for(path, service), path, most=LARGEST)
+            content = read_file(rights_for(path, service), path, max_bytes=LARGEST)
         except HaError as exc:
             unread.append(exc.message)
             continue

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prepare a unit for the execution client of a sequencer, while both go on in their containers."""
+"""Prepare a unit for the sequencer's execution client, while node and client keep running in their containers."""
 
 from __future__ import annotations
 
@@ -24,41 +24,41 @@ if t.TYPE_CHECKING:
 
 
 @dataclasses.dataclass(frozen=True)
-class ClientPlan(install.Moving):
+class ClientPlan(install.ProcessPlan):
     """The part of the plan that concerns the client."""
 
     url: str
-    """Where the unit will answer on this host."""
-    helpers: Sequence[install.Moving]
-    """Programs between node and client, which keep no data."""
+    """The JSON-RPC URL of the new unit on this host."""
+    helpers: Sequence[install.ProcessPlan]
+    """Stateless sidecars between node and client."""
 
     @property
     def account_home(self) -> str:
-        """Return the data directory: reth ends where it cannot write below its account's home."""
+        """The data directory, because reth exits if it cannot write below its account's home."""
         return self.home
 
 
-def check(plan: ClientPlan, folder: TrustedPath, *, run: Runner) -> tuple[Origin, OldProcess]:
-    """Refuse what would fail after the stop, or would stop the way back, and change nothing."""
-    origin, old = install.check(plan, folder, run=run)
-    helpers = [install.check(helper, folder, run=run) for helper in plan.helpers]
+def check(plan: ClientPlan, directory: TrustedPath, *, run: Runner) -> tuple[Origin, OldProcess]:
+    """Raise AdoptError for anything that would fail after the stop or prevent a rollback. Changes nothing."""
+    origin, old = install.check(plan, directory, run=run)
+    helpers = [install.check(helper, directory, run=run) for helper in plan.helpers]
     if not install.loses_mount(origin, plan):
         # Podman starts the client together with any container that shares its network.
         for process in (old, *(helper_old for _origin, helper_old in helpers)):
             old_process.refuse_start_at_boot(process, run=run)
     data = plan.home_before
-    install.prove_user(plan.pid, data, "the execution client")
-    weakness = trust.exposure(data, None, content=False) if data == plan.home else None
-    if weakness:
+    install.verify_exclusive_use(plan.pid, data, "the execution client")
+    exposed = trust.exposure(data, None, content=False) if data == plan.home else None
+    if exposed:
         raise AdoptError(
-            f"{data} stays in place, but an account other than root could replace it: {weakness.reason}. To fix it: "
-            f"{weakness.remedy}"
+            f"{data} stays in place, but an account other than root could replace it: {exposed.reason}. To fix it: "
+            f"{exposed.remedy}"
         )
-    # In a container of root, the client writes what it likes beside the files of another account.
-    trouble = tree.unsuitable_entry(data, [os.lstat(data).st_uid, old.uid])
-    if trouble:
+    # A client that runs as root in its container creates root's files next to those of the directory's owner.
+    problem = tree.unsuitable_entry(data, [os.lstat(data).st_uid, old.uid])
+    if problem:
         raise AdoptError(
-            f"The execution client's data directory {data} cannot be adopted, because it contains {trouble}"
+            f"The execution client's data directory {data} cannot be adopted, because it contains {problem}"
         )
     install.assignments(origin, plan, (), run=run)
     for helper, (helper_origin, _old) in zip(plan.helpers, helpers):
@@ -66,17 +66,17 @@ def check(plan: ClientPlan, folder: TrustedPath, *, run: Runner) -> tuple[Origin
     return origin, old
 
 
-def prepare(plan: ClientPlan, folder: TrustedPath, *, run: Runner) -> OldClient:
+def prepare(plan: ClientPlan, directory: TrustedPath, *, run: Runner) -> OldClient:
     """Install everything that the unit needs. After an error the caller removes what was written."""
-    origin, old = check(plan, folder, run=run)
-    old, owner, written = install.install(origin, old, plan, (), question="--version", run=run)
-    helpers = tuple(_prepare_helper(helper, folder, run) for helper in plan.helpers)
+    origin, old = check(plan, directory, run=run)
+    old, owner, written = install.install(origin, old, plan, (), version_argument="--version", run=run)
+    helpers = tuple(_prepare_helper(helper, directory, run) for helper in plan.helpers)
     install.write_unit(plan, run=run)
     return OldClient(plan.unit, old, install.home_of(origin, plan), owner.uid, owner.gid, plan.url, written, helpers)
 
 
-def _prepare_helper(plan: install.Moving, folder: TrustedPath, run: Runner) -> OldHelper:
-    origin, old = install.check(plan, folder, run=run)
-    old, _owner, written = install.install(origin, old, plan, (), question="", run=run)
+def _prepare_helper(plan: install.ProcessPlan, directory: TrustedPath, run: Runner) -> OldHelper:
+    origin, old = install.check(plan, directory, run=run)
+    old, _owner, written = install.install(origin, old, plan, (), version_argument="", run=run)
     install.write_unit(plan, run=run)
     return OldHelper(plan.unit, old, written)

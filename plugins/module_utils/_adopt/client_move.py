@@ -4,9 +4,9 @@
 
 """Move the execution client between its container and a unit, while its node is stopped.
 
-A node needs its client at its start, and the other way round a client that is killed may lose blocks. So the node stops
-first and starts last, and the client gets as much time for its end as it needs. Programs between the two end before
-the client and start after it. Both directions can be repeated from wherever they were interrupted.
+A node needs its client in order to start, and a client that is killed may lose blocks. So the node stops first and
+starts last, and the client gets a long shutdown timeout. Sidecars stop before the client and start after it. Both
+directions can be resumed after an interruption.
 """
 
 from __future__ import annotations
@@ -28,27 +28,27 @@ if t.TYPE_CHECKING:
     from .._system.wait import Clock
     from .record import OldClient
 
-STOP_S = 600.0
-"""Seconds that a client has to end, as in the unit that it gets."""
-_ANSWER_S = 60.0
+STOP_TIMEOUT_S = 600.0
+"""Shutdown timeout of the client, the same as in its new unit."""
+_RPC_TIMEOUT_S = 60.0
 _STOPPED = ("inactive", "failed")
 
 
-def hold(client: OldClient, *, run: Runner) -> None:
-    """Keep the container engine from starting the client, and what belongs to it, by itself."""
-    for program in client.programs:
-        old_process.hold(program.old, run=run)
+def disable_restart(client: OldClient, *, run: Runner) -> None:
+    """Prevent the container engine from restarting the client and its sidecars."""
+    for component in client.components:
+        old_process.disable_restart(component.old, run=run)
 
 
 def into_unit(client: OldClient, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Stop the client in its container, and return once the one in the unit answers with the same data."""
+    """Stop the client's container, and wait until its unit responds with the same data."""
     home = client.home
     if systemd.active_state(client.service, run=run) in _STOPPED:
         for helper in client.helpers:
-            old_process.end(old_process.running(helper.old), run=run, clock=clock)
-        old_process.stop(old_process.running(client.old), limit=STOP_S, run=run, clock=clock)
+            old_process.kill(old_process.with_current_pids(helper.old), run=run, clock=clock)
+        old_process.stop(old_process.with_current_pids(client.old), timeout=STOP_TIMEOUT_S, run=run, clock=clock)
         if adopt_home.place(home) == adopt_home.BEFORE:
-            adopt_home.take(home)
+            adopt_home.move_to_unit(home)
         if home.before != home.after:
             adopt_home.close_old_path(home, f"moved to {home.after}, the data of {client.service}")
         tree.hand_over(home.after, client.uid, client.gid, former=[home.uid, client.old.uid])
@@ -56,43 +56,40 @@ def into_unit(client: OldClient, *, run: Runner, clock: Clock = SYSTEM_CLOCK) ->
     start_client(Client(client.unit, client.url), run=run, clock=clock)
 
 
-def into_container(client: OldClient, movement: str, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Stop the unit, and return once the client answers in its container, with every block that it has got since.
-
-    ``movement`` is the run that does it.
-    """
+def into_container(client: OldClient, run_id: str, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Stop the unit, and wait until the client responds in its container. No blocks are lost."""
     if not old_process.is_running(client.old.node):  # else it has not been stopped yet
-        _give_back(client, movement, run)
-    for program in client.programs:
-        old_process.release(program.old, run=run)
-        old_process.start(program.old, client.home.before, (), unit="", run=run)
+        _restore_data_directory(client, run_id, run)
+    for component in client.components:
+        old_process.release(component.old, run=run)
+        old_process.start(component.old, client.home.before, (), unit="", run=run)
     with old_process.network(client.old, run=run):
         rpc = ExecutionClient(f"http://{client.old.rpc_address}")
 
-        def silence() -> str:
+        def rpc_error() -> str:
             try:
                 rpc.block(None)
             except HaError as exc:
                 return exc.message
             return ""
 
-        answer = wait_until(silence, lambda reason: not reason, timeout=_ANSWER_S, interval=0.1, clock=clock)
-    if not answer.ok:
-        raise AdoptError(f"{client.old.name} did not respond within {_ANSWER_S:g} s: {answer.last}")
+        result = wait_until(rpc_error, lambda reason: not reason, timeout=_RPC_TIMEOUT_S, interval=0.1, clock=clock)
+    if not result.ok:
+        raise AdoptError(f"{client.old.name} did not respond within {_RPC_TIMEOUT_S:g} s: {result.last}")
 
 
-def _give_back(client: OldClient, movement: str, run: Runner) -> None:
-    """Stop the unit, and move the data to where the container finds them."""
+def _restore_data_directory(client: OldClient, run_id: str, run: Runner) -> None:
+    """Stop the unit, and move the data directory back to the container's volume."""
     home = client.home
     if systemd.active_state(client.service, run=run) not in _STOPPED:
-        systemd.stop(client.service, timeout=STOP_S, run=run)
-    is_away = home.before != home.after and adopt_home.place(home) == adopt_home.AFTER
+        systemd.stop(client.service, timeout=STOP_TIMEOUT_S, run=run)
+    is_moved = home.before != home.after and adopt_home.place(home) == adopt_home.AFTER
     tree.hand_over(
-        home.after if is_away else home.before,
+        home.after if is_moved else home.before,
         home.uid,
         home.gid,
         former=[home.uid, client.old.uid, client.uid],
         keeps_unsuitable=True,
     )
-    if is_away:
-        adopt_home.give_back(home, movement)
+    if is_moved:
+        adopt_home.move_back(home, run_id)

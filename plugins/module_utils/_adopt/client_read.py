@@ -26,7 +26,16 @@ from .._system.procfs import ESTABLISHED, LISTEN, PROC, having_open, tcp_sockets
 from .._system.trusted_path import join
 from .._system.wait import boot_clock
 from .home import can_leave
-from .network import ENGINES, dependents, is_generated, names_of, networks_of, read_network, running_containers, sharing
+from .network import (
+    ENGINES,
+    containers_mounting,
+    dependents,
+    is_generated,
+    names_of,
+    networks_of,
+    read_network,
+    running_containers,
+)
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -34,19 +43,19 @@ if t.TYPE_CHECKING:
     from .._facts.origin import Container, Origin
     from .._system.process import Runner
 
-# By how much the clocks of files and processes may differ. A program writes its first file right after its start.
-_CLOCKS_S = 0.05
+# Tolerance between file times and process start times. A process writes its first file right after it starts.
+_CLOCK_TOLERANCE_S = 0.05
 _LOOPBACK = ("localhost", "127.0.0.1", "[::1]", "::1")
 
 
-class _StaysError(HaError):
-    """The client stays in its container; the message says why, as the end of a sentence."""
+class _CannotMoveError(HaError):
+    """The client has to stay in its container. The message is the reason, as the end of a sentence."""
 
 
 def read_client(node: Origin, *, run: Runner) -> dict[str, t.Any] | None:
-    """Return the execution client of a node if it runs in a container, None otherwise.
+    """Return the node's execution client if it runs in a container, otherwise None.
 
-    ``stays`` says why it cannot move into a unit; it is empty if it can, and then the rest is there.
+    ``stays`` is the reason why it cannot move into a unit. If that is empty, the result has all other facts.
     """
     command = flags.parse(node.process.arguments[1:]).application
     engine = flags.application_value(command, ["evm.engine-url"])
@@ -57,12 +66,12 @@ def read_client(node: Origin, *, run: Runner) -> dict[str, t.Any] | None:
     facts: dict[str, t.Any] = {"name": str(container["Name"]).lstrip("/"), "stays": ""}
     try:
         return {**facts, **_read(container, node, engine, run)}
-    except _StaysError as exc:
+    except _CannotMoveError as exc:
         return {**facts, "stays": exc.message}
 
 
 def _container_at(url: t.Any, node: Origin, run: Runner) -> tuple[str, Mapping[str, t.Any]] | None:
-    """Return engine and container at which the node's Engine API URL ends, by a name or a published port."""
+    """Return the engine and the container that serve the node's Engine API URL, by name or published port."""
     for engine in [node.container.engine] if node.container else ENGINES:
         containers = running_containers(run, engine) if shutil.which(engine) else ()
         own = next((entry for entry in containers if node.container and entry["Id"] == node.container.id), None)
@@ -81,8 +90,8 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
     client = _process_of(container, run)
     described = client.container
     if described is None or described.unread:
-        raise _StaysError(f"{engine} cannot inspect the client's container: {described and described.unread}")
-    _refuse_lost(described, "the client's container", run)
+        raise _CannotMoveError(f"{engine} cannot inspect the client's container: {described and described.unread}")
+    _require_restartable(described, "the client's container", run)
     helpers = [
         _read_helper(other, run)
         for other in running_containers(run, engine)
@@ -90,17 +99,19 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
     ]
     data = data_dir(client.process.arguments[1:])
     if not data or not os.path.isabs(data):
-        raise _StaysError("the client's command line has no --datadir with an absolute path")
+        raise _CannotMoveError("the client's command line has no --datadir with an absolute path")
     data = os.path.normpath(data)
     on_host = _origin.path_on_host(data, described.mounts)
     if on_host is None:
-        raise _StaysError(
+        raise _CannotMoveError(
             f"the client's data directory {data} is in the container's own file system instead of a volume"
         )
     volume = next(mount.source for mount in described.mounts if f"{on_host}/".startswith(f"{mount.source}/"))
-    others = sharing(on_host, volume, [described.id, node.container.id if node.container else ""], engine, run=run)
+    others = containers_mounting(
+        on_host, volume, [described.id, node.container.id if node.container else ""], engine, run=run
+    )
     if others:
-        raise _StaysError(f"the client's data directory is also used by {', '.join(others)}")
+        raise _CannotMoveError(f"the client's data directory is also used by {', '.join(others)}")
     network = read_network(client.process.pid, described, run=run) if described.network_mode != "host" else None
     if network:
         network["neighbour_ports"] = sorted(
@@ -119,25 +130,25 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
     }
 
 
-def _refuse_lost(container: Container, subject: str, run: Runner) -> None:
-    """Raise _StaysError for a container that would not be there for the way back, or would start again by itself."""
+def _require_restartable(container: Container, subject: str, run: Runner) -> None:
+    """Raise _CannotMoveError if the container would be deleted before a rollback, or restarted by a unit."""
     if is_generated(container, run=run):
         return
     if container.removed_at_exit:
-        raise _StaysError(
+        raise _CannotMoveError(
             f"{subject} was started with --rm, so stopping it would delete it and make a rollback impossible"
         )
     if container.started_by_unit:
-        raise _StaysError(f"{container.started_by_unit} manages {subject} and would start it again after the move")
+        raise _CannotMoveError(f"{container.started_by_unit} manages {subject} and would start it again after the move")
 
 
 def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any]:
-    """Return what a unit needs for a program that shares the client's network, as one between node and client does."""
+    """Return the facts for the unit of a sidecar: a container that shares the client's network."""
     pid, name = int(container["State"]["Pid"]), str(container["Name"]).lstrip("/")
     helper = _origin.read(pid, run=run)
     if helper is None or helper.container is None or helper.container.unread:
-        raise _StaysError(f"container {name} shares the client's network and cannot be inspected")
-    _refuse_lost(helper.container, f"container {name}, which shares the client's network,", run)
+        raise _CannotMoveError(f"container {name} shares the client's network and cannot be inspected")
+    _require_restartable(helper.container, f"container {name}, which shares the client's network,", run)
     sockets = {sock.inode: sock for sock in tcp_sockets(join(PROC, str(pid)))}
     own = [
         sockets[inode]
@@ -148,13 +159,13 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
     for sock in own:
         is_inside = sock.peer_ip.is_loopback or sock.peer_ip == sock.ip
         if sock.state == ESTABLISHED and sock.port not in ports and not is_inside:
-            raise _StaysError(
+            raise _CannotMoveError(
                 f"container {name} shares the client's network and has an outgoing connection to {sock.peer_ip} port "
                 f"{sock.peer_port}"
             )
     mount = _mount_in_use(helper)
     if mount:
-        raise _StaysError(f"container {name} shares the client's network and keeps data or a socket in {mount}")
+        raise _CannotMoveError(f"container {name} shares the client's network and keeps data or a socket in {mount}")
     return {
         "name": name,
         "origin": dataclasses.asdict(helper),
@@ -165,8 +176,8 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
 
 
 def _mount_in_use(helper: Origin) -> str:
-    """Return a mount that has changed since the program's start, or has a socket: a copy of it would not do."""
-    started = time.time() - boot_clock() + helper.process.started / os.sysconf("SC_CLK_TCK") - _CLOCKS_S
+    """Return a mount that cannot be copied, because it has a socket or has changed since the sidecar started."""
+    started = time.time() - boot_clock() + helper.process.started / os.sysconf("SC_CLK_TCK") - _CLOCK_TOLERANCE_S
     for mount in helper.container.mounts if helper.container else ():
         for path in _files_in(mount.source) if mount.writable or not os.path.isdir(mount.source) else ():
             with contextlib.suppress(OSError):  # it was removed
@@ -180,16 +191,16 @@ def _files_in(path: str) -> Iterator[str]:
     """Yield a file, or all files in a directory."""
     if not os.path.isdir(path):
         yield path
-    for folder, _folders, names in os.walk(path):
-        yield from (os.path.join(folder, name) for name in names)
+    for directory, _directories, names in os.walk(path):
+        yield from (os.path.join(directory, name) for name in names)
 
 
 def _process_of(container: Mapping[str, t.Any], run: Runner) -> Origin:
-    """Return the client among the programs that listen in the network of a container."""
+    """Return the client among the processes that listen in a container's network."""
     main_pid = int(container["State"]["Pid"])
     inodes = {sock.inode for sock in tcp_sockets(join(PROC, str(main_pid))) if sock.state == LISTEN}
     for pid, _inode in having_open(inodes):
         origin = _origin.read(pid, run=run)
         if origin and origin.container and origin.container.id == container["Id"] and kind_of(origin.program):
             return origin
-    raise _StaysError("the process that serves the Engine API is neither reth nor geth")
+    raise _CannotMoveError("the process that serves the Engine API is neither reth nor geth")

@@ -25,63 +25,63 @@ DEFAULT_NAMES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-co
 """The files that Compose looks for without ``--file``, in its order of preference."""
 
 
-def trouble(adoption: Adoption, *, run: Runner) -> str:
-    """Return why ``docker compose up`` would fail, as Compose reads its files now; empty if it would not."""
+def find_problem(adoption: Adoption, *, run: Runner) -> str:
+    """Return why ``docker compose up`` would fail with the current Compose files, or an empty string."""
     if not adoption.compose or adoption.old.engine != "docker":
         return ""
-    moved_too = adoption.client.programs if adoption.client else ()
-    containers = [old.container for old in (adoption.old, *(program.old for program in moved_too))]
-    done = run(["docker", "inspect", "--type=container", *containers])
-    labels = [entry["Config"].get("Labels") or {} for entry in parse_json(done.stdout.encode() or b"[]")]
+    moved_too = adoption.client.components if adoption.client else ()
+    containers = [old.container for old in (adoption.old, *(component.old for component in moved_too))]
+    result = run(["docker", "inspect", "--type=container", *containers])
+    labels = [entry["Config"].get("Labels") or {} for entry in parse_json(result.stdout.encode() or b"[]")]
     moved = {str(label[f"{_LABEL}.service"]) for label in labels if f"{_LABEL}.service" in label}
     if not moved:
         return ""
     project = next(label for label in labels if f"{_LABEL}.service" in label)
-    folder = str(project.get(f"{_LABEL}.project.working_dir") or "/")
-    options = _project_options(folder, project)
-    compose = next((command for command in _COMMANDS if _is_current(command, run)), None)
+    directory = str(project.get(f"{_LABEL}.project.working_dir") or "/")
+    options = _project_options(directory, project)
+    compose = next((command for command in _COMMANDS if _is_compose_v2(command, run)), None)
     if compose is None:
         return ""
-    done = run(["env", f"--chdir={folder}", *compose, *options, "config", "--services"], timeout=_TIMEOUT_S)
-    enabled = sorted(moved & {*done.stdout.split()})
-    if done.rc != 0:
-        return printable(done.stderr.strip())
+    result = run(["env", f"--chdir={directory}", *compose, *options, "config", "--services"], timeout=_TIMEOUT_S)
+    enabled = sorted(moved & {*result.stdout.split()})
+    if result.rc != 0:
+        return printable(result.stderr.strip())
     return f"it would start {', '.join(enabled)}" if enabled else ""
 
 
-def absolute_files(folder: str, files: Sequence[str]) -> list[str]:
+def absolute_files(directory: str, files: Sequence[str]) -> list[str]:
     """Return the files of a project with absolute paths.
 
-    Compose 1 records them relative to the directory in which it was run. ``folder`` is that of the first file.
+    Compose 1 records them relative to the directory in which it was run. ``directory`` is that of the first file.
     """
     typed = os.path.dirname(files[0]) if files else ""
-    base = folder.removesuffix(f"/{typed}") or "/"
+    base = directory.removesuffix(f"/{typed}") or "/"
     return [os.path.normpath(os.path.join(base, file)) for file in files]
 
 
-def is_default(folder: str, files: Sequence[str]) -> bool:
-    """Tell whether a project has a single file of a default name; Compose then also reads its override file."""
-    return len(files) == 1 and files[0] in (os.path.join(folder, name) for name in DEFAULT_NAMES)
+def is_default(directory: str, files: Sequence[str]) -> bool:
+    """Return whether a project has a single file of a default name; Compose then also reads its override file."""
+    return len(files) == 1 and files[0] in (os.path.join(directory, name) for name in DEFAULT_NAMES)
 
 
-def _project_options(folder: str, labels: Mapping[str, str]) -> list[str]:
+def _project_options(directory: str, labels: Mapping[str, str]) -> list[str]:
     """Return the options with which Compose reads the same project as when it created a container."""
 
-    def listed(name: str) -> list[str]:
+    def label_values(name: str) -> list[str]:
         return [*filter(None, (labels.get(f"{_LABEL}.project.{name}") or "").split(","))]
 
-    files = absolute_files(folder, listed("config_files"))
-    options = [f"--env-file={file}" for file in listed("environment_file")]
-    preferred = next(filter(os.path.exists, (os.path.join(folder, name) for name in DEFAULT_NAMES)), None)
-    if not files or (is_default(folder, files) and preferred in (None, files[0])):
+    files = absolute_files(directory, label_values("config_files"))
+    options = [f"--env-file={file}" for file in label_values("environment_file")]
+    preferred = next(filter(os.path.exists, (os.path.join(directory, name) for name in DEFAULT_NAMES)), None)
+    if not files or (is_default(directory, files) and preferred in (None, files[0])):
         return options
-    return [*options, f"--project-directory={folder}", *(f"--file={file}" for file in files)]
+    return [*options, f"--project-directory={directory}", *(f"--file={file}" for file in files)]
 
 
-def _is_current(command: Sequence[str], run: Runner) -> bool:
-    """Tell whether there is a Compose of version 2 or later; the first one lists services that it does not start."""
+def _is_compose_v2(command: Sequence[str], run: Runner) -> bool:
+    """Return whether this is Compose 2 or later. Compose 1 also lists services that it does not start."""
     try:
-        done = run([*command, "version", "--short"], timeout=_TIMEOUT_S)
+        result = run([*command, "version", "--short"], timeout=_TIMEOUT_S)
     except HaError:
         return False
-    return done.rc == 0 and not done.stdout.lstrip("v").startswith("1.")
+    return result.rc == 0 and not result.stdout.lstrip("v").startswith("1.")

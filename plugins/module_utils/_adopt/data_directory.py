@@ -53,7 +53,7 @@ def require_own_data(origin: Origin, path: str) -> OwnData:
 
 
 def _is_mounted_writable(path: str, mounts: Sequence[Mount]) -> bool:
-    """Tell whether a writable mount contains the directory, without a read-only mount over any directory in it."""
+    """Return whether a writable mount contains the directory, without a read-only mount over any directory in it."""
     for mount in mounts:
         if mount.writable and _contains(mount.source, path):
             inside = os.path.normpath(os.path.join(mount.destination, os.path.relpath(path, mount.source)))
@@ -74,7 +74,7 @@ def _contains(directory: str, path: str) -> bool:
 
 
 def _has_access(account: Account, status: os.stat_result) -> bool:
-    """Tell whether the account can read a file, or replace the entries of a directory."""
+    """Return whether the account can read a file, or replace the entries of a directory."""
     if status.st_uid == account.uid:
         return True
     granted = status.st_mode >> 3 if status.st_gid in (account.gid, *account.groups) else status.st_mode

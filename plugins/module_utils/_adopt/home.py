@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Move a node's home between the place of the old process and that of the unit, by one rename.
+"""Move a node's home between its old path and the unit's path, with one rename.
 
-There is one store, and only who finds it at its own path can write it. The account of the old process, or a container,
-may change everything in the home and put links on the way to it. So root opens each directory on the way without
-following links, and accepts only the directory with the inode that was read while the node ran.
+There is only one block store, and a process can write it only while it is at that process's path. The old account or a
+container can change anything in the home, and add links to its path. Root therefore opens each path component without
+following links, and accepts only the inode that was recorded while the node was running.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _SUBVOLUME = 256
 
 
 def place(home: Home) -> str:
-    """Return where the home is, ``before`` or ``after``; AdoptError if it is in neither place."""
+    """Return where the home is: ``before`` or ``after``. Raises AdoptError if it is at neither path."""
     for name, path in ((AFTER, home.after), (BEFORE, home.before)):
         with contextlib.suppress(OSError):
             if _is_home(os.lstat(path), home):
@@ -43,31 +43,31 @@ def place(home: Home) -> str:
 
 
 def _is_home(status: os.stat_result, home: Home) -> bool:
-    """Compare the inode, and the device with that of the new place: its number may change with a boot."""
+    """Compare the inode with the record, and the device with that of the new path: a reboot can renumber it."""
     device = os.stat(os.path.dirname(home.after)).st_dev
     is_on_device = status.st_dev == device or home.inode == _SUBVOLUME
     return stat.S_ISDIR(status.st_mode) and status.st_ino == home.inode and is_on_device
 
 
-def take(home: Home) -> None:
-    """Move the home to the unit's place."""
+def move_to_unit(home: Home) -> None:
+    """Move the home to the unit's path."""
     with parent(home.before) as (source, name), parent(home.after) as (target, new_name):
         _rename(source, name, target, new_name, home)
         files.fsync_dir(join(PROC, "self", "fd", str(target)))
 
 
 def close_old_path(home: Home, reason: str) -> None:
-    """Put a symbolic link to nowhere where the home was, with the reason as its target.
+    """Create a dangling symbolic link at the old path, with the reason as its target.
 
-    No program can use it as a home, or make a new one there, and container engines do not start a container for which
-    it is to be mounted. With a file in its place they would, and that container could never mount the home again.
+    No process can use it as a home or create a new one there, and container engines refuse to start a container that
+    mounts it. With a regular file they would start it, and that container could never mount the home again.
     """
-    with parent(home.before) as (folder, name), contextlib.suppress(FileExistsError):
-        os.symlink(reason, name, dir_fd=folder)
+    with parent(home.before) as (directory, name), contextlib.suppress(FileExistsError):
+        os.symlink(reason, name, dir_fd=directory)
 
 
-def give_back(home: Home, run: str) -> None:
-    """Move the home back. The link at its old path is removed; anything else is kept beside it."""
+def move_back(home: Home, run: str) -> None:
+    """Move the home back. The link at its old path is removed, and anything else there is renamed."""
     with parent(home.before) as (target, old_name), parent(home.after) as (source, unit_name):
         with contextlib.suppress(FileNotFoundError):
             if stat.S_ISLNK(os.stat(old_name, dir_fd=target, follow_symlinks=False).st_mode):
@@ -79,7 +79,7 @@ def give_back(home: Home, run: str) -> None:
         files.fsync_dir(join(PROC, "self", "fd", str(target)))
 
 
-def obstacle(before: str, after: str) -> str:
+def rename_problem(before: str, after: str) -> str:
     """Return why a home cannot be renamed to a new path, empty if it can. Missing directories will be created."""
     first_new = after
     while not os.path.isdir(os.path.dirname(first_new)):
@@ -89,11 +89,11 @@ def obstacle(before: str, after: str) -> str:
             return f"{after} already exists. Move it away, or set another home in evnode_overrides"
         home = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=source)
         try:
-            if _place_of(home) != _place_of(source):
+            if _mount_and_device(home) != _mount_and_device(source):
                 return f"{before} is a mount point or a subvolume. Write the unit manually"
         finally:
             os.close(home)
-        if _place_of(source) == _place_of(target):
+        if _mount_and_device(source) == _mount_and_device(target):
             return ""
         return (
             f"{before} and {after} are on different file systems. Set home in evnode_overrides to a new path on the "
@@ -101,35 +101,35 @@ def obstacle(before: str, after: str) -> str:
         )
 
 
-def can_leave(path: str, folder: str) -> bool:
-    """Tell whether rename(2) can move a directory into ``folder``: it is no mount point, and on the same disk."""
-    with parent(path) as (source, name), parent(folder) as (above, last):
+def can_leave(path: str, directory: str) -> bool:
+    """Return whether rename(2) can move ``path`` into ``directory``: same file system, and not a mount point."""
+    with parent(path) as (source, name), parent(directory) as (directory_parent, last):
         places = set()
-        for base, inner in ((source, name), (source, "."), (above, last)):
+        for base, inner in ((source, name), (source, "."), (directory_parent, last)):
             fd = os.open(inner, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=base)
             try:
-                places.add(_place_of(fd))
+                places.add(_mount_and_device(fd))
             finally:
                 os.close(fd)
     return len(places) == 1
 
 
-def _is_free(folder: int, name: str) -> bool:
-    """Tell whether rename(2) can put a directory there: nothing is lost but an empty one."""
+def _is_free(directory: int, name: str) -> bool:
+    """Return whether a directory can be renamed to this name: it is unused, or an empty directory."""
     try:
-        fd = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=folder)
+        fd = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=directory)
     except FileNotFoundError:
         return True
     except OSError:
         return False
     try:
-        return not os.listdir(fd) and _place_of(fd) == _place_of(folder)
+        return not os.listdir(fd) and _mount_and_device(fd) == _mount_and_device(directory)
     finally:
         os.close(fd)
 
 
-def _place_of(fd: int) -> tuple[str, int]:
-    """Return the id of the mount in which an open directory lies, and its device: rename(2) leaves neither."""
+def _mount_and_device(fd: int) -> tuple[str, int]:
+    """Return the mount ID and the device of an open directory. rename(2) cannot cross either."""
     with open(f"/proc/self/fdinfo/{fd}", encoding="ascii") as handle:
         return next(line for line in handle if line.startswith("mnt_id:")), os.fstat(fd).st_dev
 

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Install a running program with its files, variables and unit, while the old process goes on.
+"""Install the binary, files, variables and unit for a process, while that process keeps running.
 
-Node, execution client and what stands between them move in the same way. Whatever would fail after the stop is refused
-before it.
+The node, the execution client and its sidecars are all installed in the same way. Anything that would fail after the
+stop is refused before it.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .._facts.wrapper import node_variables
 from .._system import disk, files, open_files, own_libraries, program_root, systemd, trust
 from .._system.accounts import create_account
 from .._system.as_account import Account, account
-from .._system.as_user import AsUserError, passing_home, run_as
+from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError, printable
 from .._system.paths import UNITS
 from .._system.procfs import PROC, below, children_of
@@ -40,16 +40,13 @@ if t.TYPE_CHECKING:
     from .._facts.origin import Origin
     from .._system.process import Runner
 
-# What ``version`` says of a node that was built without a version.
+# Output of ``version`` for a node that was built without a version.
 _NO_VERSION = ("git SHA not set", "version not set")
 
 
 @dataclasses.dataclass(frozen=True)
-class Moving:
-    """What the controller has decided for a program that moves into a unit.
-
-    Paths are those of this host if not said otherwise.
-    """
+class ProcessPlan:
+    """The controller's plan for one process that moves into a unit. Paths are host paths unless noted otherwise."""
 
     unit: str
     pid: int
@@ -57,17 +54,17 @@ class Moving:
     user: str
     program: str
     root: str
-    """The root directory of the unit, with the files of its image that the program needs; empty if it needs none."""
+    """The unit's root directory, with the files that the binary needs from its image. Empty if it needs none."""
     host_names: Sequence[str]
-    """Names that stand for this host in that directory."""
+    """Host names that resolve to this host inside that root directory."""
     home_before: str
-    """The node's home, or the data directory of an execution client; empty for a program without data."""
+    """The node's home, or the data directory of an execution client. Empty for a sidecar."""
     home: str
     files: Mapping[str, str]
-    """Files outside of the home that the program reads, as the old process sees them, and their new paths."""
+    """Files outside the home that the process reads: new paths, by the paths that the old process sees."""
     environment_file: str
     variables: Mapping[str, str]
-    """Secrets of the command line, by the names that the unit uses for them."""
+    """Secrets from the command line, by the names of their variables in the unit."""
     unit_text: str
     old_rpc_address: str
     """In the network of its container."""
@@ -78,112 +75,110 @@ class Moving:
         return os.path.dirname(self.home)
 
 
-def written_paths(moving: Moving) -> list[str]:
-    """Return everything that is written for the unit, except its program."""
-    unit = join(UNITS, f"{moving.unit}.service")
-    root = [moving.root, program_root.unfinished(require_trusted(moving.root))] if moving.root else []
-    return [*moving.files.values(), *_new_folders(moving), *filter(None, [moving.environment_file]), *root, unit]
+def written_paths(plan: ProcessPlan) -> list[str]:
+    """Return everything that is written for the unit, except its binary."""
+    unit = join(UNITS, f"{plan.unit}.service")
+    root = [plan.root, program_root.unfinished(require_trusted(plan.root))] if plan.root else []
+    return [*plan.files.values(), *_new_directories(plan), *filter(None, [plan.environment_file]), *root, unit]
 
 
-def _new_folders(moving: Moving) -> list[str]:
-    return sorted({os.path.dirname(path) for path in moving.files.values()})
+def _new_directories(plan: ProcessPlan) -> list[str]:
+    return sorted({os.path.dirname(path) for path in plan.files.values()})
 
 
-def check(moving: Moving, folder: TrustedPath, *, run: Runner) -> tuple[Origin, OldProcess]:
-    """Refuse what would fail after the stop, or would stop the way back, and change nothing.
-
-    ``folder`` is that of the record.
-    """
-    origin = read_origin(moving.pid, run=run)
-    if origin is None or origin.process.started != moving.started:
+def check(plan: ProcessPlan, record_dir: TrustedPath, *, run: Runner) -> tuple[Origin, OldProcess]:
+    """Raise AdoptError for anything that would fail after the stop or prevent a rollback. Changes nothing."""
+    origin = read_origin(plan.pid, run=run)
+    if origin is None or origin.process.started != plan.started:
         raise AdoptError("The process that the plan was made for has exited. Run the playbook again")
-    for path in filter(None, (moving.home, moving.root or moving.program)):
-        weakness = trust.exposure(os.path.dirname(path), None)
-        if weakness:
-            raise AdoptError(f"An account other than root can change {os.path.dirname(path)}: {weakness.reason}")
+    for path in filter(None, (plan.home, plan.root or plan.program)):
+        exposed = trust.exposure(os.path.dirname(path), None)
+        if exposed:
+            raise AdoptError(f"An account other than root can change {os.path.dirname(path)}: {exposed.reason}")
     try:
-        owner = account(moving.user, moving.user)
+        owner = account(plan.user, plan.user)
     except HaError:
         pass  # it will be created
     else:
-        _refuse_owner(moving, owner, origin)
-    if moving.home:
-        require_own_data(origin, moving.home_before)
-    obstacle = adopt_home.obstacle(moving.home_before, moving.home) if moving.home != moving.home_before else ""
-    if obstacle:
-        raise AdoptError(f"Cannot rename {moving.home_before} to {moving.home}: {obstacle}")
-    unit_files.refuse_existing(folder, written_paths(moving))
-    refuse_program(moving, folder)
-    old = _old_process(origin, moving)
-    if moving.home:
-        old = old_process.restartable(old, moving.home_before, run=run, heir=rights_of(moving.pid))
+        _require_dedicated_account(plan, owner, origin)
+    if plan.home:
+        require_own_data(origin, plan.home_before)
+    problem = adopt_home.rename_problem(plan.home_before, plan.home) if plan.home != plan.home_before else ""
+    if problem:
+        raise AdoptError(f"Cannot rename {plan.home_before} to {plan.home}: {problem}")
+    unit_files.refuse_existing(record_dir, written_paths(plan))
+    check_binary(plan, record_dir)
+    old = _old_process(origin, plan)
+    if plan.home:
+        old = old_process.restartable(old, plan.home_before, run=run, owner=rights_of(plan.pid))
     return origin, old
 
 
-def loses_mount(origin: Origin, moving: Moving) -> bool:
-    """Tell whether the move takes the source of a mount away, so that the old container can no longer start."""
-    mounts = origin.container.mounts if origin.container and moving.home != moving.home_before else ()
-    return any(f"{mount.source}/".startswith(f"{moving.home_before}/") for mount in mounts)
+def loses_mount(origin: Origin, plan: ProcessPlan) -> bool:
+    """Return whether the move renames the source of a mount, so that the old container can no longer start."""
+    mounts = origin.container.mounts if origin.container and plan.home != plan.home_before else ()
+    return any(f"{mount.source}/".startswith(f"{plan.home_before}/") for mount in mounts)
 
 
-def prove_user(pid: int, folder: str, subject: str) -> None:
-    """Prove that a process has files in a directory open, and no other one but those that it has started."""
-    processes = open_files.holders([folder]) if os.path.realpath(folder) == folder else []
+def verify_exclusive_use(pid: int, directory: str, subject: str) -> None:
+    """Verify that a process has files open in a directory, and that only it and its children do."""
+    processes = open_files.holders([directory]) if os.path.realpath(directory) == directory else []
     if pid not in processes:
         raise AdoptError(
-            f"Cannot confirm that {subject} keeps its data in {folder}: it has no database open there. Check the data "
-            "directory in its command line, and run the playbook again"
+            f"Cannot confirm that {subject} keeps its data in {directory}: it has no database open there. Check the "
+            "data directory in its command line, and run the playbook again"
         )
     others = sorted({*processes} - {*below(pid, children_of())})
     if others:
         raise AdoptError(
-            f"{folder} is used not only by {subject} but also by process {', '.join(map(str, others))}, possibly in a "
-            "container. Stop that process, or wait until it exits"
+            f"{directory} is used not only by {subject} but also by process {', '.join(map(str, others))}, possibly in "
+            "a container. Stop that process, or wait until it exits"
         )
 
 
 def install(
-    origin: Origin, old: OldProcess, moving: Moving, secrets: Sequence[str], *, question: str, run: Runner
+    origin: Origin, old: OldProcess, plan: ProcessPlan, secrets: Sequence[str], *, version_argument: str, run: Runner
 ) -> tuple[OldProcess, Account, tuple[str, ...]]:
-    """Install all but the unit; return what the old process needs, the new account, and files that hold secrets.
+    """Install everything except the unit. Return the old process, the new account, and the files with secrets.
 
-    ``secrets`` are files of the old process whose content is not written into the unit's variables. ``question`` makes
-    the program tell its version, if it is not empty. After an error the caller removes ``written_paths``.
+    ``secrets`` are files of the old process whose content must not be written to the unit's variables.
+    ``version_argument``, if not empty, makes the binary print its version. After an error, the caller removes
+    ``written_paths``.
     """
-    create_account(moving.user, moving.user, moving.account_home, check=False)
-    owner = account(moving.user, moving.user)
-    _refuse_owner(moving, owner, origin)
-    if moving.home:
-        files.make_dirs(require_trusted(os.path.dirname(moving.home)), mode=0o755)
-    copy_program(moving, question, run=run)
-    if moving.home and f"{old.program}/".startswith(f"{moving.home_before}/"):
-        # The unit's account could replace it, and the old account would run that on the way back.
-        old = dataclasses.replace(old, program=moving.program)
-    written = [*_copy_files(origin, moving, run), *_write_environment(origin, moving, secrets, run)]
-    return old, owner, (*written, *_new_folders(moving))
+    create_account(plan.user, plan.user, plan.account_home, check=False)
+    owner = account(plan.user, plan.user)
+    _require_dedicated_account(plan, owner, origin)
+    if plan.home:
+        files.make_dirs(require_trusted(os.path.dirname(plan.home)), mode=0o755)
+    install_binary(plan, version_argument, run=run)
+    if plan.home and f"{old.program}/".startswith(f"{plan.home_before}/"):
+        # The unit's account could replace it, and the old account would run the replacement after a rollback.
+        old = dataclasses.replace(old, program=plan.program)
+    written = [*_copy_files(origin, plan, run), *_write_environment(origin, plan, secrets, run)]
+    return old, owner, (*written, *_new_directories(plan))
 
 
-def write_unit(moving: Moving, *, run: Runner) -> None:
-    files.write_atomic(join(UNITS, f"{moving.unit}.service"), moving.unit_text.encode(), mode=0o644)
+def write_unit(plan: ProcessPlan, *, run: Runner) -> None:
+    files.write_atomic(join(UNITS, f"{plan.unit}.service"), plan.unit_text.encode(), mode=0o644)
     systemd.daemon_reload(run=run)
 
 
-def home_of(origin: Origin, moving: Moving) -> Home:
-    """Describe the directory that changes hands, so that it is found again after the move."""
-    status = os.lstat(moving.home_before)
-    return Home(require_own_data(origin, moving.home_before), moving.home, status.st_ino, status.st_uid, status.st_gid)
+def home_of(origin: Origin, plan: ProcessPlan) -> Home:
+    """Record the identity and owner of the directory, so that it can be found after the move."""
+    status = os.lstat(plan.home_before)
+    return Home(require_own_data(origin, plan.home_before), plan.home, status.st_ino, status.st_uid, status.st_gid)
 
 
-def _refuse_owner(moving: Moving, owner: Account, origin: Origin) -> None:
-    """Raise AdoptError for an account that is not the unit's alone."""
+def _require_dedicated_account(plan: ProcessPlan, owner: Account, origin: Origin) -> None:
+    """Raise AdoptError if the unit's account is root, or runs the old process."""
     if owner.uid in (0, origin.process.uid):
         raise AdoptError(
-            f"{moving.unit}.service needs a dedicated account, but {moving.user} is root or already runs the process. "
+            f"{plan.unit}.service needs a dedicated account, but {plan.user} is root or already runs the process. "
             "Set user in evnode_overrides to another account name"
         )
 
 
-def _old_process(origin: Origin, moving: Moving) -> OldProcess:
+def _old_process(origin: Origin, plan: ProcessPlan) -> OldProcess:
     process, container = origin.process, origin.container
     rights = rights_of(process.pid)
     wrappers = []
@@ -202,7 +197,7 @@ def _old_process(origin: Origin, moving: Moving) -> OldProcess:
         container=container.id if container else "",
         name=f"container {container.name}" if container else f"process {process.pid}",
         container_name=container.name if container else "",
-        rpc_address=moving.old_rpc_address,
+        rpc_address=plan.old_rpc_address,
         ports=tuple(port.host_port for port in container.published_ports) if container else (),
         restart_policy=container.restart_policy if container else "",
         program=origin.program,
@@ -217,114 +212,114 @@ def _old_process(origin: Origin, moving: Moving) -> OldProcess:
     )
 
 
-def refuse_program(moving: Moving, folder: TrustedPath) -> None:
-    """Raise AdoptError for a program that does not fit, or would replace another one than that of an earlier move."""
-    if moving.root:
-        program_root.measure(moving.pid, rights_of(moving.pid), _left_out(moving), moving.root)
+def check_binary(plan: ProcessPlan, record_dir: TrustedPath) -> None:
+    """Raise AdoptError if the binary is too large, or would replace a file that no earlier move installed."""
+    if plan.root:
+        program_root.measure(plan.pid, rights_of(plan.pid), _excluded_mounts(plan), plan.root)
         return
-    refuse_size(f"/proc/{moving.pid}/exe", moving.program)
-    if not os.path.lexists(moving.program) or load(folder):
+    refuse_size(f"/proc/{plan.pid}/exe", plan.program)
+    if not os.path.lexists(plan.program) or load(record_dir):
         return
-    if os.path.islink(moving.program) or not _is_copy(moving.program, moving.pid):
+    if os.path.islink(plan.program) or not _is_copy(plan.program, plan.pid):
         raise AdoptError(
-            f"A different file already exists at {moving.program}, where the unit's binary is to be installed. Move "
+            f"A different file already exists at {plan.program}, where the unit's binary is to be installed. Move "
             "it away"
         )
 
 
-def _is_copy(program: str, pid: int) -> bool:
-    """Tell whether a program is the one that a process runs, as it is or with libraries of its own."""
-    checksum = files.sha256_file(require_trusted(program))
+def _is_copy(binary: str, pid: int) -> bool:
+    """Return whether a file is the binary of a process, either unchanged or relocated to its own libraries."""
+    checksum = files.sha256_file(require_trusted(binary))
     if checksum == files.sha256_file(join(PROC, str(pid), "exe")):
         return True
-    with contextlib.suppress(own_libraries.LibrariesError), _running_program(pid) as content:
-        return checksum == hashlib.sha256(own_libraries.relocated(content, program)).hexdigest()
+    with contextlib.suppress(own_libraries.LibrariesError), _open_running_binary(pid) as content:
+        return checksum == hashlib.sha256(own_libraries.relocated(content, binary)).hexdigest()
     return False
 
 
 @contextlib.contextmanager
-def _running_program(pid: int) -> Iterator[mmap.mmap]:
-    """Open the content of the program that a process runs."""
-    with files.open_plain(join(PROC, str(pid), "exe")) as program:
-        yield mmap.mmap(program.fileno(), 0, access=mmap.ACCESS_READ)
+def _open_running_binary(pid: int) -> Iterator[mmap.mmap]:
+    """Map the binary that a process runs into memory."""
+    with files.open_plain(join(PROC, str(pid), "exe")) as binary:
+        yield mmap.mmap(binary.fileno(), 0, access=mmap.ACCESS_READ)
 
 
-def refuse_size(running: str, program: str) -> None:
-    """Raise AdoptError for a program that is too large: its account may have made a hole of any size in it."""
-    size, free = os.stat(running).st_size, disk.free_bytes(program) or 0
+def refuse_size(running: str, binary: str) -> None:
+    """Raise AdoptError if the binary is too large. Its account could have made it a sparse file of any size."""
+    size, free = os.stat(running).st_size, disk.free_bytes(binary) or 0
     if size > min(files.LARGEST_PROGRAM, free):
         raise AdoptError(
             f"The running binary has {size >> 20} MiB, but at most {min(files.LARGEST_PROGRAM, free) >> 20} MiB can "
-            f"be installed in {os.path.dirname(program)}"
+            f"be installed in {os.path.dirname(binary)}"
         )
 
 
-def _left_out(moving: Moving) -> list[str]:
-    """Return what is not copied with the image: volumes with data, which a program without data does not have."""
-    return program_root.mount_points(moving.pid) if moving.home else []
+def _excluded_mounts(plan: ProcessPlan) -> list[str]:
+    """Return the mounts to exclude from the copy of the image: data volumes, which a sidecar does not have."""
+    return program_root.mount_points(plan.pid) if plan.home else []
 
 
-def copy_program(moving: Moving, question: str, *, run: Runner) -> None:
-    """Install the running program, also one whose file has been replaced, and run it as the new account."""
-    refuse_size(f"/proc/{moving.pid}/exe", moving.program)
-    if moving.root:
-        _copy_image(moving)
-    program = require_trusted(moving.program)
-    files.make_dirs(parent(program), mode=0o755)
-    with _running_program(moving.pid) as content:
-        files.write_atomic(program, content, mode=0o755)
-        if not moving.root:
-            _fit_to_host(moving, content, question)
-    if moving.root and question:
-        program_root.call(moving.root, [moving.program[len(moving.root) :], question], moving.user, run=run)
+def install_binary(plan: ProcessPlan, version_argument: str, *, run: Runner) -> None:
+    """Install the running binary, even if its file was replaced, and test it as the new account."""
+    refuse_size(f"/proc/{plan.pid}/exe", plan.program)
+    if plan.root:
+        _copy_image(plan)
+    binary = require_trusted(plan.program)
+    files.make_dirs(parent(binary), mode=0o755)
+    with _open_running_binary(plan.pid) as content:
+        files.write_atomic(binary, content, mode=0o755)
+        if not plan.root:
+            _ensure_binary_runs(plan, content, version_argument)
+    if plan.root and version_argument:
+        program_root.call(plan.root, [plan.program[len(plan.root) :], version_argument], plan.user, run=run)
 
 
-def _copy_image(moving: Moving) -> None:
-    """Copy the files of the image that the program needs."""
-    rights, owner = rights_of(moving.pid), account(moving.user, moving.user)
-    root = require_trusted(moving.root)
-    program_root.copy(moving.pid, rights, _left_out(moving), root, owner.gid, host_names=moving.host_names)
-    # The image may have a link on the way to where its program lies in a volume.
-    if os.path.realpath(moving.program) != moving.program:
-        raise AdoptError(f"The path {moving.program} contains a symbolic link. Use another image")
+def _copy_image(plan: ProcessPlan) -> None:
+    """Copy the files of the image that the binary needs."""
+    rights, owner = rights_of(plan.pid), account(plan.user, plan.user)
+    root = require_trusted(plan.root)
+    program_root.copy(plan.pid, rights, _excluded_mounts(plan), root, owner.gid, host_names=plan.host_names)
+    # If the binary is in a volume, the image may have a link in its path.
+    if os.path.realpath(plan.program) != plan.program:
+        raise AdoptError(f"The path {plan.program} contains a symbolic link. Use another image")
 
 
-def _fit_to_host(moving: Moving, content: mmap.mmap, question: str) -> None:
-    """Prove that the installed program runs on this host. One that does not gets the libraries of its image."""
-    trouble = _trouble(moving, question)
-    if trouble and own_libraries.loader_of(moving.pid):
+def _ensure_binary_runs(plan: ProcessPlan, content: mmap.mmap, version_argument: str) -> None:
+    """Verify that the installed binary runs on this host. If it does not, add the libraries from its image."""
+    problem = _execution_error(plan, version_argument)
+    if problem and own_libraries.loader_of(plan.pid):
         with contextlib.suppress(own_libraries.LibrariesError):
-            own_libraries.install(moving.pid, rights_of(moving.pid), content, require_trusted(moving.program))
-            trouble = _trouble(moving, question)
-    if trouble:
+            own_libraries.install(plan.pid, rights_of(plan.pid), content, require_trusted(plan.program))
+            problem = _execution_error(plan, version_argument)
+    if problem:
         raise AdoptError(
-            f"{moving.program} does not run on this host: {trouble}. It depends on files in its container. Use a "
+            f"{plan.program} does not run on this host: {problem}. It depends on files in its container. Use a "
             "statically linked binary"
         )
 
 
-def _trouble(moving: Moving, question: str) -> str:
-    """Return why a program does not run on this host; empty if it does."""
-    with passing_home(moving.user) as home:
+def _execution_error(plan: ProcessPlan, version_argument: str) -> str:
+    """Return why the binary does not run on this host, or an empty string if it does."""
+    with temporary_home(plan.user) as home:
         try:
-            done = run_as([moving.program, question], moving.user, home=home)
+            result = run_as([plan.program, version_argument], plan.user, home=home)
         except AsUserError as exc:  # its loader is missing, for example
             return exc.message
-    if done.rc == 0 or any(text in done.stderr for text in _NO_VERSION):
+    if result.rc == 0 or any(text in result.stderr for text in _NO_VERSION):
         return ""
-    return printable(done.stderr) or f"exit code {done.rc}"
+    return printable(result.stderr) or f"exit code {result.rc}"
 
 
-def _copy_files(origin: Origin, moving: Moving, run: Runner) -> Iterator[str]:
-    """Copy files for root and the new account into a directory that has nothing else."""
-    owner = account(moving.user, moving.user)
-    for source, target in zip(moving.files, map(require_trusted, moving.files.values())):
+def _copy_files(origin: Origin, plan: ProcessPlan, run: Runner) -> Iterator[str]:
+    """Copy files into a dedicated directory that only root and the new account can read."""
+    owner = account(plan.user, plan.user)
+    for source, target in zip(plan.files, map(require_trusted, plan.files.values())):
         files.make_dirs(parent(target), mode=0o750, gid=owner.gid)
-        files.write_atomic(target, _needed_file(origin, source, run), mode=0o640, gid=owner.gid)
+        files.write_atomic(target, _read_required_file(origin, source, run), mode=0o640, gid=owner.gid)
         yield target
 
 
-def _needed_file(origin: Origin, path: str, run: Runner) -> bytes:
+def _read_required_file(origin: Origin, path: str, run: Runner) -> bytes:
     content = old_file(origin, path, run=run)
     if content is None:
         raise AdoptError(
@@ -333,33 +328,33 @@ def _needed_file(origin: Origin, path: str, run: Runner) -> bytes:
     return content
 
 
-def _write_environment(origin: Origin, moving: Moving, secrets: Sequence[str], run: Runner) -> Iterator[str]:
-    """Write the variables of the old process, and secrets of its command line, for root only."""
-    if moving.environment_file:
-        text = environment_file(assignments(origin, moving, secrets, run=run))
-        files.write_atomic(require_trusted(moving.environment_file), text.encode(), mode=0o600)
-        yield moving.environment_file
+def _write_environment(origin: Origin, plan: ProcessPlan, secrets: Sequence[str], run: Runner) -> Iterator[str]:
+    """Write the old process's variables and command-line secrets to a file that only root can read."""
+    if plan.environment_file:
+        text = environment_file(assignments(origin, plan, secrets, run=run))
+        files.write_atomic(require_trusted(plan.environment_file), text.encode(), mode=0o600)
+        yield plan.environment_file
 
 
-def assignments(origin: Origin, moving: Moving, secrets: Sequence[str], *, run: Runner) -> dict[str, str]:
+def assignments(origin: Origin, plan: ProcessPlan, secrets: Sequence[str], *, run: Runner) -> dict[str, str]:
     """Return the variables for the unit.
 
-    A variable with the content of a secret file was for the script that wrote the file, and is left out.
+    A variable with the content of a secret file is omitted: only the script that wrote the file needed it.
     """
     contents = {old_file(origin, path, run=run) or b"" for path in secrets}
-    contents.update(_needed_file(origin, path, run) for path in moving.files)
+    contents.update(_read_required_file(origin, path, run) for path in plan.files)
     texts = {content.decode("utf-8", "replace").strip() for content in contents}
     old_variables = node_variables(origin.process.pid)
-    # The store is where the plan has verified it. In a file of root, this variable would count as root's choice.
+    # The plan has verified the block store's path. In a file of root, this variable would be trusted.
     old_variables.pop("DB_PATH", None)
     kept = {name: value for name, value in old_variables.items() if value.strip() not in texts}
     unreadable = [name for name, value in kept.items() if not _is_utf8(value)]
     if unreadable:
         raise AdoptError(
-            f"The environment variable {unreadable[0]} of {moving.unit} is not valid UTF-8, which systemd requires. "
+            f"The environment variable {unreadable[0]} of {plan.unit} is not valid UTF-8, which systemd requires. "
             "Start the process without that variable"
         )
-    return dict(sorted({**kept, **moving.variables}.items()))
+    return dict(sorted({**kept, **plan.variables}.items()))
 
 
 def _is_utf8(text: str) -> bool:

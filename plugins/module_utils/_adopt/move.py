@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Move a sequencer from its old process into a unit, or back, in a process of the host.
+"""Move a sequencer from its old process into a unit, or back.
 
-It runs in a unit that outlives ssh and the controller and starts again after a boot. Where the home lies decides who
-may write: the old process while it is at its old path, the unit while it is at the new one. An interrupted move goes on
-to the unit if the home was moved, and otherwise back to the old process.
+The move runs in a unit of its own, so it survives the loss of SSH or the controller, and resumes after a reboot. The
+location of the home decides which node can write: the old process while it is at the old path, and the unit while it is
+at the new one. An interrupted move is completed if the home was already moved, and rolled back otherwise.
 """
 
 from __future__ import annotations
@@ -39,16 +39,16 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-_PROGRAM = "adopt.pyz"
-# How long the stop waits for a new block: right after one, the pause is shortest.
-_NEXT_BLOCK_S = 3.0
-_POLL_S = 0.02
-# Seconds without an answer after which systemd is asked, which costs more than the poll itself.
+_ZIPAPP = "adopt.pyz"
+# How long to wait for a new block before the stop. Downtime is shortest right after a block.
+_NEXT_BLOCK_TIMEOUT_S = 3.0
+_POLL_INTERVAL_S = 0.02
+# Query systemd only if the node has not responded for this long, because that costs more than the poll.
 _SLOW_START_S = 5.0
-# systemd starts a node again two seconds after it has ended.
-_MOST_RESTARTS = 3
-# How often the old process may fail to start before an undo is given up. The chain stands still meanwhile.
-_MOST_FAILED_STARTS = 3
+# systemd restarts a node two seconds after it exits.
+_MAX_RESTARTS = 3
+# Failed starts of the old process after which an undo is aborted. Block production is stopped meanwhile.
+_MAX_FAILED_STARTS = 3
 _STOPPED = ("inactive", "failed")
 
 
@@ -58,38 +58,38 @@ def mover_unit(unit: str) -> str:
 
 
 def old_unit(unit: str) -> str:
-    """Return the name of the transient unit in which a process from a terminal runs when it is started again."""
+    """Return the name of the transient unit in which a process from a terminal is restarted after a rollback."""
     return f"evnode-before-{unit}.service"
 
 
-def begin(folder: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
-    """Start the move that the record describes. ``folder`` belongs to root."""
-    record(folder, adoption, run=run)
+def begin(record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
+    """Start the move that the record describes. ``directory`` belongs to root."""
+    record(record_dir, adoption, run=run)
     resume(adoption, run=run)
 
 
-def record(folder: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
-    """Put the move on disk. From the last step on it will be finished, by the next run if not by this one."""
+def record(record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
+    """Write the move to disk. Once the record is saved, this run or the next one will finish it."""
     service = mover_unit(adoption.unit)
-    # The process of the last move may still be removing its unit. A start would not start it anew then.
+    # The previous move may still be removing its unit, and starting that unit would then have no effect.
     systemd.end(service, run=run)
-    files.make_dirs(folder, mode=0o700)
-    files.write_atomic(join(folder, _PROGRAM), pack("_adopt.move"), mode=0o600)
-    files.write_atomic(join(UNITS, service), _unit_text(folder, adoption).encode(), mode=0o644)
-    save(folder, adoption)
+    files.make_dirs(record_dir, mode=0o700)
+    files.write_atomic(join(record_dir, _ZIPAPP), pack("_adopt.move"), mode=0o600)
+    files.write_atomic(join(UNITS, service), _unit_text(record_dir, adoption).encode(), mode=0o644)
+    save(record_dir, adoption)
 
 
 def resume(adoption: Adoption, *, run: Runner = _run) -> None:
-    """Start the process of an unfinished move where it does not run, now and after a boot."""
+    """Start the unit of an unfinished move if it is not running, and enable it so that it resumes after a reboot."""
     service = mover_unit(adoption.unit)
     systemd.enable(service, run=run)
     systemd.start(service, run=run)
 
 
-def follow(folder: TrustedPath, limit: float, *, clock: Clock = SYSTEM_CLOCK) -> Adoption:
-    """Wait until the move has ended, and return its record."""
+def follow(record_dir: TrustedPath, limit: float, *, clock: Clock = SYSTEM_CLOCK) -> Adoption:
+    """Wait until the move has finished, and return its record."""
     result = wait_until(
-        lambda: load(folder),
+        lambda: load(record_dir),
         lambda adoption: adoption is not None and adoption.phase in (ADOPTED, RETURNED),
         timeout=limit,
         interval=0.1,
@@ -104,13 +104,13 @@ def follow(folder: TrustedPath, limit: float, *, clock: Clock = SYSTEM_CLOCK) ->
     return t.cast(Adoption, result.last)
 
 
-def longest_s(adoption: Adoption) -> float:
-    """Return the longest time that a move can take, there and back."""
-    stop = old_process.STOP_S + (client_move.STOP_S if adoption.client else 0)
+def max_duration_s(adoption: Adoption) -> float:
+    """Return the maximum duration of a move, including a rollback."""
+    stop = old_process.STOP_TIMEOUT_S + (client_move.STOP_TIMEOUT_S if adoption.client else 0)
     return 2 * (adoption.patience_s + stop) + 120
 
 
-def _unit_text(folder: TrustedPath, adoption: Adoption) -> str:
+def _unit_text(record_dir: TrustedPath, adoption: Adoption) -> str:
     return unit_writer.unit(
         {
             "Unit": [
@@ -120,7 +120,7 @@ def _unit_text(folder: TrustedPath, adoption: Adoption) -> str:
             ],
             "Service": [
                 ("Type", "exec"),
-                ("ExecStart", Command([sys.executable, "-I", join(folder, _PROGRAM), folder])),
+                ("ExecStart", Command([sys.executable, "-I", join(record_dir, _ZIPAPP), record_dir])),
                 ("Restart", "on-failure"),
                 ("RestartSec", "1"),
                 ("UMask", "0077"),
@@ -133,17 +133,17 @@ def _unit_text(folder: TrustedPath, adoption: Adoption) -> str:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Do the move in the folder that is the first argument; with ``old`` as the second become the old process."""
-    folder, command = from_unit(arguments[0]), list(arguments[1:])
-    adoption = load(folder)
+    """Run the move recorded in the directory ``arguments[0]``. If ``old`` follows, exec the old process instead."""
+    record_dir, command = from_unit(arguments[0]), list(arguments[1:])
+    adoption = load(record_dir)
     if adoption is None:
         return 0
     if command == ["old"]:
-        old_process.become(adoption.old)
+        old_process.exec_binary(adoption.old)
     try:
-        Move(folder, adoption).finish()
+        Move(record_dir, adoption).finish()
     except (HaError, OSError) as exc:
-        # systemd starts this program again, and it continues from the record.
+        # systemd restarts this process, which resumes from the record.
         sys.stderr.write(f"{exc}\n")
         return 1
     remove(adoption.unit)
@@ -151,7 +151,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def remove(unit: str, *, run: Runner = _run) -> None:
-    """Remove the unit of a move that has ended."""
+    """Remove the unit of a finished move."""
     service = mover_unit(unit)
     run(["systemctl", "disable", "--quiet", "--no-reload", "--", service])
     files.remove_files([join(UNITS, service)])
@@ -160,24 +160,24 @@ def remove(unit: str, *, run: Runner = _run) -> None:
 
 class Move:
     def __init__(
-        self, folder: TrustedPath, adoption: Adoption, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+        self, record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
     ) -> None:
-        self.folder, self.adoption, self.run, self.clock = folder, adoption, run, clock
+        self.record_dir, self.adoption, self.run, self.clock = record_dir, adoption, run, clock
         self.new_node = NodeClient(adoption.rpc_address)
         self._client_is_back = False
 
     def finish(self) -> None:
-        """Continue from the record until the unit or the old process makes blocks."""
+        """Resume from the record, until the unit or the old process produces blocks."""
         if self.adoption.phase == ADOPTING:
             try:
                 self._adopt()
             except (HaError, OSError) as exc:
                 self._save("return", phase=RETURNING, reason=str(exc))
         if self.adoption.phase == RETURNING:
-            self._give_back()
+            self._roll_back()
 
     def _save(self, event: str, **changes: t.Any) -> None:
-        self.adoption = save(self.folder, self.adoption, **changes)
+        self.adoption = save(self.record_dir, self.adoption, **changes)
         journal = join(STATE_DIR, self.adoption.unit, "journal.jsonl")
         append(journal, self.adoption.run, f"adopt_{event}", {"reason": self.adoption.reason})
 
@@ -189,84 +189,84 @@ class Move:
             if adoption.stopping:
                 raise AdoptError("The move was interrupted before the node's home was moved")
             self._save("stop", stopping=True)
-            old_process.hold(old, run=self.run)
+            old_process.disable_restart(old, run=self.run)
             if adoption.client:
-                client_move.hold(adoption.client, run=self.run)
+                client_move.disable_restart(adoption.client, run=self.run)
             with old_process.client(old, run=self.run) as node:
-                # Kept in memory only, since the chain stands still from here on.
+                # Not saved to disk, because that would add to the downtime.
                 self.adoption = dataclasses.replace(self.adoption, block=self._next_block(node))
             old_process.stop(old, run=self.run, clock=self.clock)
-            adopt_home.take(home)
-            # A script in the terminal may have started the node again before its home was away.
+            adopt_home.move_to_unit(home)
+            # A script in the terminal may have restarted the node before its home was moved.
             self._refuse_holders(home.after)
         if is_first_run or systemd.active_state(adoption.service, run=self.run) in _STOPPED:
             self._start_unit()
-        pause = self._await_next(self.new_node, adoption.patience_s, self._refuse_restarts)
+        downtime = self._wait_for_new_block(self.new_node, adoption.patience_s, self._detect_crash_loop)
         self._enable_unit()
-        self._open_for_containers()
-        self._save("done", phase=ADOPTED, pause_s=pause)
+        self._install_forwards()
+        self._save("done", phase=ADOPTED, pause_s=downtime)
 
     def _enable_unit(self) -> None:
-        """Start the unit, and that of the client, at boot; systemd reads all its files for it, so not in the pause."""
+        """Enable the units of node and client. This reloads systemd, so it is done after the downtime."""
         client = self.adoption.client
         systemd.enable(self.adoption.service, *([client.service] if client else []), run=self.run)
 
-    def _open_for_containers(self) -> None:
+    def _install_forwards(self) -> None:
         try:
             port_forwards.install(self.adoption.unit, self.adoption.forwards, self.adoption.subnets, run=self.run)
         except (HaError, OSError) as exc:
-            sys.stderr.write(f"{exc}\n")  # the sequencer goes on all the same
+            sys.stderr.write(f"{exc}\n")  # the sequencer keeps running anyway
 
     def _start_unit(self) -> None:
         adoption, home = self.adoption, self.adoption.home
         adopt_home.close_old_path(home, f"moved to {home.after}, the home of {adoption.service}")
-        for path in self._trees():
+        for path in self._data_directories():
             tree.hand_over(path, adoption.uid, adoption.gid, former=[home.uid])
         old_process.await_ports(adoption.old, clock=self.clock)
         if adoption.client:
             client_move.into_unit(adoption.client, run=self.run, clock=self.clock)
         systemd.start(adoption.service, run=self.run)
 
-    def _give_back(self) -> None:
+    def _roll_back(self) -> None:
         adoption, home = self.adoption, self.adoption.home
         if adopt_home.place(home) == adopt_home.AFTER:
             try:
                 self._take_from_unit()
             except (HaError, OSError) as exc:
-                # The old path is gone, or the container: the unit is the only one that can go on.
+                # The old path or the container is gone, so only the unit can continue.
                 self._keep_unit(str(exc))
                 return
         old = self.adoption.old
-        port_forwards.remove(adoption.unit, run=self.run)  # where the run that began this has not
+        port_forwards.remove(adoption.unit, run=self.run)  # unless the run that started the move did
         old_process.release(old, run=self.run)
         end = self.clock.monotonic() + adoption.patience_s
-        pause, reason, failed_starts = None, adoption.reason, 0
-        while pause is None:
+        downtime, reason, failed_starts = None, adoption.reason, 0
+        while downtime is None:
             try:
                 failed_starts += 1
                 self._start_old()
                 failed_starts = 0
                 with old_process.client(old, run=self.run) as node:
-                    pause = self._await_next(node, 2.0)
+                    downtime = self._wait_for_new_block(node, 2.0)
             except (HaError, OSError) as exc:
-                is_late = self.clock.monotonic() > end
-                if not adoption.reason and (failed_starts == _MOST_FAILED_STARTS or (failed_starts and is_late)):
-                    # An undo: until then the unit has made blocks.
+                is_timed_out = self.clock.monotonic() > end
+                if not adoption.reason and (failed_starts == _MAX_FAILED_STARTS or (failed_starts and is_timed_out)):
+                    # This is an undo, so the unit is known to work.
                     self._keep_unit(str(exc))
                     return
-                if is_late:
+                if is_timed_out:
                     reason = f"{reason}. {exc}" if reason else str(exc)
                     break
                 self.clock.sleep(0.2)
-        for program in (self.adoption, *(self.adoption.client.programs if self.adoption.client else ())):
-            old_process.restart_again(program.old, run=self.run)
-        # Without its home the unit cannot start, so it may be there until now.
-        for program in (adoption, *(adoption.client.programs if adoption.client else ())):
-            self._remove_unit(program.unit, program.files)
+        for component in (self.adoption, *(self.adoption.client.components if self.adoption.client else ())):
+            old_process.restore_restart_policy(component.old, run=self.run)
+        # The unit cannot start without its home, so it was safe to keep until now.
+        for component in (adoption, *(adoption.client.components if adoption.client else ())):
+            self._remove_unit(component.unit, component.files)
         systemd.daemon_reload(run=self.run)
         # Both may hold secrets, and nothing reads them any more.
-        ended = dataclasses.replace(old, arguments=(), environment=())
-        self._save("returned", phase=RETURNED, pause_s=pause, reason=reason, old=ended)
+        scrubbed = dataclasses.replace(old, arguments=(), environment=())
+        self._save("returned", phase=RETURNED, pause_s=downtime, reason=reason, old=scrubbed)
 
     def _remove_unit(self, unit: str, files_of_unit: Sequence[str]) -> None:
         self.run(["systemctl", "disable", "--quiet", "--no-reload", "--", f"{unit}.service"])
@@ -275,28 +275,28 @@ class Move:
     def _start_old(self) -> None:
         adoption = self.adoption
         store = os.path.join(adoption.home.before, adoption.store)
-        command = [sys.executable, "-I", join(self.folder, _PROGRAM), self.folder, "old"]
+        command = [sys.executable, "-I", join(self.record_dir, _ZIPAPP), self.record_dir, "old"]
         if adoption.client and not self._client_is_back:
             client_move.into_container(adoption.client, adoption.run, run=self.run, clock=self.clock)
             self._client_is_back = True
         old_process.start(adoption.old, store, command, unit=old_unit(adoption.unit), run=self.run)
 
     def _keep_unit(self, reason: str) -> None:
-        """Let the unit go on, which may have lost its home on the way back."""
+        """Abort the rollback and continue with the unit. Move the home to it again if necessary."""
         adoption = self.adoption
         if systemd.active_state(adoption.service, run=self.run) in _STOPPED:
             if adopt_home.place(adoption.home) == adopt_home.BEFORE:
-                old_process.hold(adoption.old, run=self.run)
+                old_process.disable_restart(adoption.old, run=self.run)
                 if adoption.client:
-                    client_move.hold(adoption.client, run=self.run)
-                adopt_home.take(adoption.home)
+                    client_move.disable_restart(adoption.client, run=self.run)
+                adopt_home.move_to_unit(adoption.home)
             self._start_unit()
         self._enable_unit()
-        self._open_for_containers()
+        self._install_forwards()
         self._save("kept", phase=ADOPTED, reason=". ".join(filter(None, (adoption.reason, reason))))
 
-    def _trees(self) -> list[str]:
-        """Return the directories that change hands: the home, and a store outside of it, which stays in its place."""
+    def _data_directories(self) -> list[str]:
+        """Return the directories whose owner changes: the home, and a block store outside it, which is not moved."""
         store = os.path.join(self.adoption.home.after, self.adoption.store)
         return [self.adoption.home.after, *([] if store.startswith(f"{self.adoption.home.after}/") else [store])]
 
@@ -306,35 +306,37 @@ class Move:
         old = adoption.old
         heir = Account(adoption.uid, adoption.gid) if is_undo else Account(old.uid, old.gid, old.groups)
         old, client = (
-            old_process.restartable(old, home.before, run=self.run, away=home.after, heir=heir),
+            old_process.restartable(old, home.before, run=self.run, moved_to=home.after, owner=heir),
             adoption.client,
         )
         if client:
-            client_again = old_process.restartable(client.old, client.home.before, run=self.run, away=client.home.after)
+            client_again = old_process.restartable(
+                client.old, client.home.before, run=self.run, moved_to=client.home.after
+            )
             helpers = tuple(
-                dataclasses.replace(helper, old=old_process.restartable_beside(helper.old, client_again, run=self.run))
+                dataclasses.replace(helper, old=old_process.restartable_sidecar(helper.old, client_again, run=self.run))
                 for helper in client.helpers
             )
             client = dataclasses.replace(client, old=client_again, helpers=helpers)
-        self.adoption = adoption = save(self.folder, adoption, old=old, client=client)
+        self.adoption = adoption = save(self.record_dir, adoption, old=old, client=client)
         if systemd.active_state(adoption.service, run=self.run) == "active":
             if is_undo:
                 self._refuse_unsuitable()
             port_forwards.remove(adoption.unit, run=self.run)
-            # Kept in memory only, since the chain stands still from here on.
+            # Not saved to disk, because that would add to the downtime.
             self.adoption = dataclasses.replace(adoption, block=self._next_block(self.new_node) or adoption.block)
         systemd.stop(adoption.service, run=self.run)
         # A process of root continues with the unit's account, and so does the home.
         owner = (home.uid, home.gid) if old.uid != adoption.uid else (adoption.uid, adoption.gid)
-        for path in self._trees():
+        for path in self._data_directories():
             tree.hand_over(path, *owner, former=[home.uid, adoption.uid], keeps_unsuitable=True)
-        adopt_home.give_back(home, adoption.run)
+        adopt_home.move_back(home, adoption.run)
 
     def _refuse_unsuitable(self) -> None:
-        for path in self._trees():
-            trouble = tree.unsuitable_entry(path)
-            if trouble:
-                raise AdoptError(f"{path} cannot be adopted, because it contains {trouble}")
+        for path in self._data_directories():
+            problem = tree.unsuitable_entry(path)
+            if problem:
+                raise AdoptError(f"{path} cannot be adopted, because it contains {problem}")
 
     def _refuse_holders(self, home: str) -> None:
         processes = holders([os.path.join(home, self.adoption.store)])
@@ -342,7 +344,7 @@ class Move:
             raise AdoptError(f"The block store in {home} is still in use by {', '.join(processes)}. Stop what uses it")
 
     def _next_block(self, node: NodeClient) -> Block | None:
-        """Return the next block that a running node makes, or its newest one where none comes soon."""
+        """Return the next block of a running node, or its newest one if none is produced in time."""
 
         def height() -> int:
             try:
@@ -352,7 +354,7 @@ class Move:
 
         first = height()
         newest = wait_until(
-            height, lambda now: now > first, timeout=_NEXT_BLOCK_S, interval=_POLL_S, clock=self.clock
+            height, lambda now: now > first, timeout=_NEXT_BLOCK_TIMEOUT_S, interval=_POLL_INTERVAL_S, clock=self.clock
         ).last
         try:
             block_hash = node.hash_of(newest) if newest else None
@@ -360,44 +362,44 @@ class Move:
             return None
         return Block(newest, block_hash) if block_hash else None
 
-    def _refuse_restarts(self) -> None:
-        """Raise AdoptError with the words of the node if systemd had to start it again and again."""
+    def _detect_crash_loop(self) -> None:
+        """Raise AdoptError with the node's last log lines if systemd keeps restarting it."""
         service = self.adoption.service
-        if int(systemd.show(service, ["NRestarts"], run=self.run).get("NRestarts") or 0) >= _MOST_RESTARTS:
+        if int(systemd.show(service, ["NRestarts"], run=self.run).get("NRestarts") or 0) >= _MAX_RESTARTS:
             raise AdoptError(f"The node keeps exiting in {service}: {systemd.words_at_end(service, run=self.run)}")
 
-    def _await_next(self, node: NodeClient, patience: float, check: Callable[[], None] = lambda: None) -> float:
-        """Wait until a node has made a block after the stop, and return for how many seconds there was none.
+    def _wait_for_new_block(self, node: NodeClient, timeout: float, check: Callable[[], None] = lambda: None) -> float:
+        """Wait until a node has produced a block after the stop, and return the downtime in seconds.
 
-        AdoptError if it makes none, or if its store lacks the block of before the stop. ``check`` may raise one while
-        the node does not answer.
+        Raises AdoptError on a timeout, or if the block store lacks the last block from before the stop. ``check`` is
+        called while the node does not respond, and may raise too.
         """
         before = self.adoption.block
-        least = before.height if before else 0
+        min_height = before.height if before else 0
         first: list[int] = []
         started = self.clock.monotonic()
 
-        def look() -> int:
+        def poll_height() -> int:
             try:
                 height = int(node.state()["height"])
             except RpcError:
                 if self.clock.monotonic() - started > _SLOW_START_S:
                     check()
                 return 0
-            if height < least:
-                raise AdoptError(f"The block store ends at block {height}, but should contain block {least}")
+            if height < min_height:
+                raise AdoptError(f"The block store ends at block {height}, but should contain block {min_height}")
             first.append(height)
             return height
 
         result = wait_until(
-            look,
-            lambda height: height > max([least, *first[:1]]),
-            timeout=patience,
-            interval=_POLL_S,
+            poll_height,
+            lambda height: height > max([min_height, *first[:1]]),
+            timeout=timeout,
+            interval=_POLL_INTERVAL_S,
             clock=self.clock,
         )
         if not result.ok:
-            raise AdoptError(f"No new block was produced within {patience:g} s (height: {result.last})")
+            raise AdoptError(f"No new block was produced within {timeout:g} s (height: {result.last})")
         if before is None:
             return 0.0
         if node.hash_of(before.height) != before.hash:

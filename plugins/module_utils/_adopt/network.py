@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the network of a node's container: where programs listen in it, and what other containers there publish."""
+"""Inspect a container's network: its listening ports, and the ports that other containers in it publish."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ _ENGINE_ADDRESS = "127.0.0.11"
 
 
 def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPath = PROC) -> dict[str, t.Any]:
-    """Return the facts with which ``plugin_utils/_adopt/network`` translates addresses to the host's."""
+    """Return the facts with which ``plugin_utils/_adopt/network`` translates container addresses to host addresses."""
     listeners = {sock.port: sock.ip.is_loopback for sock in listening_at(pid, proc)}
-    # What the program has started for itself moves with it.
+    # Child processes move together with their parent.
     own_ports = {
         sock.port
         for child in below(pid, children_of(proc))
@@ -83,36 +83,35 @@ def running_containers(run: Runner, engine: str = "docker") -> Sequence[Mapping[
     identifiers = run([engine, "ps", "--quiet", "--no-trunc"]).stdout.split()
     if not identifiers:
         return ()
-    # One that has ended since is missing in the reply.
+    # A container that has exited since is missing from the output.
     described = run([engine, "inspect", "--type=container", *identifiers]).stdout
     return t.cast("Sequence[t.Any]", parse_json(described.encode()))
 
 
 def networks_of(container: Mapping[str, t.Any]) -> Mapping[str, t.Any]:
-    """Return the networks of a container, none of one on the host's network."""
+    """Return the networks of a container. One that uses the host's network has none."""
     return t.cast("Mapping[str, t.Any]", container["NetworkSettings"].get("Networks") or {})
 
 
 def is_generated(container: Container | None, *, run: Runner) -> bool:
-    """Tell whether the unit that runs a container was made at boot, as Quadlet does; then it can be masked."""
+    """Return whether a container's unit comes from a generator, such as Quadlet, so that it can be masked."""
     if container is None or container.engine != "podman" or not container.started_by_unit:
         return False
     return show(container.started_by_unit, ["FragmentPath"], run=run).get("FragmentPath", "").startswith("/run/")
 
 
 def _host_gateway(run: Runner) -> str:
-    """Return the host's address in Docker's own network, which containers of every network reach."""
+    """Return the host's address in Docker's default network, which containers in any network can reach."""
     template = '{{index .Options "com.docker.network.bridge.name"}}'
     bridge = run(["docker", "network", "inspect", "--format", template, "bridge"]).stdout.strip()
     links = parse_json(run(["ip", "-json", "-4", "address", "show", bridge]).stdout.encode() or b"[]") if bridge else ()
     return next((str(entry["local"]) for link in links for entry in link.get("addr_info") or ()), "")
 
 
-def sharing(path: str, volume: str, known: Collection[str], engine: str, *, run: Runner) -> list[str]:
-    """Return the names of running containers that have a directory of the host mounted, or a part of it.
+def containers_mounting(path: str, volume: str, known: Collection[str], engine: str, *, run: Runner) -> list[str]:
+    """Return the names of running containers that mount a host directory or a part of it, except the IDs in ``known``.
 
-    Those that have a directory above its ``volume``, as monitoring does, are found if they use its files. ``known`` are
-    the ids of containers that are left out.
+    Containers that mount a parent of its ``volume``, as monitoring agents do, are detected later by their open files.
     """
     names = []
     for container in running_containers(run, engine):
@@ -140,14 +139,14 @@ def names_of(container: Mapping[str, t.Any], networks: Mapping[str, t.Any]) -> l
 
 
 def dependents(container: Container | None, *, run: Runner) -> list[str]:
-    """Return the services of a Compose project that are started after a container, as the labels of Compose 2 say."""
+    """Return the Compose services that depend on a container, according to the labels of Compose 2."""
     if container is None or not container.compose_service:
         return []
     names = set()
     for other in running_containers(run, container.engine):
         labels = other["Config"].get("Labels") or {}
         # "evnode:service_started:false,reth:service_healthy:true"
-        needed = [entry.partition(":")[0] for entry in str(labels.get(f"{_COMPOSE}.depends_on") or "").split(",")]
-        if labels.get(f"{_COMPOSE}.project") == container.compose_project and container.compose_service in needed:
+        dependencies = [entry.partition(":")[0] for entry in str(labels.get(f"{_COMPOSE}.depends_on") or "").split(",")]
+        if labels.get(f"{_COMPOSE}.project") == container.compose_project and container.compose_service in dependencies:
             names.add(str(labels[f"{_COMPOSE}.service"]))
     return sorted(names)

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Stop the process that made blocks before the adoption, keep it stopped, and start it again.
+"""Stop the process that ran before the adoption, keep it stopped, and restart it for a rollback.
 
-One that keeps data gets SIGTERM and never SIGKILL: killed, it may lose what it has not written yet. Its parents in a
-container are suspended first, since a script or a supervisor there could start it again at once.
+A process with data gets SIGTERM and never SIGKILL, which could lose unwritten data. Its parents in a container are
+suspended first, because a script or supervisor could restart it immediately.
 """
 
 from __future__ import annotations
@@ -34,31 +34,31 @@ if t.TYPE_CHECKING:
     from .._system.wait import Clock
     from .record import OldProcess
 
-STOP_S = 45
-"""Seconds that a node has to end. ev-node itself gives up after 13 s."""
-_POLL_S = 0.01
+STOP_TIMEOUT_S = 45
+"""Shutdown timeout of a node. ev-node itself gives up after 13 s."""
+_POLL_INTERVAL_S = 0.01
 # For commands of the container engine, which may itself be starting.
-_ENGINE_S = 60
-# Docker closes the ports of a container within some tenths of a second after its end.
-_PORTS_S = 5
+_ENGINE_TIMEOUT_S = 60
+# Docker closes a container's ports within a few tenths of a second after it exits.
+_PORT_CLOSE_TIMEOUT_S = 5
 
 
 def is_running(process: ProcessId) -> bool:
-    """Tell whether a process still runs. One that has ended and was not collected by its parent does not."""
+    """Return whether a process is still running. A zombie is not."""
     fields = stat_fields(f"/proc/{process.pid}/stat")
     return len(fields) > 19 and fields[0] not in ("Z", "X") and int(fields[19]) == process.started
 
 
-def running(old: OldProcess) -> OldProcess:
-    """Return the old process as it runs now: its container may have been started again since."""
+def with_current_pids(old: OldProcess) -> OldProcess:
+    """Return the old process with its current PIDs, because its container may have been restarted."""
     if not old.container or is_running(old.node):
         return old
     for name in filter(str.isdigit, os.listdir("/proc")):
-        program = executable(name).reported_path
-        if os.path.basename(program) == os.path.basename(old.program) and (
+        binary = executable(name).reported_path
+        if os.path.basename(binary) == os.path.basename(old.program) and (
             read_cgroup(join(PROC, name, "cgroup")).container_id == old.container
         ):
-            return dataclasses.replace(old, node=_identified(int(name)), wrappers=tuple(_wrappers(int(name), old)))
+            return dataclasses.replace(old, node=_process_id(int(name)), wrappers=tuple(_wrappers(int(name), old)))
     return old
 
 
@@ -69,15 +69,15 @@ def _wrappers(pid: int, old: OldProcess) -> Iterator[ProcessId]:
         pid = int(fields[1]) if len(fields) > 1 else 0
         if not pid or read_cgroup(join(PROC, str(pid), "cgroup")).container_id != old.container:
             return
-        yield _identified(pid)
+        yield _process_id(pid)
 
 
-def _identified(pid: int) -> ProcessId:
+def _process_id(pid: int) -> ProcessId:
     fields = stat_fields(f"/proc/{pid}/stat")
     return ProcessId(pid, int(fields[19]) if len(fields) > 19 else 0)
 
 
-def hold(old: OldProcess, *, run: Runner) -> None:
+def disable_restart(old: OldProcess, *, run: Runner) -> None:
     """Keep the container engine from starting the container by itself, now and at boot.
 
     Podman before 5.1 cannot change a restart policy: see ``refuse_start_at_boot``.
@@ -85,11 +85,11 @@ def hold(old: OldProcess, *, run: Runner) -> None:
     if old.started_by:
         _systemctl("mask", old.started_by, run)
     elif _must_clear_policy(old, run):
-        _engine(old, ["update", "--restart=no", old.container], run)
+        _run_engine(old, ["update", "--restart=no", old.container], run)
 
 
 def _must_clear_policy(old: OldProcess, run: Runner) -> bool:
-    """Tell whether the restart policy could start a stopped container, and the engine can change it."""
+    """Return whether the restart policy could start a stopped container, and the engine can change it."""
     if not old.container or old.started_by:
         return False
     if old.engine == "docker":
@@ -98,11 +98,11 @@ def _must_clear_policy(old: OldProcess, run: Runner) -> bool:
 
 
 def _podman_can_update_policy(run: Runner) -> bool:
-    return "--restart" in run(["podman", "update", "--help"], timeout=_ENGINE_S).stdout
+    return "--restart" in run(["podman", "update", "--help"], timeout=_ENGINE_TIMEOUT_S).stdout
 
 
 def refuse_start_at_boot(old: OldProcess, *, run: Runner) -> None:
-    """Raise AdoptError if ``hold`` cannot keep a container from starting at boot."""
+    """Raise AdoptError if ``disable_restart`` cannot keep a container from starting at boot."""
     starts_at_boot = old.engine == "podman" and old.restart_policy == "always" and not old.started_by
     if starts_at_boot and not _podman_can_update_policy(run):
         raise AdoptError(
@@ -113,40 +113,42 @@ def refuse_start_at_boot(old: OldProcess, *, run: Runner) -> None:
 
 
 def _systemctl(verb: str, unit: str, run: Runner) -> None:
-    done = run(["systemctl", verb, "--quiet", "--", unit])
-    if done.rc != 0:
-        raise AdoptError(f"systemctl {verb} {unit} failed: {done.stderr.strip() or f'exit code {done.rc}'}")
+    result = run(["systemctl", verb, "--quiet", "--", unit])
+    if result.rc != 0:
+        raise AdoptError(f"systemctl {verb} {unit} failed: {result.stderr.strip() or f'exit code {result.rc}'}")
 
 
-def stop(old: OldProcess, *, limit: float = STOP_S, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
-    """End the process, and then its container. AdoptError if it has not ended after ``limit`` seconds."""
+def stop(old: OldProcess, *, timeout: float = STOP_TIMEOUT_S, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Stop the process, and then its container. Raises AdoptError if it has not exited after ``timeout`` seconds."""
     if old.engine == "podman" and old.container and not old.started_by and not old.wrappers:
-        # Otherwise Podman would start it again at once.
-        _engine(old, ["stop", f"--time={limit:.0f}", old.container], run, limit + _ENGINE_S)
+        # Otherwise Podman would restart it immediately.
+        _run_engine(old, ["stop", f"--time={timeout:.0f}", old.container], run, timeout + _ENGINE_TIMEOUT_S)
         return
-    _signal(old.wrappers, signal.SIGSTOP)
-    _signal([old.node], signal.SIGTERM)
-    _await_end(old.node, old, limit, clock)
+    _send_signal(old.wrappers, signal.SIGSTOP)
+    _send_signal([old.node], signal.SIGTERM)
+    _wait_for_exit(old.node, old, timeout, clock)
     if old.engine == "podman" and old.container and not old.started_by:
-        _engine(old, ["stop", "--time=0", old.container], run)
-    # It has ended. Its parents hold no data of the chain, and the last of them is the container itself.
+        _run_engine(old, ["stop", "--time=0", old.container], run)
+    # The node has exited. Its parents hold no chain data, and the outermost one is the container's main process.
     for wrapper in reversed(old.wrappers):
-        _signal([wrapper], signal.SIGKILL)
-        _await_end(wrapper, old, limit, clock)
+        _send_signal([wrapper], signal.SIGKILL)
+        _wait_for_exit(wrapper, old, timeout, clock)
 
 
-def end(old: OldProcess, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
-    """End a process that keeps no data at once: as the first one of a container it may ignore SIGTERM."""
+def kill(old: OldProcess, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Kill a stateless process. As PID 1 of a container, it may ignore SIGTERM."""
     if old.engine == "podman" and old.container and not old.started_by:
-        _engine(old, ["stop", "--time=0", old.container], run)
+        _run_engine(old, ["stop", "--time=0", old.container], run)
         return
-    _signal([old.node], signal.SIGKILL)
-    _await_end(old.node, old, STOP_S, clock)
+    _send_signal([old.node], signal.SIGKILL)
+    _wait_for_exit(old.node, old, STOP_TIMEOUT_S, clock)
 
 
-def _await_end(process: ProcessId, old: OldProcess, limit: float, clock: Clock) -> None:
-    if not wait_until(lambda: not is_running(process), bool, timeout=limit, interval=_POLL_S, clock=clock).ok:
-        raise AdoptError(f"{old.name} did not stop within {limit:g} s: process {process.pid} is still running")
+def _wait_for_exit(process: ProcessId, old: OldProcess, timeout: float, clock: Clock) -> None:
+    if not wait_until(
+        lambda: not is_running(process), bool, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock
+    ).ok:
+        raise AdoptError(f"{old.name} did not stop within {timeout:g} s: process {process.pid} is still running")
 
 
 def await_ports(old: OldProcess, *, clock: Clock = SYSTEM_CLOCK) -> None:
@@ -155,8 +157,8 @@ def await_ports(old: OldProcess, *, clock: Clock = SYSTEM_CLOCK) -> None:
     wait_until(
         lambda: ports & listening_sockets().keys(),
         lambda open_ports: not open_ports,
-        timeout=_PORTS_S,
-        interval=_POLL_S,
+        timeout=_PORT_CLOSE_TIMEOUT_S,
+        interval=_POLL_INTERVAL_S,
         clock=clock,
     )
 
@@ -170,11 +172,11 @@ def client(old: OldProcess, *, run: Runner) -> Iterator[NodeClient]:
 
 @contextlib.contextmanager
 def network(old: OldProcess, *, run: Runner) -> Iterator[None]:
-    """Have this thread in the network of the container, if there is one."""
+    """Enter the container's network namespace in this thread, if there is a container."""
     if not old.container:
         yield
         return
-    reply = _engine(old, ["inspect", "--type=container", "--format={{.State.Pid}}", old.container_now], run)
+    reply = _run_engine(old, ["inspect", "--type=container", "--format={{.State.Pid}}", old.container_now], run)
     pid = int(reply.stdout.strip() or 0)
     if not pid:
         raise AdoptError(f"{old.name} is no longer running")
@@ -182,22 +184,22 @@ def network(old: OldProcess, *, run: Runner) -> Iterator[None]:
         yield
 
 
-def restartable(old: OldProcess, home: str, *, run: Runner, away: str = "", heir: Account = NOBODY) -> OldProcess:
-    """Return what can be started again in place of the old process. AdoptError if there is nothing.
+def restartable(old: OldProcess, home: str, *, run: Runner, moved_to: str = "", owner: Account = NOBODY) -> OldProcess:
+    """Return the process or container to start in a rollback. Raises AdoptError if there is none.
 
-    ``docker compose up`` may have replaced the container by a new one of the same name. ``home`` is the path of the
-    node's home on the host, which has to be mounted in it, and ``away`` where the home is now, if it was moved.
+    ``docker compose up`` may have replaced the container with a new one of the same name. ``home`` is the host path of
+    the node's home, which that container must mount. ``moved_to`` is its current path, if it was moved.
 
-    A process of root would follow any link that another account has put into its home. So one of the host itself
-    continues as ``heir``, the account that had the home; after a failed move, that is root.
+    A root process would follow any link that another account has added to its home. Outside a container, it is
+    therefore restarted as ``owner``, the account that last had the home. After a failed move, that is root.
     """
     if not old.container:
         if old.uid == 0:
-            old = dataclasses.replace(old, uid=heir.uid, gid=heir.gid, groups=heir.groups)
-        _refuse_unreachable(old, home, away)
+            old = dataclasses.replace(old, uid=owner.uid, gid=owner.gid, groups=owner.groups)
+        _refuse_unreachable(old, home, moved_to)
         return old
     if old.started_by:
-        return old  # the unit makes a new container
+        return old  # the unit creates a new container
     for container in _containers(old, run):
         sources = [str(mount.get("Source")) for mount in container["Mounts"]]
         if any(f"{home}/".startswith(f"{source}/") for source in sources):
@@ -210,10 +212,10 @@ def restartable(old: OldProcess, home: str, *, run: Runner, away: str = "", heir
     )
 
 
-def restartable_beside(old: OldProcess, client: OldProcess, *, run: Runner) -> OldProcess:
-    """Return what can be started again of a program in the client's network, as ``restartable``.
+def restartable_sidecar(old: OldProcess, client: OldProcess, *, run: Runner) -> OldProcess:
+    """Like ``restartable``, for a sidecar in the client's network.
 
-    Compose 1 creates it in another network while the client does not run.
+    Compose 1 creates a sidecar in another network if the client is not running.
     """
     if old.started_by:
         return old
@@ -228,19 +230,19 @@ def restartable_beside(old: OldProcess, client: OldProcess, *, run: Runner) -> O
 
 
 def _containers(old: OldProcess, run: Runner) -> Iterator[dict[str, t.Any]]:
-    """Yield what the engine says of the container, by its name and by its id."""
+    """Yield the ``inspect`` output for the container's name and for its ID."""
     for identity in (old.container_name, old.container):
-        done = run([old.engine, "inspect", "--type=container", identity], timeout=_ENGINE_S)
-        yield from parse_json(done.stdout.encode()) if done.rc == 0 else ()
+        result = run([old.engine, "inspect", "--type=container", identity], timeout=_ENGINE_TIMEOUT_S)
+        yield from parse_json(result.stdout.encode()) if result.rc == 0 else ()
 
 
-def _refuse_unreachable(old: OldProcess, home: str, away: str) -> None:
-    """Raise AdoptError unless the account of a process gets at its home, its program and its directory."""
+def _refuse_unreachable(old: OldProcess, home: str, moved_to: str) -> None:
+    """Raise AdoptError unless the old account can access its home, binary and working directory."""
     account, needed = Account(old.uid, old.gid, old.groups), (os.path.dirname(home), old.program, old.directory)
     inside = [path for path in needed if f"{path}/".startswith(f"{home}/")]
     outside = [path for path in needed if path not in inside]
-    # While the home is away its account cannot enter it.
-    missing = [path for path in inside if not os.access((away or home) + path[len(home) :], os.X_OK)]
+    # The old account cannot enter the home while it is at the unit's path.
+    missing = [path for path in inside if not os.access((moved_to or home) + path[len(home) :], os.X_OK)]
     missing += as_account(account, lambda: [path for path in outside if not os.access(path, os.X_OK)])
     if missing:
         raise AdoptError(
@@ -250,35 +252,35 @@ def _refuse_unreachable(old: OldProcess, home: str, away: str) -> None:
 
 
 def release(old: OldProcess, *, run: Runner) -> None:
-    """Let the old process be started, and suspended parents go on."""
-    _signal(old.wrappers, signal.SIGCONT)
+    """Allow the old process to be started again, and resume its suspended parents."""
+    _send_signal(old.wrappers, signal.SIGCONT)
     if old.started_by:
         _systemctl("unmask", old.started_by, run)
 
 
-def restart_again(old: OldProcess, *, run: Runner) -> None:
-    """Let the container engine start the container by itself, as before ``hold``."""
+def restore_restart_policy(old: OldProcess, *, run: Runner) -> None:
+    """Restore the restart policy that ``disable_restart`` cleared."""
     if old.container and not old.started_by and old.engine == "docker":
-        _engine(old, ["update", f"--restart={old.restart_policy or 'no'}", old.container], run)
+        _run_engine(old, ["update", f"--restart={old.restart_policy or 'no'}", old.container], run)
     elif _must_clear_policy(old, run):
-        # The move may have failed at the update in ``hold``. Another one would keep the rollback from finishing.
+        # The move may have failed at the update in ``disable_restart``. A second failure would block the rollback.
         query = ["inspect", "--type=container", "--format={{.HostConfig.RestartPolicy.Name}}", old.container]
-        if _engine(old, query, run).stdout.strip() != old.restart_policy:
-            _engine(old, ["update", f"--restart={old.restart_policy}", old.container], run)
+        if _run_engine(old, query, run).stdout.strip() != old.restart_policy:
+            _run_engine(old, ["update", f"--restart={old.restart_policy}", old.container], run)
 
 
 def start(old: OldProcess, store: str, command: Sequence[str], *, unit: str, run: Runner) -> None:
-    """Start the old process where it has ended. ``command`` does that for one of the host itself, in ``unit``."""
+    """Start the old process unless it is running. Outside a container, run ``command`` in the transient ``unit``."""
     if old.started_by:
         systemd.start(old.started_by, run=run)
     elif old.container:
-        _engine(old, ["start", old.container], run)
+        _run_engine(old, ["start", old.container], run)
     elif not holders([store]) and systemd.active_state(unit, run=run) not in ("active", "activating"):
         systemd.launch(systemd.Transient(unit, command, 0, {"RuntimeMaxSec": "infinity"}), run=run)
 
 
-def become(old: OldProcess) -> t.NoReturn:
-    """Replace this process by the old one, with its account, directory, environment and arguments."""
+def exec_binary(old: OldProcess) -> t.NoReturn:
+    """Exec the old binary with its original account, working directory, environment and arguments."""
     os.setgroups(old.groups)
     os.setresgid(old.gid, old.gid, old.gid)
     os.setresuid(old.uid, old.uid, old.uid)
@@ -287,16 +289,16 @@ def become(old: OldProcess) -> t.NoReturn:
     os.execve(old.program, list(old.arguments), environment)
 
 
-def _signal(processes: Sequence[ProcessId], number: signal.Signals) -> None:
+def _send_signal(processes: Sequence[ProcessId], number: signal.Signals) -> None:
     for process in processes:
         if is_running(process):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(process.pid, number)
 
 
-def _engine(old: OldProcess, arguments: Sequence[str], run: Runner, limit: float = _ENGINE_S) -> Result:
-    done = run([old.engine, *arguments], timeout=limit)
-    if done.rc != 0:
+def _run_engine(old: OldProcess, arguments: Sequence[str], run: Runner, timeout: float = _ENGINE_TIMEOUT_S) -> Result:
+    result = run([old.engine, *arguments], timeout=timeout)
+    if result.rc != 0:
         command = " ".join([old.engine, *arguments[:-1]])
-        raise AdoptError(f"{command} failed: {done.stderr.strip() or f'exit code {done.rc}'}")
-    return done
+        raise AdoptError(f"{command} failed: {result.stderr.strip() or f'exit code {result.rc}'}")
+    return result

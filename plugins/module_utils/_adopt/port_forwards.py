@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Let containers that stay in Docker reach a node and its client that have moved into units.
+"""Forward connections from the remaining containers to a node and client that have moved into units.
 
-Both listen at loopback, which containers do not reach. systemd listens at the host's address in Docker's own network,
-which Compose calls ``host-gateway``, at the same ports as before, and passes connections on.
+Both listen on loopback, which containers cannot reach. systemd listens on the same ports as before, at the host's
+address in Docker's default network (``host-gateway`` in Compose), and forwards the connections.
 """
 
 from __future__ import annotations
@@ -29,29 +29,29 @@ _PROXIES = ("/usr/lib/systemd/systemd-socket-proxyd", "/lib/systemd/systemd-sock
 
 
 def refuse_missing(forwards: Mapping[str, str]) -> None:
-    """Raise HaError if connections have to be passed on and this host has no program for it."""
-    if forwards and _proxy() is None:
+    """Raise HaError if forwards are needed and systemd-socket-proxyd is missing."""
+    if forwards and _find_proxy() is None:
         raise HaError(f"{_PROXIES[0]} is missing. Containers need it to reach the new units. Install it")
 
 
-def _proxy() -> str | None:
+def _find_proxy() -> str | None:
     return next((path for path in _PROXIES if os.path.exists(path)), None)
 
 
 def install(unit: str, forwards: Mapping[str, str], subnets: Sequence[str], *, run: Runner) -> None:
-    """Pass connections on from each address to the other one; both are ``host:port``.
+    """Forward each address in ``forwards`` to its target. Both are ``host:port``.
 
     Only this host and ``subnets`` may connect. The record of an earlier version has none, and admits every container.
     """
     refuse_missing(forwards)
-    proxy = str(_proxy())
+    proxy = str(_find_proxy())
     allowed = [("IPAddressDeny", "any"), *(("IPAddressAllow", name) for name in ("localhost", *subnets))]
     for address, target in forwards.items():
         name = f"{_prefix(unit)}{address.rpartition(':')[2]}"
         socket = unit_writer.unit(
             {
                 "Unit": [("Description", f"Socket for connections from containers to {unit}")],
-                # Docker may make its network later.
+                # Docker may create its network later.
                 "Socket": [("ListenStream", address), ("FreeBind", "yes"), *(allowed if subnets else [])],
                 "Install": [("WantedBy", "sockets.target")],
             }
@@ -73,8 +73,8 @@ def install(unit: str, forwards: Mapping[str, str], subnets: Sequence[str], *, r
 def remove(unit: str, *, run: Runner) -> None:
     """Close the ports that ``install`` has opened, since the containers publish them again."""
     # Another unit's name may begin like this one.
-    ours = re.compile(rf"{re.escape(_prefix(unit))}\d+\.(socket|service)")
-    paths = sorted(join(UNITS, name) for name in os.listdir(UNITS) if ours.fullmatch(name))
+    pattern = re.compile(rf"{re.escape(_prefix(unit))}\d+\.(socket|service)")
+    paths = sorted(join(UNITS, name) for name in os.listdir(UNITS) if pattern.fullmatch(name))
     for path in paths:
         if path.endswith(".socket"):
             systemd.disable(os.path.basename(path), run=run)

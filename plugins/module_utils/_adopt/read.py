@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read how a sequencer runs that is not in a unit: its process, its configuration, and the state of its adoption."""
+"""Inspect a sequencer that runs outside a unit: its process, its configuration and the state of its adoption."""
 
 from __future__ import annotations
 
@@ -24,23 +24,23 @@ from .._system.procfs import PROC
 from .._system.trusted_path import join
 from . import compose
 from .client_read import read_client
-from .network import ENGINES, dependents, is_generated, read_network, sharing
-from .record import AdoptError, folder, load
+from .network import ENGINES, containers_mounting, dependents, is_generated, read_network
+from .record import AdoptError, load, record_directory
 
 if t.TYPE_CHECKING:
     from .._facts.origin import Origin
     from .._system.process import Runner
 
-# How versions of Docker say that a container has no such file.
+# Error messages of different Docker versions for a file that is missing in a container.
 _MISSING = ("no such file", "could not find", "no such container:path")
 
 
 def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
-    """Return ``nodes``, those that may make blocks beside the unit, and what is known of the only one.
+    """Return ``nodes``, which may be producing blocks outside the unit, and details if there is exactly one.
 
     The result has the node's command line and configuration with their secrets.
     """
-    adoption = load(folder(STATE_DIR, unit))
+    adoption = load(record_directory(STATE_DIR, unit))
     service = systemd.show(f"{unit}.service", ["LoadState", "ActiveState", "FragmentPath"], run=run)
     facts: dict[str, t.Any] = {
         "adoption": adoption and {name: getattr(adoption, name) for name in ("phase", "run", "reason", "pause_s")},
@@ -51,9 +51,9 @@ def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
     if adoption:
         facts["adoption"].update(old=adoption.old.name, before=adoption.home.before, after=adoption.home.after)
     if service.get("ActiveState") == "active":
-        trouble = compose.trouble(adoption, run=run) if adoption else ""
-        if adoption and trouble:
-            facts["adoption"].update(compose=adoption.compose, trouble=trouble)
+        problem = compose.find_problem(adoption, run=run) if adoption else ""
+        if adoption and problem:
+            facts["adoption"].update(compose=adoption.compose, compose_problem=problem)
         return facts
     facts["nodes"] = [node for node in strays.find(unit, run=run) if node["aggregator"] is not False]
     if len(facts["nodes"]) != 1:
@@ -82,24 +82,24 @@ def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
 
 
 def old_file(origin: Origin, path: str, *, run: Runner = _run) -> bytes | None:
-    """Return the content of a file that a node reads, None where there is none.
+    """Return the content of a file that a node reads, or None if it does not exist.
 
-    The container engine follows links inside of the container only, and other processes' files are read with their
-    rights, in their root directory.
+    The container engine follows links only inside the container. For other processes, the file is read with their
+    privileges, below their root directory.
     """
     if origin.container is None:
         return _read_as(origin.process.pid, path)
     if origin.container.engine == "podman":
         return read_inside(rights_of(origin.process.pid), f"/proc/{origin.process.pid}/root", path)
-    done = run(["docker", "cp", "--follow-link", f"{origin.container.id}:{path}", "-"])
-    if done.rc != 0:
-        if any(text in done.stderr.lower() for text in _MISSING):
-            # Docker copies nothing from a tmpfs, in which many scripts put their secrets.
+    result = run(["docker", "cp", "--follow-link", f"{origin.container.id}:{path}", "-"])
+    if result.rc != 0:
+        if any(text in result.stderr.lower() for text in _MISSING):
+            # Docker cannot copy from a tmpfs, where many scripts put their secrets.
             pid = origin.process.pid
             return read_inside(rights_of(pid), f"/proc/{pid}/root", path)
-        raise AdoptError(f"{path} cannot be read from container {origin.container.name}: {done.stderr.strip()}")
+        raise AdoptError(f"{path} cannot be read from container {origin.container.name}: {result.stderr.strip()}")
     try:
-        with tarfile.open(fileobj=io.BytesIO(done.stdout.encode())) as archive:
+        with tarfile.open(fileobj=io.BytesIO(result.stdout.encode())) as archive:
             member = archive.next()
             content = archive.extractfile(member) if member and member.isreg() else None
             return content.read() if content else None
@@ -111,7 +111,7 @@ def old_file(origin: Origin, path: str, *, run: Runner = _run) -> bytes | None:
 
 
 def rights_of(pid: int) -> Account:
-    """Return the account of a process with all of its groups, which may be others than those of a login."""
+    """Return the account of a process with its actual groups, which may differ from those of a login."""
     credentials = procfs.credentials(pid)
     if credentials is None:
         raise AdoptError(f"The node's process {pid} has exited. Run the playbook again")
@@ -119,18 +119,18 @@ def rights_of(pid: int) -> Account:
 
 
 def _read_as(pid: int, path: str) -> bytes | None:
-    """Read a file as a process sees it: one of root in another root directory is not root of this host."""
+    """Read a file as a process sees it. UID 0 in another root directory is not treated as root of this host."""
     base = join(PROC, str(pid))
-    is_here = os.path.samestat(os.stat(f"{base}/root"), os.stat("/")) and (
+    has_host_root = os.path.samestat(os.stat(f"{base}/root"), os.stat("/")) and (
         os.readlink(f"{base}/ns/mnt") == os.readlink("/proc/self/ns/mnt")
     )
-    return read_file(rights_of(pid), path) if is_here else read_inside(rights_of(pid), f"{base}/root", path)
+    return read_file(rights_of(pid), path) if has_host_root else read_inside(rights_of(pid), f"{base}/root", path)
 
 
 def _neighbours(origin: Origin, run: Runner) -> list[str]:
     """Return the names of other running containers that have the node's home mounted, or a part of it."""
     if origin.container is None or origin.home_mount is None or not origin.home_on_host:
         return []
-    return sharing(
+    return containers_mounting(
         origin.home_on_host, origin.home_mount.source, [origin.container.id], origin.container.engine, run=run
     )

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The record of an adoption: which process is replaced by a unit, where its home lies, and how far the move has got.
+"""The record of an adoption: the process that a unit replaces, the location of its home, and the phase of the move.
 
-It is on disk before each step, so that the next process, also after a boot, knows whether to finish or to go back.
+It is saved before each step, so that the next process knows whether to finish or to roll back, even after a reboot.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from .._system.files import read_bytes, write_atomic
 from .._system.trusted_path import TrustedPath, join
 
 RECORD = "record.json"
-# The phases. In ADOPTING and RETURNING a process of the host is at work, or will be after a boot.
+# The phases. In ADOPTING and RETURNING, the unit of the move is running, or will be after a reboot.
 ADOPTING = "adopting"
 ADOPTED = "adopted"
 RETURNING = "returning"
@@ -29,12 +29,12 @@ OwnData = t.NewType("OwnData", str)
 
 
 class AdoptError(HaError):
-    """A sequencer cannot be moved into a unit, or back, or has not made a block there."""
+    """A sequencer cannot be moved into a unit or back, or has not produced a block after the move."""
 
 
 @dataclasses.dataclass(frozen=True)
 class ProcessId:
-    """``started`` tells a process from a later one with the same ``pid`` (clock ticks since boot)."""
+    """``started``, in clock ticks since boot, distinguishes a process from a later one with the same ``pid``."""
 
     pid: int
     started: int
@@ -42,21 +42,21 @@ class ProcessId:
 
 @dataclasses.dataclass(frozen=True)
 class OldProcess:
-    """The process that made blocks before, and what is needed to start it again.
+    """The process that ran before the adoption, and what is needed to restart it.
 
-    ``wrappers`` are its parents in the container, which could start it again. ``container``, the id of
-    the container, is empty for a process that runs on the host itself; only then the fields after ``restart_policy``
-    count.
+    ``wrappers`` are its parents in the container, which could restart it. ``container`` is the container's ID, and is
+    empty for a process that runs directly on the host. The fields from ``program`` to ``groups`` are used to restart
+    such a process.
     """
 
     node: ProcessId
     wrappers: tuple[ProcessId, ...]
     container: str
     name: str
-    """What messages call it."""
+    """Its name in messages."""
     container_name: str
     rpc_address: str
-    """Where the node answers in its own network."""
+    """The RPC address in the node's own network namespace."""
     ports: tuple[int, ...]
     """TCP ports of the host that the engine holds while the container runs."""
     restart_policy: str
@@ -69,7 +69,7 @@ class OldProcess:
     groups: tuple[int, ...]
     engine: str = "docker"
     started_by: str = ""
-    """The unit that runs the container, as one that Quadlet has made; it gets a new container at each start."""
+    """The unit that runs the container, for example from Quadlet. It creates a new container at each start."""
 
     @property
     def container_now(self) -> str:
@@ -79,10 +79,10 @@ class OldProcess:
 
 @dataclasses.dataclass(frozen=True)
 class Home:
-    """The node's home, which is at ``before`` while the old process may write it, and at ``after`` while the unit may.
+    """The node's home: at ``before`` while the old process may write it, and at ``after`` while the unit may.
 
-    ``inode`` identifies the directory in both places, which are on one device. ``uid`` and ``gid`` are its owner of
-    before.
+    ``inode`` identifies the directory at both paths, which are on the same device. ``uid`` and ``gid`` are its original
+    owner.
     """
 
     before: OwnData
@@ -94,7 +94,7 @@ class Home:
 
 @dataclasses.dataclass(frozen=True)
 class OldHelper:
-    """A program between node and client, which shares the client's network and keeps no data."""
+    """A stateless sidecar between node and client, which shares the client's network."""
 
     unit: str
     old: OldProcess
@@ -107,9 +107,9 @@ class OldHelper:
 
 @dataclasses.dataclass(frozen=True)
 class OldClient:
-    """The execution client, which moves with the node from its container into a unit.
+    """The execution client, which moves from its container into a unit together with the node.
 
-    ``home`` is its data directory. One on a disk of its own has the same path ``before`` and ``after``.
+    ``home`` is its data directory. If that is on a separate disk, ``before`` and ``after`` are the same.
     """
 
     unit: str
@@ -118,7 +118,7 @@ class OldClient:
     uid: int
     gid: int
     url: str
-    """Where the unit answers."""
+    """The JSON-RPC URL of the unit."""
     files: tuple[str, ...]
     helpers: tuple[OldHelper, ...] = ()
     """Their units start and stop with the client's."""
@@ -128,8 +128,8 @@ class OldClient:
         return f"{self.unit}.service"
 
     @property
-    def programs(self) -> tuple[OldClient | OldHelper, ...]:
-        """Return the client and all that belongs to it, in the order of their start."""
+    def components(self) -> tuple[OldClient | OldHelper, ...]:
+        """The client and its sidecars, in start order."""
         return (self, *self.helpers)
 
 
@@ -153,18 +153,18 @@ class Adoption:
     gid: int
     rpc_address: str
     patience_s: float
-    """Longest time until the next block, in the unit and in the old process."""
+    """Timeout for the next block, both in the unit and in the old process."""
     files: tuple[str, ...]
-    """What was written for the unit and holds secrets; it is removed when the old process has the home again."""
+    """The unit's files that contain secrets. A rollback removes them."""
     stopping: bool = False
-    """Whether the old process may have been told to end."""
+    """Whether the old process may have been sent SIGTERM."""
     block: Block | None = None
     """The newest block that was seen before the stop."""
     reason: str = ""
     pause_s: float | None = None
     client: OldClient | None = None
     forwards: t.Mapping[str, str] = dataclasses.field(default_factory=dict)
-    """Addresses for containers that stay, and where the units listen."""
+    """Forwards for the remaining containers: the units' addresses, by the addresses that containers connect to."""
     subnets: t.Sequence[str] = ()
     """The networks of the old containers, from which these addresses may be used."""
     compose: tuple[str, ...] = ()
@@ -175,13 +175,13 @@ class Adoption:
         return f"{self.unit}.service"
 
 
-def folder(state_dir: TrustedPath, unit: str) -> TrustedPath:
-    """Return the directory of the record, for root only: the old process may have secrets in its environment."""
+def record_directory(state_dir: TrustedPath, unit: str) -> TrustedPath:
+    """Return the record's directory. Only root can read it, because the old environment may contain secrets."""
     return join(state_dir, unit, "adoption")
 
 
 def load(path: TrustedPath) -> Adoption | None:
-    """Return the record in a folder, None if there is none."""
+    """Return the record in a directory, None if there is none."""
     content = read_bytes(join(path, RECORD))
     if content is None:
         return None
@@ -189,22 +189,22 @@ def load(path: TrustedPath) -> Adoption | None:
     block, client = values["block"], values.get("client")
     return Adoption(
         **{
-            **_parts(values),
+            **_common_fields(values),
             "block": Block(**block) if block else None,
-            "client": _client(client) if client else None,
+            "client": _load_client(client) if client else None,
             "subnets": tuple(values.get("subnets", ())),
             "compose": tuple(values.get("compose", ())),
         }
     )
 
 
-def _client(values: dict[str, t.Any]) -> OldClient:
-    helpers = tuple(OldHelper(**_parts(helper)) for helper in values.get("helpers", ()))
-    return OldClient(**{**_parts(values), "helpers": helpers})
+def _load_client(values: dict[str, t.Any]) -> OldClient:
+    helpers = tuple(OldHelper(**_common_fields(helper)) for helper in values.get("helpers", ()))
+    return OldClient(**{**_common_fields(values), "helpers": helpers})
 
 
-def _parts(values: dict[str, t.Any]) -> dict[str, t.Any]:
-    """Return the fields that all programs have in common, with their types."""
+def _common_fields(values: dict[str, t.Any]) -> dict[str, t.Any]:
+    """Convert the fields that node, client and sidecars have in common to their types."""
     old: dict[str, t.Any] = values["old"]
     old.update({name: tuple(value) for name, value in old.items() if isinstance(value, list)})
     old.update(node=ProcessId(**old["node"]), wrappers=tuple(ProcessId(**wrapper) for wrapper in old["wrappers"]))

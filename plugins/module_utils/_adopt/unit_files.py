@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Write files for a unit where nothing is yet, and remove them when the move ends otherwise: they hold secrets.
+"""Create a unit's files without overwriting any, and remove them if the move fails, because they hold secrets.
 
-Their names come from the command line of the old process, whose account must not choose which file root replaces.
+Their names come from the old process's command line, and its account must not choose which file root replaces.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ if t.TYPE_CHECKING:
 _UNFINISHED = "unfinished.json"
 
 
-def refuse_existing(folder: TrustedPath, paths: Sequence[str]) -> None:
-    """Raise AdoptError if there is something at one of the paths that no killed run has left."""
+def refuse_existing(record_dir: TrustedPath, paths: Sequence[str]) -> None:
+    """Raise AdoptError if one of the paths exists, unless a killed run left it behind."""
     for path in paths:
-        if os.path.lexists(path) and path not in _left_behind(folder):
+        if os.path.lexists(path) and path not in _left_behind(record_dir):
             raise AdoptError(
                 f"{path} already exists, and the new unit needs that path. Move it away, or set evnode_service to "
                 "another name for the new unit"
@@ -38,29 +38,29 @@ def refuse_existing(folder: TrustedPath, paths: Sequence[str]) -> None:
 
 
 @contextlib.contextmanager
-def claim(folder: TrustedPath, paths: Sequence[str]) -> Iterator[None]:
-    """Let the caller write at these paths, and remove what is there after any failure. ``folder`` belongs to root."""
-    refuse_existing(folder, paths)
-    remove(_left_behind(folder))
-    files.make_dirs(folder, mode=0o700)
-    note = join(folder, _UNFINISHED)
-    files.write_atomic(note, json.dumps(list(paths)).encode(), mode=0o600)
+def claim(record_dir: TrustedPath, paths: Sequence[str]) -> Iterator[None]:
+    """Reserve these paths for the caller, and remove them after any failure. Root must own ``record_dir``."""
+    refuse_existing(record_dir, paths)
+    remove(_left_behind(record_dir))
+    files.make_dirs(record_dir, mode=0o700)
+    marker = join(record_dir, _UNFINISHED)
+    files.write_atomic(marker, json.dumps(list(paths)).encode(), mode=0o600)
     try:
         yield
     except BaseException:
         remove(paths)
         raise
     finally:
-        files.remove_files([note])
+        files.remove_files([marker])
 
 
 def remove(paths: Sequence[str]) -> None:
-    """Remove files, and directories with all that is in them."""
+    """Remove files and directory trees."""
     for directory, name in map(os.path.split, paths):
         try:
             path = join(require_trusted(directory), name)
         except UntrustedPathError as exc:
-            sys.stderr.write(f"{directory}/{name} was not removed. {exc}\n")  # a rollback has to finish all the same
+            sys.stderr.write(f"{directory}/{name} was not removed. {exc}\n")  # a rollback has to finish anyway
             continue
         files.remove_unfinished(path)
         if os.path.isdir(path) and not os.path.islink(path):
@@ -69,15 +69,15 @@ def remove(paths: Sequence[str]) -> None:
             files.remove_files([path])
 
 
-def _left_behind(folder: TrustedPath) -> list[str]:
-    """Return what a run that was killed was writing; once it had saved its record, the move owns these files.
+def _left_behind(record_dir: TrustedPath) -> list[str]:
+    """Return the paths that a killed run left behind. Once it has saved its record, they belong to the move instead.
 
-    Earlier versions left the client's libraries on the host when it went back.
+    Earlier versions also left the client's libraries on the host after a rollback.
     """
-    note, record = join(folder, _UNFINISHED), join(folder, RECORD)
-    adoption, content = load(folder), files.read_bytes(note)
+    marker, record = join(record_dir, _UNFINISHED), join(record_dir, RECORD)
+    adoption, content = load(record_dir), files.read_bytes(marker)
     client = adoption.client if adoption and adoption.phase == RETURNED else None
     left: list[str] = [root_of(client.unit)] if client else []
-    if content is None or (adoption and os.stat(record).st_mtime_ns >= os.stat(note).st_mtime_ns):
+    if content is None or (adoption and os.stat(record).st_mtime_ns >= os.stat(marker).st_mtime_ns):
         return left
     return [*left, *json.loads(content)]

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Install the sequencer's execution client on a new machine, prove that it works, and remove it again.
+"""Install the sequencer's execution client on a new member, verify it, and remove it again.
 
-A record on the host lists what did not exist before. ``remove`` takes away exactly that.
+A record on the host lists what did not exist before, and ``remove`` deletes exactly that.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from .._system import as_account as _rights
 from .._system import paths, program_root, selinux, systemd, unit_writer
 from .._system.accounts import create_account
 from .._system.as_account import Account, Refusal, account, with_account
-from .._system.as_user import Outcome, passing_home
+from .._system.as_user import Outcome, temporary_home
 from .._system.as_user import run_as as run_as_user
 from .._system.errors import HaError, printable
 from .._system.files import (
@@ -47,7 +47,7 @@ from .._system.json_text import parse_json
 from .._system.process import run as _run
 from .._system.procfs import listening_at, listening_sockets
 from .._system.trusted_path import TrustedPath, join, require_trusted, with_suffix
-from .source import SETTINGS, Helper, Source, at, exposed_to_root
+from .source import SETTINGS, Helper, Source, exposed_to_root, with_client_rights_for
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -56,10 +56,10 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 _ALLOWED = "IPAddressAllow="
-# geth needs minutes for the first state of a large genesis.
-_INIT_S = 600
-_NEW = ".evnode-new"
-# What geth has to know already when it creates its database.
+# geth needs minutes to initialize the state of a large genesis.
+_INIT_TIMEOUT_S = 600
+_STAGING_DIR = ".evnode-new"
+# Flags that geth already needs when it creates its database.
 _STATE_FLAGS = ("datadir.ancient", "db.engine", "state.scheme")
 # Exit code of userdel(8) and groupdel(8).
 _NO_SUCH_ACCOUNT = 6
@@ -70,7 +70,7 @@ class ClientError(HaError):
 
 
 class Target(t.NamedTuple):
-    """The new machine: facts of its node, the client's URLs in the node's flags, and its own address."""
+    """The new member: facts of its node, the client's URLs in the node's flags, and its own address."""
 
     unit: str
     user: str
@@ -100,10 +100,10 @@ class Target(t.NamedTuple):
 
 
 class Record(t.NamedTuple):
-    """What the collection has put here.
+    """What the collection has installed on this host.
 
-    ``accounts`` and ``paths`` did not exist before. All that is in ``directories`` belongs to the client, and all in
-    ``roots`` to its program and its helpers. Earlier versions had one ``root``.
+    ``accounts`` and ``paths`` did not exist before. The contents of ``directories`` belong to the client, and those of
+    ``roots`` to its binary and its sidecars. Earlier versions had a single ``root``.
     """
 
     unit: str
@@ -117,9 +117,9 @@ class Record(t.NamedTuple):
 
 
 def record_of(target: Target) -> Record | None:
-    """Return the record of the client that the collection has installed here, None if there is none.
+    """Return the record of the client that the collection has installed here, or None.
 
-    A unit that an operator has written meanwhile runs a client of the operator.
+    If the operator has since replaced the unit, the client belongs to the operator.
     """
     content = read_bytes(target.record_path)
     record = Record(**parse_json(content)) if content else None
@@ -128,14 +128,14 @@ def record_of(target: Target) -> Record | None:
 
 
 def is_needed(source: Source, target: Target, *, run: Runner = _run) -> bool:
-    """Tell whether the collection provides this host's client. One that its operator has installed is left alone."""
+    """Return whether the collection manages this host's client. One that the operator installed is left unchanged."""
     if record_of(target):
         return True
     is_loaded = systemd.show(f"{source.unit}.service", ["LoadState"], run=run).get("LoadState") != "not-found"
-    return not is_loaded and not answers(target)
+    return not is_loaded and not is_responding(target)
 
 
-def answers(target: Target) -> bool:
+def is_responding(target: Target) -> bool:
     try:
         ExecutionClient(target.eth_url).block(0)
     except ExecutionError:
@@ -143,14 +143,14 @@ def answers(target: Target) -> bool:
     return True
 
 
-def lacking(source: Source) -> list[str]:
+def missing_binaries(source: Source) -> list[str]:
     """Return which of ``source.copied`` this host does not have yet."""
-    program = [] if source.root or _has_program(source) else [source.program]
+    binary = [] if source.root or _has_binary(source) else [source.program]
     trees = [root + program_root.ARCHIVE for root, tree in source.trees.items() if program_root.identity(root) != tree]
-    return [*program, *trees]
+    return [*binary, *trees]
 
 
-def _has_program(source: Source) -> bool:
+def _has_binary(source: Source) -> bool:
     return _checksum(source.program, _owner(source)) == source.program_sha256
 
 
@@ -169,44 +169,44 @@ def refusals(source: Source, target: Target, *, run: Runner = _run) -> list[Refu
         expected = f"the client's files where neither {source.user} nor {target.user} can replace the other's"
         problem = f"is in a directory where one of the accounts {source.user} and {target.user} can replace the other's"
         refused += [Refusal(expected, f"{path} {problem} files", remedy) for path in dict.fromkeys(foreign)]
-    weakness = exposed_to_root([*source.directories, *files], owner)
-    if weakness:
+    exposed = exposed_to_root([*source.directories, *files], owner)
+    if exposed:
         remedy = "run the client under a dedicated account on the sequencer, or install it by hand"
-        found = f"the client runs as root, but another account could change its files, because {weakness}"
+        found = f"the client runs as root, but another account could change its files, because {exposed}"
         refused.append(Refusal("that only root controls the files of a client that runs as root", found, remedy))
-    refused += _taken_ports(source, run)
-    if not _has_program(source):
-        refused.append(_program_refusal(source, record))
+    refused += _port_conflicts(source, run)
+    if not _has_binary(source):
+        refused.append(_binary_refusal(source, record))
     if record is None:
-        names = _entries(source.directories[0], owner)
-        refused += [_taken(source.directories[0], ", ".join(names[:4]))] if names else []
+        names = _list_directory(source.directories[0], owner)
+        refused += [_path_conflict(source.directories[0], ", ".join(names[:4]))] if names else []
         refused += [
-            _taken(file.path, "a file with different content")
+            _path_conflict(file.path, "a file with different content")
             for file in source.files
             if not names and _checksum(file.path, owner) not in (None, file.sha256)
         ]
     return [refusal for refusal in refused if refusal]
 
 
-def _program_refusal(source: Source, record: Record | None) -> Refusal | None:
-    """Return why root does not write the client's program."""
+def _binary_refusal(source: Source, record: Record | None) -> Refusal | None:
+    """Return why the client's binary cannot be installed, or None if it can."""
     # These directories may not exist yet, and will belong to the client's account.
-    folder = next((path for path in source.directories if _is_below(source.program, path)), None)
-    if folder and source.user != "root":
+    directory = next((path for path in source.directories if _is_below(source.program, path)), None)
+    if directory and source.user != "root":
         return Refusal(
             f"the client's binary where {source.user} cannot replace it",
-            f"{source.user} could replace the client's binary {source.program}, because it is in {folder}",
+            f"{source.user} could replace the client's binary {source.program}, because it is in {directory}",
             "move it to /usr/local/bin on the sequencer, or copy it to the new host yourself",
         )
     if record and source.program in record.paths:
         return None
     if os.path.lexists(source.program):
-        return _taken(source.program, "a different binary")
+        return _path_conflict(source.program, "a different binary")
     return program_refusal(source.program)
 
 
-def _taken_ports(source: Source, run: Runner) -> Iterator[Refusal]:
-    """Yield the ports of the sequencer's client at which another program listens here."""
+def _port_conflicts(source: Source, run: Runner) -> Iterator[Refusal]:
+    """Yield a refusal for each of the client's ports that another process listens on."""
     sockets = {port: inodes for port, inodes in listening_sockets().items() if port in source.ports}
     if not sockets:
         return
@@ -222,7 +222,7 @@ def _taken_ports(source: Source, run: Runner) -> Iterator[Refusal]:
         )
 
 
-def _taken(path: str, content: str) -> Refusal:
+def _path_conflict(path: str, content: str) -> Refusal:
     return Refusal(
         f"nothing at {path}, which the sequencer's execution client uses",
         f"{path}, which the client needs, already holds {content}",
@@ -234,20 +234,22 @@ def _owner(source: Source) -> Account:
     return account(source.user, source.group, may_be_missing=True)
 
 
-def _is_below(path: str, folder: str) -> bool:
-    return path.startswith(f"{folder}/")
+def _is_below(path: str, directory: str) -> bool:
+    return path.startswith(f"{directory}/")
 
 
 def _checksum(path: str, owner: Account) -> str | None:
-    return at(path, owner, lambda own: sha256_file(own) if os.path.isfile(own) else None)
+    return with_client_rights_for(
+        path, owner, lambda trusted_path: sha256_file(trusted_path) if os.path.isfile(trusted_path) else None
+    )
 
 
-def _entries(folder: str, owner: Account) -> list[str]:
+def _list_directory(directory: str, owner: Account) -> list[str]:
     # Every new ext4 file system has lost+found.
-    return at(
-        f"{folder}/file",
+    return with_client_rights_for(
+        f"{directory}/file",
         owner,
-        lambda _file: sorted(set(os.listdir(folder)) - {"lost+found"}) if os.path.isdir(folder) else [],
+        lambda _file: sorted(set(os.listdir(directory)) - {"lost+found"}) if os.path.isdir(directory) else [],
     )
 
 
@@ -255,18 +257,18 @@ def _entries(folder: str, owner: Account) -> list[str]:
 
 
 def prepare(source: Source, target: Target, *, check: bool = False, run: Runner = _run) -> list[str]:
-    """Create the client's account and directories, after a record of what did not exist before; return the changes."""
+    """Record what does not exist yet, then create the client's account and directories. Return the changes."""
     refused = refusals(source, target, run=run)
     if refused:
         raise ClientError(". ".join(map(str, refused)))
     record = record_of(target) or Record(source.unit, source.user, source.group, [], [], [])
     accounts = list(create_account(source.user, source.group, source.home, check=True))
-    # The stage secrets writes the node's copy of the JWT secret later.
+    # The secrets stage writes the node's copy of the JWT secret later.
     files = [target.unit_path(source.unit), target.jwt_file, *(file.path for file in source.files), *source.copied]
     for helper in source.helpers:
         files += [target.unit_path(helper.unit), helper.environment_file]
-    missing = _missing([*source.directories, *files])
-    # The data directory is empty before, for example a mount point, and stays when its content is removed.
+    missing = _missing_paths([*source.directories, *files])
+    # An existing data directory is empty, such as a mount point. Only its contents are removed later.
     filled = [path for path in source.directories if path in missing or path == source.directories[0]]
     record = record._replace(
         accounts=list(dict.fromkeys([*record.accounts, *accounts])),
@@ -283,7 +285,7 @@ def prepare(source: Source, target: Target, *, check: bool = False, run: Runner 
             if not os.path.isdir(directory):
                 make_dirs(require_trusted(directory), mode=0o755)
     owner = _owner(source)
-    # A home may hold the data directory. Created as its parent, it would belong to root.
+    # A home may contain the data directory. If it were created as a missing parent, root would own it.
     return changes + [
         f"create {path}"
         for path in sorted(source.directories, key=len)
@@ -291,8 +293,8 @@ def prepare(source: Source, target: Target, *, check: bool = False, run: Runner 
     ]
 
 
-def _missing(candidates: Iterable[str]) -> list[str]:
-    """Return the paths that do not exist, with the directories above them that do not exist either."""
+def _missing_paths(candidates: Iterable[str]) -> list[str]:
+    """Return the paths that do not exist, including their missing parent directories."""
     missing: dict[str, None] = {}
     for path in filter(None, candidates):
         while not os.path.lexists(path):
@@ -304,7 +306,7 @@ def _missing(candidates: Iterable[str]) -> list[str]:
 def install(
     source: Source, target: Target, *, check: bool = False, run: Runner = _run, run_as: UserRunner = run_as_user
 ) -> list[str]:
-    """Write files and unit, start the client, and prove that the node can use it; return the changes."""
+    """Write the files and the unit, start the client, and verify that the node can use it. Return the changes."""
     client = Client(source.unit, target.eth_url)
     changes = [f"write {path}" for path in _write_files(source, target, check=check)]
     state = systemd.show(client.service, ["ActiveState", "UnitFileState", "NeedDaemonReload"], run=run)
@@ -315,9 +317,9 @@ def install(
     if check:
         return changes + ([] if is_active else [f"start {client.service}"])
     if any(f"{path}/".startswith(f"{source.directories[0]}/") for path in unfinished(target.state)):
-        return changes  # the stage sync goes on with the copy of its data, and starts it
+        return changes  # the sync stage resumes the copy of its data, and starts it
     if not is_active:
-        _require_program(source, run_as)
+        _verify_binary_runs(source, run_as)
         changes += _initialize(source, run_as)
     if state.get("UnitFileState") != "enabled":
         systemd.enable(client.service, run=run)  # also reloads systemd
@@ -330,7 +332,7 @@ def install(
     elif not is_active:
         changes.append(f"start {client.service}")
     start_client(client, run=run)
-    prove(source, target)
+    verify(source, target)
     return changes
 
 
@@ -359,7 +361,7 @@ def unit_text(source: Source, target: Target) -> str:
                 ("RestartSec", "2"),
                 ("TimeoutStopSec", "10min"),  # a client that is killed may lose blocks
                 ("NoNewPrivileges", "yes"),
-                *program_root.settings(source.root, source.directories, sorted(_folders_of_files(source))),
+                *program_root.settings(source.root, source.directories, sorted(_directories_of_files(source))),
             ],
             "Install": [("WantedBy", "multi-user.target")],
         },
@@ -370,10 +372,14 @@ def unit_text(source: Source, target: Target) -> str:
     )
 
 
-def _folders_of_files(source: Source) -> set[str]:
-    """Return the directories of the files that a program with a root directory of its own has to see."""
-    folders = {os.path.dirname(file.path) for file in source.files}
-    return {folder for folder in folders if not any(_is_below(f"{folder}/", path) for path in source.directories)}
+def _directories_of_files(source: Source) -> set[str]:
+    """Return the directories that have to be mounted into the client's root directory for its files."""
+    directories = {os.path.dirname(file.path) for file in source.files}
+    return {
+        directory
+        for directory in directories
+        if not any(_is_below(f"{directory}/", path) for path in source.directories)
+    }
 
 
 def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
@@ -398,7 +404,7 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
             parents_mode=0o755,
             if_held="keep_closed" if is_secret else "keep",
         )
-        if Change(*at(file.path, owner, functools.partial(_put, secret_at, check))).changed:
+        if Change(*with_client_rights_for(file.path, owner, functools.partial(_put, secret_at, check))).changed:
             changed.append(file.path)
     variables = [with_address(variable, source.address, target.address) for variable in source.environment]
     environment = unit_writer.environment_file(unit_writer.variables_from(variables))
@@ -425,13 +431,13 @@ def _put(secret_at: t.Callable[[TrustedPath], Secret], check: bool, path: Truste
 
 
 def _helper_text(helper: Helper, source: Source, target: Target) -> str:
-    """Return the unit of a helper on this host, where no container has to reach it."""
+    """Return a sidecar's unit for this host, where no container needs to connect to it."""
     lines = with_address(helper.text, source.address, target.address).splitlines(keepends=True)
     return "".join(line for line in lines if not line.startswith(_ALLOWED) or line.strip() == f"{_ALLOWED}localhost")
 
 
 def _unpack(root: TrustedPath, tree: str, gid: int) -> None:
-    """Make a root directory from the archive that was copied for it."""
+    """Unpack a root directory from its copied archive."""
     archive = with_suffix(root, program_root.ARCHIVE)
     with open_plain(archive) as content:
         program_root.unpack(content.fileno(), root, gid)
@@ -440,58 +446,58 @@ def _unpack(root: TrustedPath, tree: str, gid: int) -> None:
         raise ClientError(f"The files unpacked in {root} differ from those on the sequencer. Run the playbook again.")
 
 
-def _call(source: Source, arguments: Sequence[str], run_as: UserRunner, timeout: float) -> Outcome:
-    """Run the client's program with the rights of its account."""
+def _run_client(source: Source, arguments: Sequence[str], run_as: UserRunner, timeout: float) -> Outcome:
+    """Run the client's binary with the privileges of its account."""
     if source.root:
-        program = source.program[len(source.root) :]
+        binary = source.program[len(source.root) :]
         try:
             program_root.call(
-                source.root, [program, *arguments], source.user, writable=source.directories, limit=timeout, run=_run
+                source.root, [binary, *arguments], source.user, writable=source.directories, limit=timeout, run=_run
             )
         except HaError as exc:
             return Outcome(1, exc.message)
         return Outcome(0, "")
-    with passing_home(source.user) as home:
+    with temporary_home(source.user) as home:
         return run_as([source.program, *arguments], source.user, home=home, timeout=timeout)
 
 
-def _require_program(source: Source, run_as: UserRunner) -> None:
-    """Raise ClientError if the program does not run here, for example for want of a shared library."""
-    done = _call(source, ["--version"], run_as, 60)
-    if done.rc != 0:
+def _verify_binary_runs(source: Source, run_as: UserRunner) -> None:
+    """Raise ClientError if the binary does not run on this host, for example because a shared library is missing."""
+    result = _run_client(source, ["--version"], run_as, 60)
+    if result.rc != 0:
         raise ClientError(
-            f"{source.program}, copied from the sequencer, does not run on this host: {printable(done.stderr)}. "
+            f"{source.program}, copied from the sequencer, does not run on this host: {printable(result.stderr)}. "
             "Install its dependencies, or use the same operating system release as the sequencer."
         )
 
 
 def _initialize(source: Source, run_as: UserRunner) -> list[str]:
-    """Create geth's first state where there is none; reth does this when it starts."""
+    """Initialize geth's database if there is none. reth does this itself when it starts."""
     data_dir, owner = source.directories[0], _owner(source)
-    new, folder = (os.path.join(data_dir, name) for name in (_NEW, "geth"))
-    if not source.genesis_file or "chaindata" in _entries(folder, owner):
+    new, directory = (os.path.join(data_dir, name) for name in (_STAGING_DIR, "geth"))
+    if not source.genesis_file or "chaindata" in _list_directory(directory, owner):
         return []
-    # With a half written database geth would begin the main network, so it is renamed when it is complete.
+    # With an incomplete database geth would sync mainnet, so rename it into place only when it is complete.
     _rights.empty_dir(owner, new)
     options = [word for flag in flags_of(source.arguments) if flag.name in _STATE_FLAGS for word in flag.arguments]
-    done = _call(source, ["init", "--datadir", new, *options, source.genesis_file], run_as, _INIT_S)
-    if done.rc != 0:
-        reason = printable(done.stderr.strip().rpartition("\n")[2])
+    result = _run_client(source, ["init", "--datadir", new, *options, source.genesis_file], run_as, _INIT_TIMEOUT_S)
+    if result.rc != 0:
+        reason = printable(result.stderr.strip().rpartition("\n")[2])
         raise ClientError(
             f"Cannot initialize the execution client with {source.genesis_file}: {reason}. Replace that file with the "
             "genesis file that the sequencer's client was initialized with."
         )
 
     def move(data: TrustedPath) -> None:
-        os.makedirs(folder, exist_ok=True)
-        rename(join(data, _NEW, "geth", "chaindata"), join(data, "geth", "chaindata"))
-        remove_tree(join(data, _NEW))
+        os.makedirs(directory, exist_ok=True)
+        rename(join(data, _STAGING_DIR, "geth", "chaindata"), join(data, "geth", "chaindata"))
+        remove_tree(join(data, _STAGING_DIR))
 
     with_account(owner, data_dir, move)
     return [f"initialize {data_dir}"]
 
 
-def prove(source: Source, target: Target) -> None:
+def verify(source: Source, target: Target) -> None:
     """Raise ClientError unless the client has the sequencer's genesis and accepts the node's JWT secret."""
     client = ExecutionClient(target.eth_url, timeout=5)
     identity = {"genesis": client.block(0)["hash"], "chain id": client.chain_id()}
@@ -547,16 +553,16 @@ def remove(target: Target, *, check: bool = False, run: Runner = _run) -> list[s
     for root in map(require_trusted, filter(None, (record.root, *record.roots))):
         for path in (root, program_root.unfinished(root)):
             remove_tree(path, ignore_errors=True)
-    # What is in a directory goes before it. A directory that others use by now stays.
+    # Remove contents before their directory. A directory that now has other files is kept.
     for created in sorted(present, key=len, reverse=True):
-        at(created, node if created == target.jwt_file else owner, _remove_path)
+        with_client_rights_for(created, node if created == target.jwt_file else owner, _remove_path)
     systemd.daemon_reload(run=run)
     for item in reversed(record.accounts):
         kind, name = item.split(" ", 1)
-        done = run([f"{kind}del", "--", name])
-        if done.rc not in (0, _NO_SUCH_ACCOUNT):
+        result = run([f"{kind}del", "--", name])
+        if result.rc not in (0, _NO_SUCH_ACCOUNT):
             raise ClientError(
-                f"{kind}del {name} failed: {done.stderr.strip()}. Stop the processes that use it, and run the "
+                f"{kind}del {name} failed: {result.stderr.strip()}. Stop the processes that use it, and run the "
                 "playbook again."
             )
     remove_files([target.environment_path, target.record_path])

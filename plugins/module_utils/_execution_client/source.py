@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the sequencer's execution client with all that a new machine needs to run the same one.
+"""Read everything that a new member needs to run the same execution client as the sequencer.
 
-Root on the new machines uses the command line, the paths in it and the program. So the command line has to come from
-files that the client's account cannot write. The node's account is trusted no more than the client's: where any account
-can redirect a path, work on it has the rights of the client's account, and a client that runs as root is refused.
+Root on the new members uses the command line, its paths and the binary, so the command line must come from files that
+the client's account cannot write. The node's account is not trusted either. If any account can redirect a path, it is
+accessed as the client's account, and a client that runs as root is refused.
 """
 
 from __future__ import annotations
@@ -39,12 +39,12 @@ if t.TYPE_CHECKING:
 
     T = t.TypeVar("T")
 
-# These make a client known to others. A new machine creates its own node key.
+# These flags identify a client to its peers. A new member creates its own node key.
 _IDENTITY_FLAGS = ("ethstats", "identity", "nodekey", "nodekeyhex", "p2p-secret-key", "p2p-secret-key-hex")
 # Networks that geth knows without a genesis file.
 _NETWORK_FLAGS = ("dev", "holesky", "hoodi", "mainnet", "sepolia")
 SETTINGS = "reth.toml"
-"""The settings that reth reads and writes in its data directory, what it prunes among them."""
+"""The configuration file that reth reads and writes in its data directory. It includes the pruning settings."""
 _TABLE = re.compile(rb"\s*\[+\s*([\w-]+)")
 # Such as "x/../y". Earlier versions of adopt did not recognize these as paths, and copied them into the unit.
 _LEAVES_SUBDIRECTORY = re.compile(r"[^./].*/\.\./", re.DOTALL)
@@ -52,11 +52,11 @@ _BY_HAND = "or install an execution client on every new host manually."
 
 
 class SourceError(HaError):
-    """The sequencer's execution client cannot be installed on other machines."""
+    """The sequencer's execution client cannot be installed on new members."""
 
 
 class File(t.NamedTuple):
-    """A file that the client reads; ``content`` is Base64, empty where only the checksum was asked for."""
+    """A file that the client reads. ``content`` is Base64, and is empty if only the checksum was requested."""
 
     path: str
     sha256: str
@@ -64,7 +64,7 @@ class File(t.NamedTuple):
 
 
 class Helper(t.NamedTuple):
-    """A program that starts and stops with the client, as one between node and client does.
+    """A sidecar that starts and stops with the client, such as a proxy between node and client.
 
     ``text`` is its unit, ``environment`` has the variables in ``environment_file``, and ``tree`` is the identity of its
     root directory.
@@ -82,11 +82,11 @@ class Helper(t.NamedTuple):
 class Source(t.NamedTuple):
     """An execution client as its unit runs it.
 
-    ``address`` is the sequencer's own: where it stands in ``arguments`` or ``environment``, a new machine has its own.
-    ``directories`` belong to the client's account, the data directory first. ``bytes`` is the size of the data.
-    ``ports`` are those at which it listens. ``jwt`` proves for a minute that another client has the same JWT secret; it
-    is empty where ``files`` have the secret itself. ``root`` is the root directory of a program that needs the files of
-    its image, and ``tree`` the identity of that.
+    ``address`` is the sequencer's; a new member replaces it with its own in ``arguments`` and ``environment``.
+    ``directories`` belong to the client's account, with the data directory first. ``bytes`` is the size of the data,
+    and ``ports`` are its listening ports. ``jwt`` is a token, valid for a minute, that tests whether another client has
+    the same JWT secret; it is empty if ``files`` contain the secret itself. ``root`` is the root directory of a binary
+    that needs the files of its image, and ``tree`` is the identity of that directory.
     """
 
     unit: str
@@ -114,23 +114,23 @@ class Source(t.NamedTuple):
     @property
     def trees(self) -> dict[str, str]:
         """Return the root directories of client and helpers with their identities."""
-        programs = [(self.root, self.tree), *((helper.root, helper.tree) for helper in self.helpers)]
-        return {root: tree for root, tree in programs if root}
+        components = [(self.root, self.tree), *((helper.root, helper.tree) for helper in self.helpers)]
+        return {root: tree for root, tree in components if root}
 
     @property
     def copied(self) -> dict[str, str]:
-        """Return what is copied as it is, a program or a whole directory, by the path of its file on a new machine."""
-        program = {} if self.root else {self.program: self.program}
-        return {**program, **{root + program_root.ARCHIVE: root for root in self.trees}}
+        """The binaries and directory trees that are copied unchanged, by their destination on a new member."""
+        binary = {} if self.root else {self.program: self.program}
+        return {**binary, **{root + program_root.ARCHIVE: root for root in self.trees}}
 
     def as_json(self) -> dict[str, t.Any]:
-        """Return it for another host."""
+        """Serialize it for another host."""
         lists = {name: [entry._asdict() for entry in getattr(self, name)] for name in ("files", "helpers")}
         return {**self._asdict(), **lists}
 
 
 def from_json(values: t.Mapping[str, t.Any]) -> Source:
-    """Return what ``as_json`` was made of."""
+    """Deserialize the result of ``as_json``."""
     files = [File(**file) for file in values["files"]]
     return Source(**{**values, "files": files, "helpers": [Helper(**helper) for helper in values.get("helpers", ())]})
 
@@ -140,7 +140,7 @@ def read(
 ) -> Source:
     """Return the client in ``unit``, or the one behind ``engine_url`` if none is named; HaError if it has no unit."""
     host, is_named = host or discovery.Host(), bool(unit)
-    unit = unit or _client_of(_unit_behind(engine_url, host), host)
+    unit = unit or _client_of(_unit_serving(engine_url, host), host)
     raw, root = client_unit.read_unit(unit, host=host)
     try:
         client = client_unit.described(unit, raw)
@@ -167,10 +167,10 @@ def read(
         genesis_file = os.path.join(client.data_dir, "genesis.json")
     paths = dict.fromkeys(filter(None, [*copied.values(), jwt_file, genesis_file]))
     settings = [path.lstrip("-") for path in raw["unit_settings"]["environment_files"]]
-    weakness = exposed_to_root([raw["binary"], client.data_dir, *paths, *settings], account)
-    if weakness:
+    exposed = exposed_to_root([raw["binary"], client.data_dir, *paths, *settings], account)
+    if exposed:
         raise SourceError(
-            f"{unit}.service runs as root, but another account controls its files: {weakness}. Run the client under a "
+            f"{unit}.service runs as root, but another account controls its files: {exposed}. Run the client under a "
             f"dedicated account, {_BY_HAND}"
         )
     home = str(raw["account"]["home"] or "/")
@@ -202,32 +202,32 @@ def read(
             {sock.port for sock in listening_at((raw["process"] or {}).get("pid") or 0, host.proc)}
             | {port for helper in helpers for port in helper.ports}
         ),
-        jwt="" if contents else make_jwt((_content(jwt_file, account) or b"").decode("ascii", "replace")),
+        jwt="" if contents else make_jwt((_read_as_client(jwt_file, account) or b"").decode("ascii", "replace")),
         root=root,
-        tree=_identity(root) if root else "",
+        tree=_tree_identity(root) if root else "",
         helpers=helpers,
     )
 
 
-def _identity(root: str) -> str:
+def _tree_identity(root: str) -> str:
     """Return the identity of a root directory, which has to belong to root."""
-    weakness = exposure(root, None)
-    if weakness:
+    exposed = exposure(root, None)
+    if exposed:
         raise SourceError(
-            f"An account other than root can change {root}: {weakness.reason}. To fix it: {weakness.remedy}"
+            f"An account other than root can change {root}: {exposed.reason}. To fix it: {exposed.remedy}"
         )
     return program_root.identity(root)
 
 
 def _client_of(unit: str, host: discovery.Host) -> str:
-    """Return the client's unit where ``unit`` is one of its helpers, and else ``unit``."""
+    """Return the client's unit if ``unit`` is one of its sidecars, otherwise ``unit``."""
     properties = systemd.show(f"{unit}.service", ["RootDirectory", "PartOf"], run=host.run)
     client = str(properties.get("PartOf") or "").removesuffix(".service")
     return client if client and properties.get("RootDirectory") == program_root.root_of(unit) else unit
 
 
 def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[Helper]:
-    """Yield the programs that were moved out of containers together with the client. Other units stay on this host."""
+    """Yield the sidecars that were adopted together with the client. Other units are not copied."""
     parts = systemd.show(f"{client}.service", ["ConsistsOf"], run=host.run).get("ConsistsOf") or ""
     for service in parts.split():
         unit = service.removesuffix(".service")
@@ -237,10 +237,10 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
         root, path = program_root.root_of(unit), properties.get("FragmentPath") or ""
         if properties.get("RootDirectory") != root:
             continue
-        weakness = exposure(path, None)
-        if weakness:
+        exposed = exposure(path, None)
+        if exposed:
             raise SourceError(
-                f"An account other than root can change {path}: {weakness.reason}. To fix it: {weakness.remedy}"
+                f"An account other than root can change {path}: {exposed.reason}. To fix it: {exposed.remedy}"
             )
         # "/etc/NAME.env (ignore_errors=no)"
         environment_file = str(properties.get("EnvironmentFiles") or "").partition(" (")[0]
@@ -251,24 +251,24 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
             environment_file=environment_file,
             environment=[f"{name}={value}" for name, value in variables.items()],
             root=root,
-            tree=_identity(root),
+            tree=_tree_identity(root),
             ports=sorted({sock.port for sock in listening_at(properties.get("MainPID") or 0, host.proc)}),
         )
 
 
-def at(path: str, account: Account, work: t.Callable[[TrustedPath], T]) -> T:
-    """Do work on a path with root's rights, or with those of the account where any account can redirect the path."""
+def with_client_rights_for(path: str, account: Account, work: t.Callable[[TrustedPath], T]) -> T:
+    """Run ``work(path)`` as root, or as ``account`` if any account other than root can redirect the path."""
     is_exposed = exposure(path, None, content=False)
     return with_account(account if is_exposed else Account(os.geteuid(), os.getegid()), path, work)
 
 
 def exposed_to_root(paths: Iterable[str], account: Account) -> str:
-    """Return which of the paths another account could change for a client that runs as root, and why; or nothing."""
+    """If the client runs as root, return how another account can change one of the paths. Otherwise return ""."""
     weaknesses = (exposure(path, None) for path in paths if account.uid == 0)
-    return next((weakness.reason for weakness in weaknesses if weakness), "")
+    return next((exposed.reason for exposed in weaknesses if exposed), "")
 
 
-def _unit_behind(engine_url: str, host: discovery.Host) -> str:
+def _unit_serving(engine_url: str, host: discovery.Host) -> str:
     """Return the unit of the process that listens at the Engine API."""
     port = urlsplit(engine_url).port or 8551
     sockets = listening_sockets(host.proc)
@@ -281,7 +281,7 @@ def _unit_behind(engine_url: str, host: discovery.Host) -> str:
         )
     if process.kind == origin.UNIT and name != "docker-proxy":
         return str(process.unit).removesuffix(".service")
-    started = origin.described(origin.as_facts(process))
+    started = origin.describe(origin.as_facts(process))
     if name == "docker-proxy":
         _code, names, _errors = origin.engine_runner("docker", None, run=host.run)(
             "ps", "--filter", f"publish={port}", "--format", "{{.Names}}"
@@ -300,16 +300,16 @@ def _require_root_configured(unit: str, raw: t.Mapping[str, t.Any], account: Acc
             f"Part of the command line of {unit}.service comes from {files}, which an account other than root can "
             f"write. Move it into ExecStart= of the unit, {_BY_HAND}"
         )
-    program, wrapper = raw["binary"], raw["wrapper"]
-    if wrapper and not wrapper["program_by_root"]:
+    binary, wrapper = raw["binary"], raw["wrapper"]
+    if wrapper and not wrapper["binary_by_root"]:
         raise SourceError(
             f"{unit}.service starts the client through {wrapper['command']}, so {raw['account']['user']} may have "
-            f"chosen the binary that runs, {printable(program)}. Put the client's command line into ExecStart=, "
+            f"chosen the binary that runs, {printable(binary)}. Put the client's command line into ExecStart=, "
             f"{_BY_HAND}"
         )
-    if not at(program, account, _is_elf):
+    if not with_client_rights_for(binary, account, _is_elf):
         raise SourceError(
-            f"ExecStart= of {unit}.service runs the script {program} instead of the client binary. Put the client's "
+            f"ExecStart= of {unit}.service runs the script {binary} instead of the client binary. Put the client's "
             f"command line into the unit, {_BY_HAND}"
         )
 
@@ -339,7 +339,7 @@ def _environment(unit: str, raw: t.Mapping[str, t.Any], account: Account) -> lis
 
 
 def _refuse_own_addresses(unit: str, texts: Sequence[str], addresses: Sequence[str], member_address: str) -> None:
-    """Refuse an address that a new machine would take over although it is this host's."""
+    """Refuse an address that only this host has, and that would be copied unchanged to a new member."""
     for address in addresses:
         if ipaddress.ip_address(address).is_loopback:
             continue
@@ -356,9 +356,9 @@ def _refuse_own_addresses(unit: str, texts: Sequence[str], addresses: Sequence[s
 def _paths(
     unit: str, flags: Sequence[Flag], raw: t.Mapping[str, t.Any], data_dir: str, account: Account
 ) -> tuple[dict[str, str], list[str], list[Flag]]:
-    """Return the files that a new machine gets, by flag, the directories of the client, and flags with absolute paths.
+    """Return the files to copy by flag, the client's directories, and the flags with absolute paths.
 
-    SourceError for a file that is not copied.
+    Raises SourceError if a flag refers to a file that is not copied.
     """
     files, directories, absolute = {}, [data_dir], []
     for flag in flags:
@@ -393,16 +393,16 @@ def _paths(
 
 
 def _kind_and_owner(path: str, account: Account) -> list[int]:
-    """Return file type and owner as of stat(2), zeros where there is nothing that the account can see."""
+    """Return the file type and owner from stat(2), or zeros if the account cannot see the path."""
 
-    def look(path: str) -> list[int]:
+    def stat_path(path: str) -> list[int]:
         try:
             status = os.stat(path)
         except OSError:
             return [0, 0]
         return [stat.S_IFMT(status.st_mode), status.st_uid]
 
-    return with_account(account, path, look)
+    return with_account(account, path, stat_path)
 
 
 def _is_owned_directory(path: str, account: Account) -> bool:
@@ -411,13 +411,13 @@ def _is_owned_directory(path: str, account: Account) -> bool:
 
 def _read_environment_file(path: str, account: Account) -> dict[str, str]:
     """Return the variables of an ``EnvironmentFile=``, which systemd reads as root."""
-    content = at(path, account, lambda own: read_bytes(own, most=LARGEST))
+    content = with_client_rights_for(path, account, lambda trusted_path: read_bytes(trusted_path, most=LARGEST))
     return unit_file.parse_environment_file((content or b"").decode("utf-8", "replace"))
 
 
-def _content(path: str, account: Account) -> bytes | None:
+def _read_as_client(path: str, account: Account) -> bytes | None:
     """Read a file that the command line names, as the client: ``adopt`` takes the command line from a container."""
-    return read_file(account, path, most=LARGEST)
+    return read_file(account, path, max_bytes=LARGEST)
 
 
 def _own_settings(
@@ -428,7 +428,7 @@ def _own_settings(
         return
     named = [flag.value for flag in flags if flag.name == "config" and flag.value and os.path.isabs(flag.value)]
     path = next(reversed(named), os.path.join(client.root, SETTINGS))
-    content = _content(path, account)
+    content = _read_as_client(path, account)
     if content is None:
         return
     lines, is_kept = [], True
@@ -437,17 +437,17 @@ def _own_settings(
         is_kept = table[1] != b"peers" if table else is_kept
         if is_kept:
             lines.append(line)
-    yield _described(path, b"".join(lines), contents=contents)
+    yield _file_entry(path, b"".join(lines), contents=contents)
 
 
 def _file(unit: str, path: str, account: Account, *, contents: bool) -> File:
-    content = _content(path, account)
+    content = _read_as_client(path, account)
     if content is None:
         raise SourceError(
             f"Cannot find {path}, which the client of {unit}.service was set up with. Restore that file, {_BY_HAND}"
         )
-    return _described(path, content, contents=contents)
+    return _file_entry(path, content, contents=contents)
 
 
-def _described(path: str, content: bytes, *, contents: bool) -> File:
+def _file_entry(path: str, content: bytes, *, contents: bool) -> File:
     return File(path, hashlib.sha256(content).hexdigest(), base64.b64encode(content).decode() if contents else "")

@@ -128,7 +128,7 @@ def _foreign_yaml(arguments_file: str, link_target: str, account: Account) -> di
         path = f"{flags.parse(unit_file.read_arguments_file(arguments_file)).home}/config/evnode.yaml"
         if with_rights_for(path, account, read_link) == link_target:
             return None
-        content = read_file(account, path, most=_MAX_FILE_BYTES)
+        content = read_file(account, path, max_bytes=_MAX_FILE_BYTES)
     except HaError:
         return None
     return None if content is None else {"path": path, "yaml": base64.b64encode(content).decode()}

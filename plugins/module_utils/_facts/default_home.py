@@ -16,7 +16,7 @@ import typing as t
 
 from .._node import flags
 from .._system import unit_file
-from .._system.as_user import AsUserError, passing_home
+from .._system.as_user import AsUserError, temporary_home
 from .._system.files import read_bytes
 from .._system.trusted_path import TrustedPath, join
 
@@ -43,7 +43,7 @@ def from_help(binary: str, user: str, user_home: str, run: UserRunner) -> str | 
     The binary runs as ``user``, who may have replaced it. The caller decides whether root can trust the result.
     """
     try:
-        with passing_home(user) as scratch:
+        with temporary_home(user) as scratch:
             done = run([binary, "start", "--help"], user, home=scratch, timeout=10)
     except (AsUserError, OSError):
         return None

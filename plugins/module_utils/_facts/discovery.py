@@ -41,7 +41,7 @@ from .._system.as_account import (
     with_account,
     with_rights_for,
 )
-from .._system.as_user import AsUserError, passing_home, run_as
+from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.files import read_bytes, sha256_file
 from .._system.json_text import parse_json
@@ -148,7 +148,7 @@ def read(
             proc=host.proc,
         )
         # A path that only the process reports is refused, unless the inventory confirms it.
-        program = node.program or executable(node_pid, host.proc).reported_path
+        program = node.binary or executable(node_pid, host.proc).reported_path
         argv, by_root = [program, *node.arguments], [program, *node.arguments_by_root]
         working_directory = node.working_directory
     binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
@@ -169,7 +169,7 @@ def read(
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:
         is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(node_pid or line.flags)
-        chosen_by_root = not node or node.program is not None or "binary" in overrides
+        chosen_by_root = not node or node.binary is not None or "binary" in overrides
         home, home_error = _default_home(
             binary if is_node else "", chosen_by_root, command, _account(properties), process, host
         )
@@ -410,7 +410,7 @@ def _command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[st
             content = with_rights_for(path, rights, read_bytes)
         else:
             try:
-                content = read_file(rights, path, most=_LARGEST_ENVIRONMENT)
+                content = read_file(rights, path, max_bytes=_LARGEST_ENVIRONMENT)
             except HaError as exc:
                 unread = exc.message
             exposed_files.append({"path": path, "unread": unread, **exposure._asdict()})
@@ -493,10 +493,10 @@ def _wrapper(
     node: wrapper.Node, argv: Sequence[str], properties: Mapping[str, t.Any], unit_text: str
 ) -> dict[str, t.Any]:
     """Return the facts about the command that starts the node; ``stays`` if it runs as long as the node."""
-    obstacle, root_commands = node.obstacle, _root_commands(properties, unit_text)
+    problem, root_commands = node.problem, _root_commands(properties, unit_text)
     directory = properties["WorkingDirectory"].lstrip("-!") or "/"
-    if not obstacle and root_commands and (node.variables or node.working_directory != directory):
-        obstacle = (
+    if not problem and root_commands and (node.variables or node.working_directory != directory):
+        problem = (
             "sets variables or a working directory for the node that would also apply to "
             f"{' and '.join(root_commands)}, as root",
             "set Environment= and WorkingDirectory= in the unit instead, and restart the sequencer",
@@ -504,10 +504,10 @@ def _wrapper(
     return {
         "command": argv[0],
         "stays": node.pid != properties["MainPID"],
-        "program_by_root": node.program is not None,
+        "binary_by_root": node.binary is not None,
         "directory_by_root": node.directory_by_root,
         "variables": sorted(node.variables),
-        "obstacle": obstacle,
+        "problem": problem,
     }
 
 
@@ -664,7 +664,7 @@ def _told(request: Mapping[str, t.Any], arguments: list[str], run: UserRunner) -
     if not user or not binary or not os.access(binary, os.X_OK):
         return None
     try:
-        with passing_home(user) as home:
+        with temporary_home(user) as home:
             return run([binary, *arguments], user, home=home, timeout=10)
     except (AsUserError, OSError):
         return None

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Describe how a node process was started: by a unit, in a container, in a terminal, by a process supervisor.
+"""Detect how a node was started: by a unit, in a container, in a terminal or by a process supervisor.
 
-proc(5) tells about the process and its parents, the container engine about its container. Nothing here holds the values
-of environment variables, which may be secrets; ``as_facts`` masks those on command lines as well.
+The process and its parents are read from proc(5), and the container from its engine. The results contain no values of
+environment variables, which may be secrets. ``as_facts`` also masks the secrets on command lines.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ import re
 import typing as t
 
 from .._node import flags
-from .._system.as_user import ask_engine
+from .._system.as_user import run_engine_as
 from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
 from .._system.json_text import parse_json
@@ -40,7 +40,7 @@ MULTIPLEXER = "multiplexer"
 SUPERVISOR = "supervisor"
 USER_UNIT = "user-unit"
 PROCESS = "process"
-"""None of the others: started by a script or a job that has ended since."""
+"""None of the above: started by a script or a job that has since exited."""
 
 # How Docker, Podman, containerd, CRI-O and LXC name the cgroup of a container; without systemd it is the bare id.
 _CONTAINER = re.compile(
@@ -49,7 +49,7 @@ _CONTAINER = re.compile(
 )
 _ENGINES = {"libpod": "podman", "libpod-payload": "podman"}
 ENGINE_CLIENTS = ("docker", "podman", "docker-compose", "podman-compose")
-"""Programs that start a container and may stay as long as it runs."""
+"""Commands that start a container, and may keep running as long as it does."""
 _USER_MANAGER = re.compile(r"user@(\d+)\.service$")
 _MULTIPLEXERS = {"tmux": "tmux", "screen": "screen", "zellij": "zellij"}
 # By the name of the process as in /proc/PID/comm.
@@ -57,14 +57,14 @@ _SUPERVISORS = {
     "supervisord": "supervisord", "runsv": "runit", "s6-supervise": "s6", "monit": "monit", "circusd": "circus",
     "pm2": "pm2", "cron": "cron", "crond": "cron", "atd": "at", "supervise": "daemontools", "god": "god",
 }  # fmt: skip
-# Deepest chain of parents that is followed.
-_MOST_ANCESTORS = 32
+# Maximum number of parent processes to follow.
+_MAX_ANCESTORS = 32
 _ENGINE_TIMEOUT_S = 10.0
-# Largest command line and description of a container that are read. Real ones have a few KiB; a thousand published
-# ports take 200 KiB.
-_LARGEST_COMMAND_LINE, _LARGEST_REPLY = 128 << 10, 1 << 20
-# Words of a parent's command line in the facts.
-_SHOWN_WORDS = 8
+# Size limits for a command line and for the output of inspect. Real ones have a few KiB; a thousand published ports
+# take 200 KiB.
+_MAX_COMMAND_LINE_BYTES, _MAX_INSPECT_BYTES = 128 << 10, 1 << 20
+# Number of arguments of each parent process to include in the facts.
+_MAX_PARENT_ARGUMENTS = 8
 
 
 @dataclasses.dataclass(frozen=True)
@@ -77,7 +77,7 @@ class Process:
     user: str
     name: str
     arguments: tuple[str, ...]
-    """The whole command line, program first."""
+    """The whole command line, binary first."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -97,16 +97,16 @@ class PublishedPort:
     host_address: str
     host_port: int
     changes: bool = False
-    """Whether the engine chooses another port of the host whenever the container starts."""
+    """Whether the engine assigns a new host port whenever the container starts."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Container:
-    """A container as its engine describes it; all after ``engine_user`` is empty where ``unread`` says why."""
+    """A container as its engine reports it. If ``unread`` has a reason, the fields after it are empty."""
 
     id: str
     engine: str
-    """``docker`` or ``podman``; another engine's name where its containers are only recognised."""
+    """``docker``, ``podman``, or the name of an engine that is detected but not supported."""
     engine_user: str | None
     """The account whose rootless engine runs it, None for the system's engine."""
     unread: str | None = None
@@ -114,7 +114,7 @@ class Container:
     image: str = ""
     main_pid: int = 0
     removed_at_exit: bool = False
-    """Started with ``--rm``: once stopped, it is gone."""
+    """Started with ``--rm``, so stopping it deletes it."""
     restart_policy: str = ""
     stop_signal: str = ""
     started_by_unit: str | None = None
@@ -137,12 +137,12 @@ class Origin:
     kind: str
     """One of the constants above."""
     program: str
-    """Path of the running program as the process sees it; ``/proc/PID/exe`` opens it from the host."""
+    """Path of the running binary as the process sees it; ``/proc/PID/exe`` opens it from the host."""
     working_directory: str
     home: str | None
-    """As the process sees it; None where neither ``--home`` nor ``HOME`` tells."""
+    """The path as the process sees it, or None if neither ``--home`` nor ``HOME`` is set."""
     home_on_host: str | None
-    """The same directory as the host sees it; None where it is in the container's own layer."""
+    """The same directory as the host sees it; None if it is in the container's own layer."""
     home_mount: Mount | None
     unit: str | None
     """The systemd unit, of the system or the user, to which the process belongs."""
@@ -157,8 +157,10 @@ class Origin:
     container: Container | None
 
 
-def read(pid: int, *, run: Runner = _run, run_as: UserRunner = ask_engine, proc: TrustedPath = PROC) -> Origin | None:
-    """Return the origin of a running node, None if the process has ended."""
+def read(
+    pid: int, *, run: Runner = _run, run_as: UserRunner = run_engine_as, proc: TrustedPath = PROC
+) -> Origin | None:
+    """Return the origin of a running node, or None if the process has exited."""
     process = _process(pid, proc)
     if process is None:
         return None
@@ -172,7 +174,7 @@ def read(pid: int, *, run: Runner = _run, run_as: UserRunner = ask_engine, proc:
     kind, manager = _kind(cgroup, ancestors)
     main_pid = _main_pid(str(cgroup.unit), run) if kind == UNIT else None
     if kind == UNIT and main_pid not in (pid, *(ancestor.pid for ancestor in ancestors)):
-        kind = PROCESS  # what cron or a login started belongs to their unit, and outlives them there
+        kind = PROCESS  # a process from cron or a login stays in their unit after they exit
     home = _home(process, join(proc, str(pid)))
     home_mount = _mount_of(home, container.mounts) if home and container else None
     return Origin(
@@ -196,24 +198,27 @@ def as_facts(origin: Origin) -> dict[str, t.Any]:
     """Return the origin as JSON data for a module's result: secrets masked, no control characters."""
 
     ancestors = tuple(
-        dataclasses.replace(ancestor, arguments=ancestor.arguments[:_SHOWN_WORDS]) for ancestor in origin.ancestors
+        dataclasses.replace(ancestor, arguments=ancestor.arguments[:_MAX_PARENT_ARGUMENTS])
+        for ancestor in origin.ancestors
     )
 
-    def clean(value: t.Any) -> t.Any:
+    def sanitize(value: t.Any) -> t.Any:
         if isinstance(value, dict):
             return {
-                key: [printable(word) for word in flags.mask_arguments(inner)] if key == "arguments" else clean(inner)
+                key: [printable(word) for word in flags.mask_arguments(inner)]
+                if key == "arguments"
+                else sanitize(inner)
                 for key, inner in value.items()
             }
         if isinstance(value, (list, tuple)):
-            return [clean(inner) for inner in value]
+            return [sanitize(inner) for inner in value]
         return printable(value) if isinstance(value, str) else value
 
-    return t.cast("dict[str, t.Any]", clean(dataclasses.asdict(dataclasses.replace(origin, ancestors=ancestors))))
+    return t.cast("dict[str, t.Any]", sanitize(dataclasses.asdict(dataclasses.replace(origin, ancestors=ancestors))))
 
 
-def described(facts: Mapping[str, t.Any]) -> str:
-    """Say in a few words how a node was started, from the result of ``as_facts``."""
+def describe(facts: Mapping[str, t.Any]) -> str:
+    """Describe briefly how a node was started, from the result of ``as_facts``."""
     kind, unit, user, container = facts["kind"], facts["unit"], facts["process"]["user"], facts["container"]
     if kind == CONTAINER:
         text = f"in the {container['engine']} container {container['name'] or container['id'][:12]}"
@@ -236,7 +241,7 @@ def described(facts: Mapping[str, t.Any]) -> str:
 
 
 class Cgroup(t.NamedTuple):
-    """What the cgroup of a process says: its container, or else its innermost unit or scope, in ``name``."""
+    """The cgroup of a process. ``name`` is its container, or else its innermost unit or scope."""
 
     name: str
     unit: str | None
@@ -247,9 +252,9 @@ class Cgroup(t.NamedTuple):
 
 
 def read_cgroup(path: TrustedPath) -> Cgroup:
-    """Parse ``/proc/PID/cgroup`` of either hierarchy. Lines without a unit or container are passed over."""
+    """Parse ``/proc/PID/cgroup`` (v1 or v2), skipping lines without a unit or container."""
     # Not splitlines(): an account names the cgroups below its own, and may put a carriage return into a name.
-    for line in _text(path).split("\n"):
+    for line in _read_proc_file(path).split("\n"):
         parts = line.split(":", 2)[-1].split("/")
         managers = [match for match in map(_USER_MANAGER.match, parts) if match]
         units = [part for part in parts if part.endswith((".service", ".scope")) and not _CONTAINER.match(part)]
@@ -268,11 +273,11 @@ def read_cgroup(path: TrustedPath) -> Cgroup:
     return Cgroup("no unit", None, None, "", None)
 
 
-def _text(path: TrustedPath) -> str:
+def _read_proc_file(path: TrustedPath) -> str:
     try:
-        return (read_bytes(path, most=_LARGEST_COMMAND_LINE) or b"").decode("utf-8", "replace")
+        return (read_bytes(path, most=_MAX_COMMAND_LINE_BYTES) or b"").decode("utf-8", "replace")
     except FileError:
-        return ""  # the process has ended, or has a longer command line than any node
+        return ""  # the process has exited, or its command line is too long for a node
 
 
 def _process(pid: int, proc: TrustedPath) -> Process | None:
@@ -280,13 +285,13 @@ def _process(pid: int, proc: TrustedPath) -> Process | None:
     fields, owner = stat_fields(f"{base}/stat"), credentials(pid, proc)
     if len(fields) < 20 or owner is None:
         return None
-    command_line = _text(join(base, "cmdline"))
+    command_line = _read_proc_file(join(base, "cmdline"))
     return Process(
         pid=pid,
         started=int(fields[19]),
         uid=owner.uid,
         user=_user_name(owner.uid),
-        name=_text(join(base, "comm")).strip(),
+        name=_read_proc_file(join(base, "comm")).strip(),
         arguments=tuple(command_line.rstrip("\0").split("\0")) if command_line else (),
     )
 
@@ -299,7 +304,7 @@ def _user_name(uid: int) -> str:
 
 
 def _ancestors(pid: int, proc: TrustedPath) -> Iterator[Process]:
-    for _depth in range(_MOST_ANCESTORS):
+    for _depth in range(_MAX_ANCESTORS):
         fields = stat_fields(f"{proc}/{pid}/stat")
         pid = int(fields[1]) if len(fields) > 1 else 0
         process = _process(pid, proc) if pid > 1 else None
@@ -353,7 +358,7 @@ def _home(process: Process, base: TrustedPath) -> str | None:
         return None
     if home:
         return os.path.normpath(os.path.join(read_link(f"{base}/cwd") or "/", home))
-    variables = dict(item.partition("=")[::2] for item in _text(join(base, "environ")).split("\0"))
+    variables = dict(item.partition("=")[::2] for item in _read_proc_file(join(base, "environ")).split("\0"))
     if not variables.get("HOME"):
         return None
     # The default is $HOME/.<application>, and that name is compiled in. The file name is only the best guess.
@@ -376,8 +381,8 @@ def _dot_directories_in_use(user_home: str, base: str) -> set[str]:
 
 def _mount_of(path: str, mounts: Sequence[Mount]) -> Mount | None:
     """Return the innermost mount that holds a path of the container."""
-    holding = [mount for mount in mounts if f"{path}/".startswith(f"{mount.destination.rstrip('/')}/")]
-    return max(holding, key=lambda mount: len(mount.destination), default=None)
+    containing = [mount for mount in mounts if f"{path}/".startswith(f"{mount.destination.rstrip('/')}/")]
+    return max(containing, key=lambda mount: len(mount.destination), default=None)
 
 
 def _on_host(path: str, mount: Mount) -> str:
@@ -385,23 +390,23 @@ def _on_host(path: str, mount: Mount) -> str:
 
 
 def path_on_host(path: str, mounts: Sequence[Mount]) -> str | None:
-    """Return where the host has a path of a container; None if it is in the container's own layer."""
+    """Return the host path for a path in a container, or None if it is in the container's own layer."""
     mount = _mount_of(path, mounts)
     return _on_host(path, mount) if mount else None
 
 
 def engine_runner(
-    engine: str, engine_user: str | None, *, run: Runner = _run, run_as: UserRunner = ask_engine
+    engine: str, engine_user: str | None, *, run: Runner = _run, run_as: UserRunner = run_engine_as
 ) -> t.Callable[..., tuple[int, str, str]]:
-    """Return a function that runs a command of a container engine, and returns exit code, output and errors.
+    """Return a function that runs a container engine command, and returns its exit code, stdout and stderr.
 
-    A rootless engine is asked with the rights of its account.
+    The client of a rootless engine runs as that engine's account.
     """
 
-    def ask(*arguments: str, timeout: float = _ENGINE_TIMEOUT_S) -> tuple[int, str, str]:
+    def run_engine(*arguments: str, timeout: float = _ENGINE_TIMEOUT_S) -> tuple[int, str, str]:
         if engine_user is None:
-            done = run([engine, *arguments], timeout=timeout)
-            return done.rc, done.stdout, done.stderr
+            result = run([engine, *arguments], timeout=timeout)
+            return result.rc, result.stdout, result.stderr
         entry = pwd.getpwnam(engine_user)
         runtime = f"/run/user/{entry.pw_uid}"
         variables = [f"XDG_RUNTIME_DIR={runtime}"]
@@ -410,7 +415,7 @@ def engine_runner(
         outcome = run_as(["env", *variables, engine, *arguments], engine_user, home=entry.pw_dir, timeout=timeout)
         return outcome.rc, outcome.stdout, outcome.stderr
 
-    return ask
+    return run_engine
 
 
 def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
@@ -420,13 +425,15 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
     if cgroup.engine not in ("docker", "podman"):
         return dataclasses.replace(unread, unread=f"inspecting {cgroup.engine} containers is not supported")
     try:
-        ask = engine_runner(cgroup.engine, user, run=run, run_as=run_as)
-        code, output, errors = ask("inspect", "--type", "container", identity)
+        run_engine = engine_runner(cgroup.engine, user, run=run, run_as=run_as)
+        code, output, errors = run_engine("inspect", "--type", "container", identity)
         if code != 0:
             return dataclasses.replace(unread, unread=printable(errors) or f"{cgroup.engine} inspect failed")
-        if len(output) > _LARGEST_REPLY:
-            return dataclasses.replace(unread, unread=f"{cgroup.engine} inspect wrote more than {_LARGEST_REPLY} bytes")
-        return _described(unread, parse_json(output.encode())[0])
+        if len(output) > _MAX_INSPECT_BYTES:
+            return dataclasses.replace(
+                unread, unread=f"{cgroup.engine} inspect wrote more than {_MAX_INSPECT_BYTES} bytes"
+            )
+        return _with_inspect_output(unread, parse_json(output.encode())[0])
     except HaError as exc:
         return dataclasses.replace(unread, unread=printable(exc.message))
     except (ValueError, LookupError, TypeError, AttributeError):
@@ -436,10 +443,10 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
 
 
 def _client_unit(container: Container, proc: TrustedPath) -> str | None:
-    """Return the service in which a client of the engine waits for this container."""
+    """Return the service in which an engine client, such as ``docker run``, is attached to this container."""
     for name in os.listdir(proc):
-        command = _text(join(proc, name, "cmdline")).rstrip("\0").split("\0") if name.isdigit() else [""]
-        if os.path.basename(command[0]) in ENGINE_CLIENTS and _starts(
+        command = _read_proc_file(join(proc, name, "cmdline")).rstrip("\0").split("\0") if name.isdigit() else [""]
+        if os.path.basename(command[0]) in ENGINE_CLIENTS and _starts_container(
             command, read_link(f"{proc}/{name}/cwd") or "", container
         ):
             cgroup, owner = read_cgroup(join(proc, name, "cgroup")), credentials(name, proc)
@@ -452,8 +459,8 @@ def _client_unit(container: Container, proc: TrustedPath) -> str | None:
     return None
 
 
-def _starts(command: Sequence[str], directory: str, container: Container) -> bool:
-    """Tell whether the command line of an engine's client starts this container."""
+def _starts_container(command: Sequence[str], directory: str, container: Container) -> bool:
+    """Return whether the command line of an engine's client starts this container."""
     if container.compose_project and "up" in command:
         of_project = {container.compose_project, *container.compose_files}
         return directory == container.compose_directory or not of_project.isdisjoint(command)
@@ -461,8 +468,8 @@ def _starts(command: Sequence[str], directory: str, container: Container) -> boo
     return not (names - {""}).isdisjoint(command)
 
 
-def _described(container: Container, reply: Mapping[str, t.Any]) -> Container:
-    """Add what ``inspect`` says. The reply also has the values of all variables, which are left out."""
+def _with_inspect_output(container: Container, reply: Mapping[str, t.Any]) -> Container:
+    """Add the output of ``inspect``, except for the values of environment variables."""
     host, config, network = reply["HostConfig"], reply["Config"], reply["NetworkSettings"]
     labels = config.get("Labels") or {}
     files = str(labels.get("com.docker.compose.project.config_files") or "")
@@ -497,20 +504,20 @@ def _described(container: Container, reply: Mapping[str, t.Any]) -> Container:
 
 def _restart_policy(policy: Mapping[str, t.Any]) -> str:
     """Return a restart policy as ``--restart`` takes it, with the limit of ``on-failure``."""
-    name, most = str(policy.get("Name") or "no"), policy.get("MaximumRetryCount")
-    return f"{name}:{most}" if most else name
+    name, max_retries = str(policy.get("Name") or "no"), policy.get("MaximumRetryCount")
+    return f"{name}:{max_retries}" if max_retries else name
 
 
 def port_bindings(description: Mapping[str, t.Any]) -> Iterator[PublishedPort]:
-    """Read the published ports from the description of a running container.
+    """Yield the published ports from the ``inspect`` output of a running container.
 
-    ``NetworkSettings`` has the ports of this start, ``HostConfig`` those that were asked for: none, or a range, if the
-    engine chooses.
+    ``NetworkSettings`` has the current ports. ``HostConfig`` has the requested ones, which are empty or a range if the
+    engine assigns them.
     """
-    asked = (description.get("HostConfig") or {}).get("PortBindings") or {}
+    requested = (description.get("HostConfig") or {}).get("PortBindings") or {}
     for name, bindings in sorted((description["NetworkSettings"].get("Ports") or {}).items()):
         number, _slash, protocol = name.partition("/")
-        fixed_ports = {str(binding.get("HostPort")) for binding in asked.get(name) or []}
+        fixed_ports = {str(binding.get("HostPort")) for binding in requested.get(name) or []}
         for binding in bindings or []:
             yield PublishedPort(
                 int(number),

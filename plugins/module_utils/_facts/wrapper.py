@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the node of a unit that starts a script or a supervisor instead of the node itself.
+"""Inspect a node that its unit starts through a script or a supervisor.
 
-The node's own command line counts then. Its account could have given the process any arguments, so a path or program in
-them is root's choice only if root wrote it: in the unit, or in a script that the unit names and only root can change.
-The account can also choose the working directory, so a relative path is never root's choice.
+The command line then comes from the node's process. The service account could have started that process with any
+arguments, so a path or binary is trusted only if root wrote it: in the unit, or in a script that the unit runs and only
+root can change. The account can also choose the working directory, so a relative path is never trusted.
 """
 
 from __future__ import annotations
@@ -33,33 +33,33 @@ if t.TYPE_CHECKING:
     from .._system.as_account import Account
 
 _SEARCH_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
-_LARGEST_SCRIPT = 64 << 10
-_LARGEST_PROCESS_FILE = 2 << 20
+_MAX_SCRIPT_BYTES = 64 << 10
+_MAX_PROC_FILE_BYTES = 2 << 20
 _ASSIGNMENT = re.compile(
     r"""^[ \t]*(?:export[ \t]+|readonly[ \t]+)?([A-Za-z_]\w*)=(?:"([^"\n]*)"|'([^'\n]*)'|([^\s;&|]*))""", re.MULTILINE
 )
 _VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?-([^{}]*))?\})")
 _QUOTE, _WORD = re.compile(r"""["'\\]"""), re.compile(r"[^\s`;|&()<>]+")
 # Variables in a script may refer to others, this many levels deep.
-_LEVELS = 4
-_NOT_THE_NODES = re.compile(
+_MAX_EXPANSION_DEPTH = 4
+_IGNORED_VARIABLES = re.compile(
     "|".join(
         (
-            # systemd tells the process that it starts about its unit.
+            # Set by systemd, to describe the unit.
             r"INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_\w+|(?:MANAGER|MAIN)PID(?:FDID)?|NOTIFY_SOCKET|WATCHDOG_\w+",
             r"LISTEN_\w+|DEBUG_INVOCATION|FDSTORE|(?:MEMORY|CPU|IO)_PRESSURE_\w+",
             r"(?:RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|(?:ENCRYPTED_)?CREDENTIALS)_DIRECTORY",
-            # A login, or a unit with User=, says who the user is and in which language. A unit sets its own.
+            # Set by a login or by User=. The member's unit sets its own.
             r"HOME|USER|LOGNAME|SHELL|MAIL|LANG|LC_\w+|XDG_\w+|DBUS_\w+|SSH_\w+|SUDO_\w+",
-            # A shell keeps its state there.
+            # Shell state.
             r"_|PWD|OLDPWD|SHLVL|PS1",
-            # For programs that a person uses in a terminal, and from terminal multiplexers.
+            # Settings for interactive tools and terminal multiplexers.
             r"TERM|TERM_\w+|TERMCAP|COLORTERM|LS_COLORS|EDITOR|PAGER|LESSOPEN|LESSCLOSE|DISPLAY|TMUX|TMUX_PANE|STY|WINDOW",
-            # From a container engine, about the container.
+            # Set by a container engine.
             r"container|HOSTNAME",
             # For cosmovisor, which starts the node.
             r"DAEMON_\w+",
-            # Commands of root in the unit would get them too: where programs are found, and code that these load.
+            # These select binaries and load code, and the unit's commands that run as root would get them too.
             r"PATH|LD_\w+|GCONV_PATH",
         )
     )
@@ -71,26 +71,26 @@ ConfiguredBinary = t.NewType("ConfiguredBinary", str)
 
 
 class Node(t.NamedTuple):
-    """The node below a unit's main process. ``program`` is None if root has not named the binary that runs.
+    """The node below a unit's main process. ``binary`` is None if root did not specify the running binary.
 
-    ``variables`` are those that the node has and its unit does not set; they may be secrets. ``obstacle`` says why the
-    node cannot be started without the wrapper, and what to do about that; None where it can.
+    ``variables`` are those that the node has and its unit does not set; they may be secrets. ``problem`` is the reason
+    why the node cannot be started without the wrapper, with its remedy, or None.
     """
 
     pid: int
-    program: ConfiguredBinary | None
+    binary: ConfiguredBinary | None
     arguments: list[str]
     arguments_by_root: list[str]
     working_directory: str
     directory_by_root: bool
     variables: dict[str, str]
-    obstacle: tuple[str, str] | None
+    problem: tuple[str, str] | None
 
 
 def node_process(main_pid: int, proc: TrustedPath = PROC) -> int | None:
-    """Return the process that runs the node of a unit: the main one, or one below it; None where there is no one node.
+    """Return the PID of a unit's node: its main process or a descendant. None unless there is exactly one.
 
-    A supervisor may have the same arguments as its node, so the innermost process counts.
+    A supervisor may have the same arguments as its node, so the innermost process is used.
     """
     children = children_of(proc)
     starting = [pid for pid in below(main_pid, children) if _starts_node(pid, proc)]
@@ -114,39 +114,43 @@ def read(
     ``environment_by_root`` has another value for each that the account can set.
     """
     base = join(proc, str(pid))
-    arguments = _text(join(base, "cmdline")).rstrip("\0").split("\0")[1:]
+    arguments = _read_proc_file(join(base, "cmdline")).rstrip("\0").split("\0")[1:]
     running, owner = executable(pid, proc).reported_path, credentials(pid, proc)
-    words_by_root = _words(written, environment_by_root, account)
+    words_by_root = _words_by_root(written, environment_by_root, account)
     # The script of a unit without User= may switch to another account.
     is_root = account.uid == 0 and owner is not None and owner.uid == 0
-    candidates = [*([running] if is_root else []), *words_by_root, _of_cosmovisor(environment_by_root)]
+    candidates = [*([running] if is_root else []), *words_by_root, _cosmovisor_binary(environment_by_root)]
     return Node(
         pid=pid,
-        program=_configured_binary(candidates, running, account),
+        binary=_configured_binary(candidates, running, account),
         arguments=arguments,
-        arguments_by_root=arguments if is_root else _by_root(arguments, words_by_root),
+        arguments_by_root=arguments if is_root else _arguments_by_root(arguments, words_by_root),
         working_directory=read_link(f"{base}/cwd") or "/",
         directory_by_root=is_root,
         variables={name: value for name, value in node_variables(pid, proc).items() if environment.get(name) != value},
-        obstacle=_obstacle(pid, main_pid, proc),
+        problem=_direct_start_problem(pid, main_pid, proc),
     )
 
 
 def node_variables(pid: int, proc: TrustedPath = PROC) -> dict[str, str]:
-    """Return the environment variables of a process that may mean something to a node."""
-    pairs = (item.partition("=")[::2] for item in _text(join(proc, str(pid), "environ")).split("\0") if "=" in item)
-    return {name: value for name, value in pairs if VARIABLE_NAME.match(name) and not _NOT_THE_NODES.fullmatch(name)}
+    """Return the environment variables of a process that may affect a node."""
+    pairs = (
+        item.partition("=")[::2] for item in _read_proc_file(join(proc, str(pid), "environ")).split("\0") if "=" in item
+    )
+    return {
+        name: value for name, value in pairs if VARIABLE_NAME.match(name) and not _IGNORED_VARIABLES.fullmatch(name)
+    }
 
 
-def _text(path: TrustedPath) -> str:
+def _read_proc_file(path: TrustedPath) -> str:
     try:
-        return (read_bytes(path, most=_LARGEST_PROCESS_FILE) or b"").decode("utf-8", "surrogateescape")
+        return (read_bytes(path, most=_MAX_PROC_FILE_BYTES) or b"").decode("utf-8", "surrogateescape")
     except HaError:
-        return ""  # the process has ended
+        return ""  # the process has exited
 
 
 def _starts_node(pid: int, proc: TrustedPath) -> bool:
-    arguments = _text(join(proc, str(pid), "cmdline")).rstrip("\0").split("\0")
+    arguments = _read_proc_file(join(proc, str(pid), "cmdline")).rstrip("\0").split("\0")
     if os.path.basename(arguments[0]) in ENGINE_CLIENTS or read_cgroup(join(proc, str(pid), "cgroup")).container_id:
         return False
     try:
@@ -155,12 +159,12 @@ def _starts_node(pid: int, proc: TrustedPath) -> bool:
         return False
 
 
-def _words(written: Sequence[str], variables: Mapping[str, str], account: Account) -> list[str]:
-    """Return the words that root wrote into the unit's command and the scripts that it names, variables replaced."""
+def _words_by_root(written: Sequence[str], variables: Mapping[str, str], account: Account) -> list[str]:
+    """Return the words of the unit's command and of its root-owned scripts, with variables expanded."""
     texts = list(written)
     for word in written:
         if os.path.isabs(word) and trust.exposure(word, account) is None:
-            texts.append(with_rights_for(word, account, _script))
+            texts.append(with_rights_for(word, account, _read_script))
     text = "\n".join(texts).replace("\\\n", " ")
     assigned = {name: double or single or plain for name, double, single, plain in _ASSIGNMENT.findall(text)}
     values = {**variables, **assigned}
@@ -168,27 +172,27 @@ def _words(written: Sequence[str], variables: Mapping[str, str], account: Accoun
     def value(match: re.Match[str]) -> str:
         return str(values.get(match[1] or match[2], match[3] or match[0]))
 
-    for _level in range(_LEVELS):
+    for _level in range(_MAX_EXPANSION_DEPTH):
         text = _VARIABLE.sub(value, text)
     return _WORD.findall(_QUOTE.sub("", text))
 
 
-def _script(path: TrustedPath) -> str:
+def _read_script(path: TrustedPath) -> str:
     try:
         with open_plain(path) as handle:
-            content = handle.read(_LARGEST_SCRIPT)
+            content = handle.read(_MAX_SCRIPT_BYTES)
     except (OSError, HaError):
         return ""
     return content.decode("utf-8", "replace") if content.startswith(b"#!") else ""
 
 
 def is_script(path: str, account: Account) -> bool:
-    """Tell whether a program is run by an interpreter."""
-    return with_rights_for(path, account, lambda own: _script(own) != "")
+    """Return whether an executable starts with a shebang."""
+    return with_rights_for(path, account, lambda trusted_path: _read_script(trusted_path) != "")
 
 
-def _by_root(arguments: Sequence[str], words_by_root: Sequence[str]) -> list[str]:
-    """Return the arguments with a random text for each that root did not write, and for values behind another flag."""
+def _arguments_by_root(arguments: Sequence[str], words_by_root: Sequence[str]) -> list[str]:
+    """Replace each argument that root did not write with random text. A value must follow the same flag."""
     unknown, single, pairs = secrets.token_hex(), {*words_by_root}, {*zip(words_by_root, words_by_root[1:])}
     by_root = []
     for previous, word in zip(["", *arguments], arguments):
@@ -214,17 +218,19 @@ def _configured_binary(words_by_root: Sequence[str], running: str, account: Acco
     return None
 
 
-def _of_cosmovisor(variables: Mapping[str, str]) -> str:
-    """Return the program that cosmovisor starts, which it finds by two variables of its unit."""
+def _cosmovisor_binary(variables: Mapping[str, str]) -> str:
+    """Return the path of the binary that cosmovisor starts, from DAEMON_HOME and DAEMON_NAME."""
     home, name = variables.get("DAEMON_HOME"), variables.get("DAEMON_NAME")
     return f"{home}/cosmovisor/current/bin/{name}" if home and name else ""
 
 
-def _obstacle(pid: int, main_pid: int, proc: TrustedPath) -> tuple[str, str] | None:
-    """Return what a unit that starts the node itself would lose, and the remedy."""
+def _direct_start_problem(pid: int, main_pid: int, proc: TrustedPath) -> tuple[str, str] | None:
+    """Return why the node cannot be started without its wrapper, and the remedy, or None if it can."""
     children = children_of(proc)
-    beside = [other for other in below(main_pid, children) if pid not in below(other, children)]
-    names = ", ".join(sorted({printable(_text(join(proc, str(other), "comm")), 40) for other in beside}))
+    other_processes = [other for other in below(main_pid, children) if pid not in below(other, children)]
+    names = ", ".join(
+        sorted({printable(_read_proc_file(join(proc, str(other), "comm")), 40) for other in other_processes})
+    )
     if any((read_link(f"{proc}/{pid}/fd/{stream}") or "").startswith("pipe:") for stream in (1, 2)):
         return (
             f"writes its log into a pipe{f' to {names}' if names else ''}, which breaks during shutdown before the "
@@ -240,6 +246,6 @@ def _obstacle(pid: int, main_pid: int, proc: TrustedPath) -> tuple[str, str] | N
             "runs the node in a separate mount namespace or root directory",
             "start the node with the file system of the host, and restart the sequencer",
         )
-    if beside:
+    if other_processes:
         return f"also runs {names}", f"move {names} to a separate unit, and restart the sequencer"
     return None

@@ -19,7 +19,7 @@ import typing as t
 from .._node.raft_probe import RaftProbeError, ask
 from .._system import as_account
 from .._system import files as _files
-from .._system.as_user import passing_home, run_as
+from .._system.as_user import run_as, temporary_home
 from .._system.errors import HaError
 from .._system.process import containment, end_group, limited_file, written_to
 from .._system.systemd import essence, isolated_network
@@ -80,7 +80,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
     variables = {name: value for name, _equals, value in (item.partition("=") for item in member.environment)}
     arguments = read_arguments_file(saved_arguments.decode("utf-8", "surrogateescape"))
     with contextlib.ExitStack() as stack:
-        home = stack.enter_context(passing_home(node["user"]))
+        home = stack.enter_context(temporary_home(node["user"]))
         log = stack.enter_context(limited_file())
         stack.enter_context(isolated_network(member.me["address"]))
         overrides = [

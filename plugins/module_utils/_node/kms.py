@@ -17,7 +17,7 @@ import shlex
 import shutil
 import typing as t
 
-from .._system.as_user import AsUserError, UserRunner, passing_home, run_as
+from .._system.as_user import AsUserError, UserRunner, run_as, temporary_home
 from .._system.errors import printable
 
 # Directories in which the tools' installers and packages put them.
@@ -81,7 +81,7 @@ def access(key: Key, user: str, *, run: UserRunner = run_as, places: str = _PLAC
     result["user"] = account.pw_name
     try:
         if key.provider == "gcp":  # it keeps logs below its home
-            with passing_home(account.pw_name) as home:
+            with temporary_home(account.pw_name) as home:
                 done = run(command, account.pw_name, home=home, timeout=_LIMIT)
         else:
             home = account.pw_dir if os.path.isdir(account.pw_dir) else "/"

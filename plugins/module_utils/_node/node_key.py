@@ -10,7 +10,7 @@ import os
 import typing as t
 
 from .._system.as_account import read_file, with_account, write_file
-from .._system.as_user import UserRunner, passing_home, run_as
+from .._system.as_user import UserRunner, run_as, temporary_home
 from .._system.service_account import service_account
 from .peer_id import NodeKeyError, peer_id_in, peer_id_of_key
 
@@ -30,7 +30,7 @@ def create(
     node: t.Mapping[str, t.Any],
     *,
     run: UserRunner = run_as,
-    home_for: t.Callable[[str], AbstractContextManager[str]] = passing_home,
+    home_for: t.Callable[[str], AbstractContextManager[str]] = temporary_home,
 ) -> str:
     """Create the key of a node unless it exists, and return its peer id.
 

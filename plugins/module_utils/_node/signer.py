@@ -13,7 +13,7 @@ import os
 import typing as t
 
 from .._system.as_account import account, as_account, read_file
-from .._system.as_user import UserRunner, passing_home, run_as
+from .._system.as_user import UserRunner, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.json_text import parse_json
 
@@ -64,7 +64,7 @@ def prove(
     signer: Signer,
     *,
     run: UserRunner = run_as,
-    home_for: t.Callable[[str], AbstractContextManager[str]] = passing_home,
+    home_for: t.Callable[[str], AbstractContextManager[str]] = temporary_home,
 ) -> str:
     """Return the address of a signer that its passphrase opens, and that is the expected one.
 

@@ -12,7 +12,7 @@ import re
 import typing as t
 
 from .._system.as_account import with_account
-from .._system.as_user import AsUserError, passing_home, run_as
+from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.files import open_plain
 from .._system.trusted_path import TrustedPath
@@ -80,7 +80,7 @@ def _dependency(binary: TrustedPath) -> list[t.Any]:
 
 def _stamp(binary: str, user: str, run: UserRunner) -> str | None:
     try:
-        with passing_home(user) as home:
+        with temporary_home(user) as home:
             match = _STAMP.search(run([binary, "version"], user, home=home, timeout=10).stdout)
     except (AsUserError, OSError):
         return None

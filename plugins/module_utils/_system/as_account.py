@@ -2,15 +2,15 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""File operations with the rights of an account, for directories that the account can change.
+"""Run file operations with an account's privileges, for directories that the account can change.
 
-An account that can write to a directory can put a symbolic link into it at any moment, and root would follow it. So
-root opens nothing there: a forked child process takes on the account's rights and does the work. Then a link leads
-nowhere the account could not go itself.
+An account that can write to a directory can add a symbolic link to it at any time, and root would follow it. So root
+opens nothing there. A forked child switches to the account and does the work, and a link then gives access to nothing
+that the account could not already access.
 
-This also works in a process with threads: the child has only the calling thread, and waits for no other. A process that
-already has the account's user ID does the work itself. In check mode call only functions that read:
-``read_file``, ``make_dir`` with ``check``, ``as_account`` with work that reads.
+This is safe in a multithreaded process: the child has only the calling thread, and waits for no other. A process that
+already runs as the account does not fork. In check mode, call only read-only functions: ``read_file``, ``make_dir``
+with ``check``, and ``as_account`` with a read-only callback.
 """
 
 from __future__ import annotations
@@ -70,16 +70,16 @@ class Refusal(t.NamedTuple):
         return f"{self.found}; {self.remedy}"
 
 
-# The kernel's own overflow id.
+# The kernel's overflow UID and GID.
 NOBODY = Account(65534, 65534)
 
 
 def account(user: str | None, group: str | None, *, may_be_missing: bool = False) -> Account:
-    """Return the rights of a user in a group; without a group, the user's own counts. Both may be numbers.
+    """Return the UID and groups of a user. ``user`` and ``group`` may be names or numbers.
 
-    For the account of a node, whose unit may add groups, there is ``service_account``. Without a user, the user of this
-    process counts. A missing user or group raises AccountError. With
-    ``may_be_missing`` it returns NOBODY, in the given group if that exists.
+    The defaults are the user of this process, and the user's primary group. For a node, use ``service_account``,
+    because its unit may add groups. Raises AccountError if the user or group does not exist. With ``may_be_missing``,
+    returns NOBODY instead, in the given group if that exists.
     """
     missing = f"user {user}"
     try:
@@ -101,17 +101,17 @@ def account(user: str | None, group: str | None, *, may_be_missing: bool = False
 
 
 def user_entry(user: str) -> pwd.struct_passwd:
-    """Return the entry of a user, which may be given by its number; KeyError if there is none."""
+    """Return the passwd entry for a name or UID. Raises KeyError if there is none."""
     return pwd.getpwuid(int(user)) if user.isdigit() else pwd.getpwnam(user)
 
 
 def _group_id(group: str) -> int:
-    # A number needs no entry.
+    # A numeric GID needs no entry in the group database.
     return int(group) if group.isdigit() else grp.getgrnam(group).gr_gid
 
 
 def group_ids(groups: t.Iterable[str]) -> list[int]:
-    """Return the numbers of the groups that exist, which may be given by number."""
+    """Return the GIDs for group names or numbers, skipping groups that do not exist."""
     numbers = []
     for group in groups:
         with contextlib.suppress(KeyError):
@@ -120,7 +120,7 @@ def group_ids(groups: t.Iterable[str]) -> list[int]:
 
 
 def rights_for(path: str, account: Account) -> Account:
-    """Return the rights for work on a path: root's if the account cannot redirect the path, else the account's.
+    """Return the privileges for work on a path: root's if the account cannot redirect the path, else the account's.
 
     Use it only for paths that root configured, in a unit or the inventory. A path that the account chose has to stay in
     its home. The content of a file can be trusted only if ``trust.exposure`` returns None for it.
@@ -150,30 +150,30 @@ def with_rights_for(path: str, account: Account, work: t.Callable[[TrustedPath],
     return with_account(rights_for(path, account), path, work, limit=limit)
 
 
-def read_file(account: Account, path: str, *, most: int = files.LARGEST) -> bytes | None:
-    """Return the content of a regular file of at most ``most`` bytes, None if it is missing; FileError otherwise."""
-    return with_account(account, path, lambda own: files.read_bytes(own, most=most))
+def read_file(account: Account, path: str, *, max_bytes: int = files.LARGEST) -> bytes | None:
+    """Return the content of a regular file of at most ``max_bytes``, or None if it is missing. Raises FileError."""
+    return with_account(account, path, lambda trusted_path: files.read_bytes(trusted_path, most=max_bytes))
 
 
 def read_inside(account: Account, root: str, path: str) -> bytes | None:
-    """Return the content of a regular file as a process of the account sees it that has this root directory."""
+    """Read a regular file as the account, below the root directory ``root``."""
     return inside(account, root, lambda: files.read_bytes(TrustedPath(path)))
 
 
 def inside(
     account: Account, root: str, work: t.Callable[[], _T], *, limit: float = 60, stream: int | None = None
 ) -> _T:
-    """Run ``work`` as ``as_account`` does, with the rights of a process that has this root directory.
+    """Run ``work`` like ``as_account``, but chrooted to ``root`` and without capabilities.
 
-    Such a process may be in a container, where user ID 0 has fewer rights than root here. So this one has none but
-    those of the owner of a file, and a link to the root directory of another process leads nowhere.
+    The root directory may be that of a container, in which UID 0 has fewer privileges than root on the host. Without
+    capabilities, only file permissions grant access, and a link to another process's root directory cannot be followed.
     """
 
-    def confined() -> _T:
+    def run_without_capabilities() -> _T:
         _drop_capabilities()
         return work()
 
-    return as_account(account, confined, root=root, limit=limit, stream=stream)
+    return as_account(account, run_without_capabilities, root=root, limit=limit, stream=stream)
 
 
 def _drop_capabilities() -> None:
@@ -183,23 +183,26 @@ def _drop_capabilities() -> None:
 
 
 def write_file(account: Account, path: str, data: bytes, *, mode: int) -> bool:
-    """Put ``data`` at ``path`` by one rename, owned by the account; True if anything differed before."""
+    """Write a file atomically, as the account. Return whether it changed."""
     return with_account(
-        account, path, lambda own: files.write_atomic(own, data, mode=mode, uid=account.uid, gid=account.gid)
+        account,
+        path,
+        lambda trusted_path: files.write_atomic(trusted_path, data, mode=mode, uid=account.uid, gid=account.gid),
     )
 
 
 def make_dir(account: Account, path: str, *, mode: int, check: bool = False) -> str | None:
-    """Create a directory that the account owns; return what was there before, None if nothing has to change.
+    """Create a directory that the account owns. Return its previous state, or None if it needs no change.
 
-    Missing parent directories get mode 0755. A directory that the account owns stays as it is. An empty one of root,
-    for example a mount point, is given to the account. Anything else is refused. With ``check`` nothing is changed.
+    Missing parent directories get mode 0755. A directory that the account already owns is left unchanged. An empty one
+    that root owns, such as a mount point, is given to the account. Anything else is refused. With ``check``, nothing is
+    changed.
     """
-    refused = dir_refusal(account, path)
-    if refused:
-        raise files.FileError(str(refused))
+    refusal = dir_refusal(account, path)
+    if refusal:
+        raise files.FileError(str(refusal))
 
-    def make(path: TrustedPath) -> str | None:
+    def create(path: TrustedPath) -> str | None:
         try:
             status = os.stat(path)
         except FileNotFoundError:
@@ -213,7 +216,7 @@ def make_dir(account: Account, path: str, *, mode: int, check: bool = False) -> 
             os.chmod(path, mode)
         return f"empty, owned by {status.st_uid}:{status.st_gid}, mode {stat.S_IMODE(status.st_mode):04o}"
 
-    return _name_path("created", path, lambda: with_rights_for(path, account, make))
+    return _name_path("created", path, lambda: with_rights_for(path, account, create))
 
 
 def dir_refusal(account: Account, path: str) -> Refusal | None:
@@ -227,7 +230,7 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
             "choose another directory; if you do mean this one, create it by hand and chown it to the service account",
         )
 
-    def look() -> list[str]:
+    def find_problem() -> list[str]:
         existing_path = path
         while not os.path.lexists(existing_path):
             existing_path = os.path.dirname(existing_path)
@@ -274,17 +277,17 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
             "give it to the service account",
         ]
 
-    answer = _name_path("inspected", path, lambda: as_account(rights, look))
-    return Refusal(*answer) if answer else None
+    result = _name_path("inspected", path, lambda: as_account(rights, find_problem))
+    return Refusal(*result) if result else None
 
 
 def named(account: Account) -> str:
-    """Return the name of an account for messages; one that does not exist yet is called the node's account."""
+    """Return the name of an account for messages, or "the node's account" if it does not exist yet."""
     return "the node's account" if account.uid == NOBODY.uid else user_name(account.uid)
 
 
 def is_system_dir(path: str) -> bool:
-    """Tell whether a directory holds the operating system's own files, or is shared by several services."""
+    """Return whether a directory holds the operating system's own files, or is shared by several services."""
     parts = path.split("/")
     if parts[1:3] == ["usr", "local"]:
         return len(parts) == 3 or parts[3] in _SYSTEM_LOCAL
@@ -292,7 +295,7 @@ def is_system_dir(path: str) -> bool:
 
 
 def empty_dir(account: Account, path: str, *, limit: float = 600) -> bool:
-    """Remove everything below a directory and keep the directory; True if there was anything."""
+    """Remove the contents of a directory. Return whether it had any."""
 
     def empty(path: TrustedPath) -> bool:
         try:
@@ -312,7 +315,7 @@ def empty_dir(account: Account, path: str, *, limit: float = 600) -> bool:
 
 
 def _name_path(action: str, path: str, work: t.Callable[[], _T]) -> _T:
-    """Run ``work``, and name the path in the message where it fails."""
+    """Run ``work``, and turn an OSError into a FileError that includes the path."""
     try:
         return work()
     except OSError as exc:
@@ -328,13 +331,13 @@ def as_account(
     root: str | None = None,
     stream: int | None = None,
 ) -> _T:
-    """Run ``work`` with the account's rights, and return its result.
+    """Run ``work`` with the account's privileges, and return its result.
 
-    The result has to be bytes or JSON data. An OSError is raised again as one, every other error as a FileError with
-    the same message. ``work`` may use no file descriptor that was open before but ``stream``.
+    The result must be bytes or JSON data. An OSError is re-raised as an OSError, and any other error as a FileError
+    with the same message. All inherited file descriptors except ``stream`` are closed.
 
-    With ``root`` it works in that directory, which is created if it is missing. If root calls, no path and no link
-    leads out of it.
+    With ``root``, the work runs in that directory, which is created if it is missing. If the caller is root, the child
+    is also chrooted to it, so no path or link can escape.
     """
     if account.uid == os.geteuid() and root is None:
         return work()
@@ -343,17 +346,17 @@ def as_account(
         with child_end:
             child = os.fork()
             if child == 0:
-                _serve(account, work, child_end, root, stream)
+                _run_child(account, work, child_end, root, stream)
         try:
-            return t.cast("_T", _answer(parent_end, limit))
+            return t.cast("_T", _read_result(parent_end, limit))
         finally:
             # The account may have suspended the child, which runs with its user ID.
             os.kill(child, signal.SIGKILL)
-            # It may also have mounted a file system that does not answer, and such a call cannot be ended.
+            # It may also have mounted a file system that hangs, and a process that waits for it cannot be killed.
             reap(child)
 
 
-def _serve(
+def _run_child(
     account: Account, work: t.Callable[[], t.Any], caller: socket.socket, root: str | None, stream: int | None
 ) -> t.NoReturn:
     """Do the work in the child process, and exit without running exit handlers of the parent."""
@@ -362,19 +365,19 @@ def _serve(
         signal.set_wakeup_fd(-1)
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             signal.signal(number, signal.SIG_DFL)
-        # A link to /proc/self/fd or to /proc/self/cwd must not lead to what root has open.
+        # A link to /proc/self/fd or /proc/self/cwd must not give access to root's open files.
         os.chdir("/")
         for name in os.listdir("/proc/self/fd"):
             if int(name) not in (caller.fileno(), stream):
                 with contextlib.suppress(OSError):
                     os.close(int(name))
-        head, body = _outcome(account, work, root)
+        head, body = _switch_and_run(account, work, root)
         caller.sendall(json.dumps(head).encode() + b"\n" + body)
     finally:
         os._exit(0)
 
 
-def _outcome(account: Account, work: t.Callable[[], t.Any], root: str | None) -> tuple[dict[str, t.Any], bytes]:
+def _switch_and_run(account: Account, work: t.Callable[[], t.Any], root: str | None) -> tuple[dict[str, t.Any], bytes]:
     try:
         os.umask(0o022)
         is_root = os.geteuid() == 0
@@ -382,7 +385,7 @@ def _outcome(account: Account, work: t.Callable[[], t.Any], root: str | None) ->
             os.setgroups(account.groups)
             os.setresgid(account.gid, account.gid, account.gid)
         if root is not None:
-            # The account enters the directory, not root: it may have put a link there.
+            # Enter the directory as the account, which may have replaced it with a link.
             os.seteuid(account.uid)
             os.makedirs(root, exist_ok=True)
             os.chdir(root)
@@ -411,19 +414,19 @@ def _outcome(account: Account, work: t.Callable[[], t.Any], root: str | None) ->
     return {"value": value}, b""
 
 
-def _answer(child: socket.socket, limit: float) -> t.Any:
+def _read_result(child: socket.socket, limit: float) -> t.Any:
     end = time.monotonic() + limit
-    answer = bytearray()
+    result = bytearray()
     try:
         while True:
             child.settimeout(max(0.001, end - time.monotonic()))
-            piece = child.recv(1 << 20)
-            if not piece:
+            chunk = child.recv(1 << 20)
+            if not chunk:
                 break
-            answer += piece
+            result += chunk
     except socket.timeout as exc:
         raise files.FileError(f"A file operation did not finish within {limit:g} s. Check the disk") from exc
-    line, _end, body = bytes(answer).partition(b"\n")
+    line, _end, body = bytes(result).partition(b"\n")
     head = json.loads(
         line or b'{"failure": "The process that works on files as the service user was ended; run again"}'
     )

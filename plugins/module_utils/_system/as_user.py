@@ -37,7 +37,7 @@ class Outcome(t.NamedTuple):
 
 
 class UserRunner(t.Protocol):
-    """How the modules run the binary; tests pass recorded outcomes instead."""
+    """Interface of ``run_as``. Tests pass a fake that returns recorded results."""
 
     def __call__(
         self,
@@ -52,7 +52,7 @@ class UserRunner(t.Protocol):
         """Run ``argv`` as ``user`` for at most ``timeout`` seconds."""
 
 
-def _entry(user: str) -> pwd.struct_passwd:
+def _user_entry(user: str) -> pwd.struct_passwd:
     try:
         return pwd.getpwnam(user)
     except KeyError:
@@ -69,22 +69,22 @@ def run_as(
     rights: Account | None = None,
     contained: bool = True,
 ) -> Outcome:
-    """Run ``argv`` as ``user`` with an almost empty environment and ``home`` as HOME and working directory.
+    """Run ``argv`` as ``user`` with a minimal environment, and ``home`` as HOME and working directory.
 
-    With ``keep_output`` off both streams go to /dev/null, for commands that print secrets. ``rights`` are those of the
-    user where a unit gives it other groups than the user database. With ``contained`` nothing that the program has
-    started goes on after its end.
+    Without ``keep_output``, stdout and stderr go to /dev/null, for commands that print secrets. Pass ``rights`` if a
+    unit gives the user other groups than the user database. With ``contained``, all child processes are killed when the
+    command exits.
     """
-    account = _entry(user)
+    account = _user_entry(user)
     switch: dict[str, t.Any] = {}
     if account.pw_uid != os.geteuid():
         gid = rights.gid if rights else account.pw_gid
         groups = rights.groups if rights else os.getgrouplist(user, gid)
         switch = {"user": account.pw_uid, "group": gid, "extra_groups": groups}
-    # Almost empty: the node reads undotted flags from variables of the same name (HEIGHT, OUTPUT, …).
+    # Minimal, because the node reads undotted flags from variables of the same name (HEIGHT, OUTPUT, …).
     environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": home, "LC_ALL": "C", "NO_COLOR": "1"}
     try:
-        done = run_bounded(
+        result = run_bounded(
             argv,
             timeout=timeout,
             keep_output=keep_output,
@@ -100,18 +100,18 @@ def run_as(
         raise AsUserError(
             f"{argv[0]} cannot be run as {user}: {text}; run this with become, and check the binary"
         ) from exc
-    return Outcome(done.rc, done.stderr, done.stdout)
+    return Outcome(result.rc, result.stderr, result.stdout)
 
 
-ask_engine = functools.partial(run_as, contained=False)
-"""Run the command of a rootless container engine, which has to see the processes of its containers by their ids."""
+run_engine_as = functools.partial(run_as, contained=False)
+"""Run the client of a rootless container engine, which needs the host's PID namespace to see its containers."""
 
 
 @contextlib.contextmanager
-def passing_home(user: str, *, prefer: Sequence[str] = ("/run", "/dev/shm")) -> Iterator[str]:
+def temporary_home(user: str, *, prefer: Sequence[str] = ("/run", "/dev/shm")) -> Iterator[str]:
     """Create a temporary directory that only ``user`` can enter, on tmpfs if possible, and remove it at the end."""
     base = next((path for path in prefer if os.access(path, os.W_OK)), None)
-    account = _entry(user)
+    account = _user_entry(user)
     path = tempfile.mkdtemp(prefix="evnode-ha-", dir=base)
     try:
         os.chown(path, account.pw_uid, account.pw_gid)

@@ -2,18 +2,18 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The rule of trust: what root may rely on, where an account is not trusted.
+"""Check whether root can trust a path that an untrusted account might control.
 
-Root uses a file, a directory, a program or a value only if the chain's account can neither write it nor redirect the
-path to it. Everything else is read, written and executed with the account's own rights (see ``as_account``), or
-refused with the reason.
+Root uses a file, directory, binary or value only if the service account can neither write it nor redirect the path to
+it. Everything else is read, written and executed with the account's own privileges (see ``as_account``), or refused
+with the reason.
 
-* ``exposure(path, account)``: may root rely on what it finds at this path? None means yes; otherwise the answer says
-  what the account can change, and how to take that from it.
-* ``exposure(path, None)``: the same where root alone may be able to change it, no other account of the host either.
-* ``as_account.rights_for(path, account)``: whose rights does work on this path need?
+* ``exposure(path, account)`` returns None if root can trust the path. Otherwise it returns what the account can change,
+  and how to fix that.
+* ``exposure(path, None)`` does the same for all accounts except root.
+* ``as_account.rights_for(path, account)`` returns the privileges with which to access the path.
 
-An owner can always write, because it can change the mode. Groups, access control lists and the directories above count.
+An owner can always write, because it can change the mode. Groups, ACLs and parent directories are checked too.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ import typing as t
 if t.TYPE_CHECKING:
     from .as_account import Account
 
-_MOST_LINKS = 40
+_MAX_LINKS = 40
 # acl(5) as the kernel stores it: a version, then tag, permissions and id of each entry.
 _ACL, _ACL_ENTRY = "system.posix_acl_access", struct.Struct("<HHI")
 _NAMED_USER, _OWNING_GROUP, _NAMED_GROUP = 0x02, 0x04, 0x08
 
 CODE_LOADING = ("LD_PRELOAD", "LD_LIBRARY_PATH", "LD_AUDIT", "GCONV_PATH")
-"""Variables with which a program loads code from a file, which a copied store could bring along."""
+"""Variables that make a process load code from a file, which could arrive with a copied block store."""
 
 
 class Exposure(t.NamedTuple):
@@ -47,59 +47,59 @@ class Exposure(t.NamedTuple):
 
 
 def exposure(path: str, account: Account | None, *, content: bool = True) -> Exposure | None:
-    """Return what lets the account decide what root finds at an absolute path, None where nothing does.
+    """Return how the account can control an absolute path, or None if it cannot.
 
-    ``account`` None stands for every account but root. Without ``content`` only the directories and links on the way
-    are checked, not the file or directory at the end. A missing path that only root can create is not exposed.
+    If ``account`` is None, check all accounts except root. Without ``content``, check only the parent directories and
+    links, not the file or directory itself. A missing path that only root can create is not exposed.
     """
     if account is not None and account.uid in (0, os.geteuid()):
         return None
-    folder, names, links = "/", path.split("/"), 0
+    directory, names, links = "/", path.split("/"), 0
     while names:
         name = names.pop(0)
         if name in ("", "."):
             continue
-        entry_path, parent = os.path.join(folder, name), os.stat(folder)
-        weakness, is_sticky = _weakness(folder, parent, account), bool(parent.st_mode & stat.S_ISVTX)
-        if weakness and not is_sticky:
-            return weakness
+        entry_path, parent = os.path.join(directory, name), os.stat(directory)
+        writable, is_sticky = _write_access(directory, parent, account), bool(parent.st_mode & stat.S_ISVTX)
+        if writable and not is_sticky:
+            return writable
         try:
             entry = os.lstat(entry_path)
         except (OSError, ValueError):  # missing, or not a valid file name
-            return weakness
-        # In a directory such as /tmp only the owners of the directory and of the entry can put another one there.
+            return writable
+        # In a sticky directory, only the owner of the directory or of the entry can replace the entry.
         is_owner = _owns(account, entry.st_uid)
-        if is_owner and (weakness or stat.S_ISLNK(entry.st_mode)):
-            return _owned(entry_path, entry.st_uid)
-        if weakness and _owns(account, parent.st_uid):
-            return weakness
+        if is_owner and (writable or stat.S_ISLNK(entry.st_mode)):
+            return _owned_by_account(entry_path, entry.st_uid)
+        if writable and _owns(account, parent.st_uid):
+            return writable
         if not stat.S_ISLNK(entry.st_mode):
-            folder = entry_path
+            directory = entry_path
             continue
         links += 1
-        if links > _MOST_LINKS:
+        if links > _MAX_LINKS:
             return Exposure(entry_path, f"{entry_path} is a symbolic link loop", f"remove {entry_path}")
         target = os.readlink(entry_path)
         names = target.split("/") + names
-        folder = "/" if target.startswith("/") else folder
-    return _weakness(folder, os.stat(folder), account) if content else None
+        directory = "/" if target.startswith("/") else directory
+    return _write_access(directory, os.stat(directory), account) if content else None
 
 
 def _owns(account: Account | None, uid: int) -> bool:
     return uid != 0 if account is None else uid == account.uid
 
 
-def _owned(path: str, uid: int) -> Exposure:
+def _owned_by_account(path: str, uid: int) -> Exposure:
     return Exposure(path, f"{path} belongs to {user_name(uid)}", f"chown -h root {path}")
 
 
-def _weakness(path: str, status: os.stat_result, account: Account | None) -> Exposure | None:
-    """Return why the account can write to a file or directory; None where it cannot."""
+def _write_access(path: str, status: os.stat_result, account: Account | None) -> Exposure | None:
+    """Return why the account can write to a file or directory, or None if it cannot."""
     if _owns(account, status.st_uid):
-        return _owned(path, status.st_uid)
+        return _owned_by_account(path, status.st_uid)
     if status.st_mode & stat.S_IWOTH:
         return Exposure(path, f"every account can write to {path}", f"chmod o-w {path}")
-    # With an access control list these bits are its mask: if they forbid writing, its entries cannot allow it.
+    # With an ACL, the group bits are its mask: if they forbid writing, no ACL entry can allow it.
     if not status.st_mode & stat.S_IWGRP:
         return None
     for tag, number in _writers(path):
@@ -107,22 +107,22 @@ def _weakness(path: str, status: os.stat_result, account: Account | None) -> Exp
         if tag == _NAMED_USER and _owns(account, number):
             return Exposure(path, f"an ACL lets {user_name(number)} write to {path}", f"setfacl -b {path}")
         if tag != _NAMED_USER and (_has_members(gid) if account is None else gid in (account.gid, *account.groups)):
-            return Exposure(path, f"{_group(gid)} can write to {path}", f"chmod g-w {path}")
+            return Exposure(path, f"{_group_name(gid)} can write to {path}", f"chmod g-w {path}")
     return None
 
 
 def _writers(path: str) -> list[tuple[int, int]]:
     """Return tag and ID of each user and group, except the owner, that may write if the mode's group bits allow it."""
     entries = b""
-    with contextlib.suppress(OSError):  # no list, or a file system without them
+    with contextlib.suppress(OSError):  # no ACL, or the file system does not support ACLs
         entries = os.getxattr(path, _ACL)[4:]
-    listed = [(tag, number) for tag, rights, number in _ACL_ENTRY.iter_unpack(entries) if rights & 2]
+    listed = [(tag, number) for tag, permissions, number in _ACL_ENTRY.iter_unpack(entries) if permissions & 2]
     writer_tags = (_NAMED_USER, _OWNING_GROUP, _NAMED_GROUP)
     return [entry for entry in listed if entry[0] in writer_tags] if entries else [(_OWNING_GROUP, 0)]
 
 
 def _has_members(gid: int) -> bool:
-    """Tell whether an account other than root is in a group: Debian's ``staff``, which owns /usr/local, has none."""
+    """Return whether an account other than root is in a group: Debian's ``staff``, which owns /usr/local, has none."""
     with contextlib.suppress(KeyError):
         if set(grp.getgrgid(gid).gr_mem) - {"root"}:
             return True
@@ -130,14 +130,14 @@ def _has_members(gid: int) -> bool:
 
 
 def user_name(uid: int) -> str:
-    """Return ``user`` and the name of a user id, or the number where it has none."""
+    """Return ``user <name>`` for a UID, or ``user <number>`` if it has no name."""
     try:
         return f"user {pwd.getpwuid(uid).pw_name}"
     except KeyError:
         return f"user {uid}"
 
 
-def _group(gid: int) -> str:
+def _group_name(gid: int) -> str:
     try:
         return f"group {grp.getgrgid(gid).gr_name}"
     except KeyError:

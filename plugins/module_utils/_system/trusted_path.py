@@ -76,7 +76,7 @@ def require_trusted(path: str, account: Account | None = None) -> TrustedPath:
     if os.geteuid() == 0:
         if not os.path.isabs(path) or ".." in path.split("/"):
             raise UntrustedPathError(f"Refusing to use {path} as root. Use an absolute path without '..'")
-        weakness = exposure(path, account)
-        if weakness:
-            raise UntrustedPathError(f"Refusing to use {path} as root: {weakness.reason}. Run '{weakness.remedy}'")
+        exposed = exposure(path, account)
+        if exposed:
+            raise UntrustedPathError(f"Refusing to use {path} as root: {exposed.reason}. Run '{exposed.remedy}'")
     return TrustedPath(path)

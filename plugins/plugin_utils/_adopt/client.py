@@ -24,7 +24,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_p
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Command, Units, Words
 
 from .network import Network
-from .secret_arguments import hidden
+from .secret_arguments import replace_secrets
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -40,15 +40,15 @@ _HOST_NAME = re.compile(r"[A-Za-z0-9_-][A-Za-z0-9_.-]*[A-Za-z_-][A-Za-z0-9_.-]*|
 
 
 class ClientStaysError(HaError):
-    """The client cannot leave its container. The message says why, as the end of a sentence."""
+    """The client has to stay in its container. The message is the reason, as the end of a sentence."""
 
 
 class Helper(t.NamedTuple):
-    """The unit of a program that shares the client's network, as one between node and client does."""
+    """The unit of a sidecar that shares the client's network, such as a proxy between node and client."""
 
     unit: str
     name: str
-    """Of its container."""
+    """The name of its container."""
     program: str
     root: str
     host_names: Sequence[str]
@@ -64,7 +64,7 @@ class Client(t.NamedTuple):
 
     unit: str
     name: str
-    """Of its container."""
+    """The name of its container."""
     home_before: str
     home: str
     program: str
@@ -87,9 +87,9 @@ class Client(t.NamedTuple):
     helpers: Sequence[Helper]
 
     def request(self, url: str) -> dict[str, object]:
-        """Return what the module needs. ``url`` is that of the client's JSON-RPC on the host."""
+        """Return the input of the module. ``url`` is the client's JSON-RPC URL on the host."""
         return {
-            **self._of(self),
+            **self._common_fields(self),
             "host_names": [],
             "home_before": self.home_before,
             "home": self.home,
@@ -98,7 +98,7 @@ class Client(t.NamedTuple):
             "url": url,
             "helpers": [
                 {
-                    **self._of(helper),
+                    **self._common_fields(helper),
                     "host_names": helper.host_names,
                     "home_before": "",
                     "home": "",
@@ -109,28 +109,28 @@ class Client(t.NamedTuple):
             ],
         }
 
-    def _of(self, program: Client | Helper) -> dict[str, object]:
-        """Return what client and helpers have in common, the account of the client too."""
-        pid, started = program.process
+    def _common_fields(self, binary: Client | Helper) -> dict[str, object]:
+        """Return the fields that client and sidecars have in common. All run as the client's account."""
+        pid, started = binary.process
         return {
-            "unit": program.unit,
+            "unit": binary.unit,
             "pid": pid,
             "started": started,
             "user": self.unit,
-            "program": program.program,
-            "root": program.root,
-            "environment_file": program.environment_file,
-            "variables": sorted(program.variables),
-            "unit_text": program.unit_text,
+            "program": binary.program,
+            "root": binary.root,
+            "environment_file": binary.environment_file,
+            "variables": sorted(binary.variables),
+            "unit_text": binary.unit_text,
         }
 
     @property
-    def programs(self) -> Sequence[Client | Helper]:
-        """Return the client and its helpers."""
+    def components(self) -> Sequence[Client | Helper]:
+        """The client and its sidecars."""
         return (self, *self.helpers)
 
 
-def planned(facts: ClientFacts, node_unit: str, rpc_port: int = 0) -> Client:
+def plan_client(facts: ClientFacts, node_unit: str, rpc_port: int = 0) -> Client:
     """Return the unit for a client; ClientStaysError if it cannot leave its container.
 
     ``rpc_port`` is the port at which the node uses its JSON-RPC.
@@ -147,7 +147,7 @@ class _Planner:
         network = facts["network"]
         self._network = Network(network, self._origin["container"]) if network else None
         self._home = facts["data_on_host"] if facts["has_own_disk"] else f"/var/lib/{unit}/data"
-        self._folder, self._files = f"/var/lib/{unit}/files", dict[str, str]()
+        self._files_dir, self._files = f"/var/lib/{unit}/files", dict[str, str]()
         self._outputs: dict[str, str] = {}
         self._ports: dict[int, tuple[str, int]] = {}
         self._http_port = 0
@@ -162,7 +162,7 @@ class _Planner:
                 "of another flag"
             )
         flags = self._with_host_addresses(flags)
-        arguments, variables = hidden(
+        arguments, variables = replace_secrets(
             [word for flag in flags for word in flag.arguments],
             _SECRET_VARIABLE,
             paths=[JWT_FLAG],
@@ -171,22 +171,22 @@ class _Planner:
         helpers = [self._helper(helper, number) for number, helper in enumerate(self._facts["helpers"], 1)]
         helper_ports = {port for helper in self._facts["helpers"] for port in helper["ports"]}
         root = program_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
-        program = self._origin["program"]  # as it is called in that directory
+        binary = self._origin["program"]  # its path inside that root directory
         if not root:
-            program = f"/usr/local/lib/{self._unit}/{os.path.basename(program)}"
+            binary = f"/usr/local/lib/{self._unit}/{os.path.basename(binary)}"
         environment_file = f"/etc/{self._unit}.env" if self._facts["variables"] or variables else ""
         return Client(
             unit=self._unit,
             name=self._facts["name"],
             home_before=self._facts["data_on_host"],
             home=self._home,
-            program=root + program,
+            program=root + binary,
             root=root,
             files=self._files,
             outputs=self._outputs,
             environment_file=environment_file,
             variables=variables,
-            unit_text=self._unit_text([program, *arguments], root, environment_file, helpers),
+            unit_text=self._unit_text([binary, *arguments], root, environment_file, helpers),
             ports=types.MappingProxyType(self._ports),
             listeners=[*self._network.listeners.values()] if self._network else [],
             open_ports=self._network.open_ports if self._network else {},
@@ -196,11 +196,11 @@ class _Planner:
         )
 
     def _helper(self, facts: HelperFacts, number: int) -> Helper:
-        """Return the unit of a program that reaches the client at the ports of before, and listens at its own ones."""
+        """Return the unit of a sidecar. It keeps its own ports, and reaches the client at the same ports as before."""
         process, container = facts["origin"]["process"], facts["origin"]["container"]
         unit = f"{self._unit}-{container['compose_service'] or facts['name']}"
-        arguments, variables = hidden(process["arguments"], f"HELPER{number}_SECRET")
-        program, root = facts["origin"]["program"], program_root.root_of(unit)
+        arguments, variables = replace_secrets(process["arguments"], f"HELPER{number}_SECRET")
+        binary, root = facts["origin"]["program"], program_root.root_of(unit)
         environment_file = f"/etc/{unit}.env" if facts["variables"] or variables else ""
         if self._network:
             self._ports.update({port: self._network.published_at(port) for port in facts["ports"]})
@@ -215,12 +215,12 @@ class _Planner:
         return Helper(
             unit=unit,
             name=facts["name"],
-            program=root + program,
+            program=root + binary,
             root=root,
             host_names=host_names,
             environment_file=environment_file,
             variables=variables,
-            unit_text=self._helper_text(facts, [program, *arguments], root, environment_file),
+            unit_text=self._helper_text(facts, [binary, *arguments], root, environment_file),
             process=(process["pid"], process["started"]),
         )
 
@@ -232,7 +232,7 @@ class _Planner:
             {
                 "Unit": [
                     ("Description", f"Sidecar {facts['name']} of the sequencer's execution client"),
-                    # It stops and starts again with the client, which also starts it.
+                    # It stops and restarts with the client, whose unit also starts it.
                     ("PartOf", Units([client])),
                     ("After", Units([client])),
                     ("StartLimitIntervalSec", "0"),
@@ -247,15 +247,15 @@ class _Planner:
                     ("RestartSec", "1"),
                     ("TimeoutStopSec", "10"),
                     ("NoNewPrivileges", "yes"),
-                    *self._allowed(facts["ports"]),
+                    *self._ip_filter(facts["ports"]),
                     *program_root.settings(root, [], [], own=["hosts"] if self._network else []),
                 ],
             },
             comments=["# It runs as in the container that it was moved from. Change it as you like."],
         )
 
-    def _allowed(self, ports: Sequence[int]) -> list[tuple[str, Value]]:
-        """Return who may connect to a program that may listen at all addresses: as before, this host and containers."""
+    def _ip_filter(self, ports: Sequence[int]) -> list[tuple[str, Value]]:
+        """Return the IP filter for a sidecar that may listen on all addresses: as before, this host and containers."""
         if self._network is None:
             return []
         public = [port for port in ports if self._ports[port][0] != "127.0.0.1"]
@@ -277,9 +277,9 @@ class _Planner:
             return flag
         path = os.path.normpath(os.path.join(self._origin["working_directory"], value))
         if f"{path}/".startswith(f"{data}/"):
-            return _written(flag.name, self._home + path[len(data) :])
+            return _make_flag(flag.name, self._home + path[len(data) :])
         if is_file:
-            return _written(flag.name, self._copied(path))
+            return _make_flag(flag.name, self._copy_destination(path))
         if flag.name == "log.file" and path.startswith(("/dev/", "/proc/")):
             # A unit cannot open its standard output by a path, and geth logs to standard error in any case.
             return flag._replace(arguments=[])
@@ -289,19 +289,19 @@ class _Planner:
                 f"--{flag.name} points to {value}, which is outside the client's data directory {data}"
             )
         self._outputs[path] = f"{self._home}/{output}"
-        return _written(flag.name, self._outputs[path])
+        return _make_flag(flag.name, self._outputs[path])
 
-    def _copied(self, path: str) -> str:
+    def _copy_destination(self, path: str) -> str:
         """Return the new path of a file that the client reads; copies have a directory of their own."""
         if path not in self._files:
-            new = f"{self._folder}/{os.path.basename(path)}"
+            new = f"{self._files_dir}/{os.path.basename(path)}"
             while new in self._files.values():
                 new += "_"
             self._files[path] = new
         return self._files[path]
 
     def _with_host_addresses(self, flags: list[Flag]) -> list[Flag]:
-        """Have the client listen on the host where the ports of its container were published, or at 127.0.0.1."""
+        """Make the client listen where its container's ports were published, or on 127.0.0.1."""
         values = {flag.name: flag.value or "" for flag in flags}
         self._http_port = _port_of(values.get(LISTENERS[0].port), LISTENERS[0].default)
         if self._network is None:
@@ -316,11 +316,11 @@ class _Planner:
             open_ports.remove(port)
             address, host_port = self._ports[port] = self._network.listener(port, is_public=not address_flag)
             if ":" in joined:
-                flags = _replaced(flags, address_flag.partition(".")[0], f"{address}:{host_port}")
+                flags = _replace_flag(flags, address_flag.partition(".")[0], f"{address}:{host_port}")
                 continue
             if address_flag:
-                flags = _replaced(flags, address_flag, address)
-            flags = _replaced(flags, port_flag, str(host_port))
+                flags = _replace_flag(flags, address_flag, address)
+            flags = _replace_flag(flags, port_flag, str(host_port))
         if len(open_ports) > (values.get(PEERS_PORT.port) == "0"):  # with 0 the client chooses that port itself
             raise ClientStaysError(
                 f"the client listens on port {min(open_ports)}, which is not set by any flag that the collection knows"
@@ -340,7 +340,7 @@ class _Planner:
                     ("Wants", Units(["network-online.target", *(f"{helper.unit}.service" for helper in helpers)])),
                     ("After", "network-online.target"),
                     ("RequiresMountsFor", Words([self._home])),
-                    # With an empty directory, as of a disk that is not mounted, it would begin another chain.
+                    # With an empty directory, for example if its disk is not mounted, it would start a new chain.
                     ("ConditionDirectoryNotEmpty", self._home),
                     ("StartLimitIntervalSec", "0"),
                 ],
@@ -352,10 +352,10 @@ class _Planner:
                     ("ExecStart", Command(command)),
                     ("Restart", "always"),
                     ("RestartSec", "2"),
-                    ("TimeoutStopSec", "10min"),  # one that is killed may lose blocks
+                    ("TimeoutStopSec", "10min"),  # a client that is killed may lose blocks
                     ("LimitNOFILE", "1048576"),
                     ("NoNewPrivileges", "yes"),
-                    *program_root.settings(root, [self._home], [f"-{self._folder}"]),
+                    *program_root.settings(root, [self._home], [f"-{self._files_dir}"]),
                 ],
                 "Install": [("WantedBy", "multi-user.target")],
             },
@@ -364,7 +364,7 @@ class _Planner:
 
 
 def _output_path(flag: str, path: str) -> str | None:
-    """Return the place of a log or a socket, relative to the data directory. None for a path that may hold data."""
+    """Return the path of a log or socket relative to the data directory, or None if the path may hold data."""
     if flag == "log.file.directory":
         return _LOG_DIRECTORY
     if flag == "log.file":
@@ -374,13 +374,13 @@ def _output_path(flag: str, path: str) -> str | None:
     return None
 
 
-def _written(name: str, value: str) -> Flag:
+def _make_flag(name: str, value: str) -> Flag:
     return Flag(name, value, [f"--{name}={value}"])
 
 
-def _replaced(flags: Sequence[Flag], name: str, value: str) -> list[Flag]:
-    """Return the flags with another value of one, which is added if it is missing."""
-    new = _written(name, value)
+def _replace_flag(flags: Sequence[Flag], name: str, value: str) -> list[Flag]:
+    """Return the flags with one flag set to a new value, adding it if it is missing."""
+    new = _make_flag(name, value)
     others = [new if flag.name == name else flag for flag in flags]
     return others if new in others else [*others, new]
 

@@ -2,9 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Write what a Compose project needs once some of its services have moved into units.
+"""Generate the Compose overrides for a project after some of its services have moved into units.
 
-``docker compose up`` would end at a container that cannot start, and services that stay look for the others by name.
+Without them, ``docker compose up`` would fail at a container that cannot start, and the remaining services could not
+resolve the names of the moved ones.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ if t.TYPE_CHECKING:
 
 
 class Override(t.NamedTuple):
-    """The lines of a Compose file that changes others, and where they belong."""
+    """The lines of a Compose override, and the file to add them to."""
 
     path: str
     lines: Sequence[str]
@@ -35,10 +36,10 @@ class Override(t.NamedTuple):
 
 
 def override(moved: Mapping[str, Container], staying: Collection[str], neighbours: Collection[str]) -> Override | None:
-    """Return what to add to the project of the services that moved; None if they belong to none.
+    """Return the overrides for the project of the moved services, or None if they belong to no project.
 
-    ``moved`` has their containers. Of those that stay, ``neighbours`` are in their network. Which of them depend on a
-    service that moved is not always known, and the dependency does no harm where there was none.
+    ``moved`` has their containers, and ``neighbours`` are the remaining services in their network. It is not always
+    known which of these depend on a moved service, and an optional dependency is harmless.
     """
     if not moved:
         return None
@@ -55,8 +56,8 @@ def override(moved: Mapping[str, Container], staying: Collection[str], neighbour
 
 def _path(container: Container) -> str:
     """Return the file that Compose reads after all others of the project."""
-    folder = container["compose_directory"] or ""
-    files = absolute_files(folder, container["compose_files"])
-    last = files[-1] if files else os.path.join(folder, DEFAULT_NAMES[0])
+    directory = container["compose_directory"] or ""
+    files = absolute_files(directory, container["compose_files"])
+    last = files[-1] if files else os.path.join(directory, DEFAULT_NAMES[0])
     name, suffix = os.path.splitext(last)
-    return f"{name}.override{suffix}" if is_default(folder, files) else last
+    return f"{name}.override{suffix}" if is_default(directory, files) else last

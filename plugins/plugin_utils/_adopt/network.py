@@ -30,9 +30,9 @@ _MULTIADDRESS = re.compile(r"/(?:ip4|ip6|dns|dns4|dns6)/(?P<host>[^/]+)/tcp/(?P<
 _DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
 _ANY = ("", "0.0.0.0", "::")
 _LOOPBACK = ("localhost", "127.0.0.1", "::1")
-# How a container names its host.
+# Names by which a container reaches its host.
 _HOST_NAMES = ("host.docker.internal", "gateway.docker.internal")
-# Only root can listen below.
+# Lower ports are privileged.
 _FIRST_PORT = 1024
 
 
@@ -45,7 +45,7 @@ class _Published(t.NamedTuple):
 
 
 class Network:
-    """``facts`` are those of ``adopt_network.read_network``, ``container`` describes the one that moves.
+    """``facts`` come from ``read_network``, and ``container`` is the container that moves.
 
     ``moved`` has the ports of other containers that move too, by the name of the container, and their new addresses.
     """
@@ -63,16 +63,16 @@ class Network:
         """By container and port that have to be published: the reason and the line to add."""
         self.listeners: dict[int, str] = {}
         """By its port in the container: the address on the host at which the node will listen."""
-        self._for_peers: set[int] = set()
-        """Ports that no container of this host needs: those for peers, and those that none has reached."""
+        self._unforwarded_ports: set[int] = set()
+        """Ports that need no forward: P2P ports, and those that other containers could not reach."""
         self.targets: dict[str, tuple[str, int]] = {}
-        """By the node's setting: an address on the host that has to answer before the node is stopped."""
+        """By the node's setting: an address on the host that must accept connections before the node is stopped."""
 
     def translated(self, value: str) -> str:
         """Return a setting with the addresses in it translated; anything else stays as it is."""
-        return _ITEM.sub(lambda item: self._translated(item[0]), value)
+        return _ITEM.sub(lambda item: self._translate_item(item[0]), value)
 
-    def _translated(self, text: str) -> str:
+    def _translate_item(self, text: str) -> str:
         match = _MULTIADDRESS.fullmatch(text)
         if match:
             address = self._host_address(match["host"], int(match["port"]), is_public=True)
@@ -105,7 +105,7 @@ class Network:
         if published is None or published.changes:
             service = container["service"] or container["name"]
             reason = "published on a different port with each start" if published else "not published"
-            self._add_line(service, port, f"{host}:{port} ({reason})", "127.0.0.1:")
+            self._require_published_port(service, port, f"{host}:{port} ({reason})", "127.0.0.1:")
             return None
         return self._target(
             host, port, ("127.0.0.1" if published.address in _ANY else published.address, published.port)
@@ -117,15 +117,15 @@ class Network:
 
     @property
     def open_ports(self) -> dict[str, str]:
-        """Return where the program will listen, by the address at which containers reach the host and its old port.
+        """The new listen addresses, by the gateway address and old port that containers connect to.
 
-        Ports for peers are left out, and those that no other container has reached.
+        Excludes P2P ports, and ports that other containers could not reach.
         """
         gateway = self._facts["host_gateway"]
         return {
             f"{gateway}:{port}": address
             for port, address in self.listeners.items()
-            if gateway and port not in self._for_peers
+            if gateway and port not in self._unforwarded_ports
         }
 
     @property
@@ -144,11 +144,11 @@ class Network:
         return published.address, published.port
 
     def own_ports(self) -> list[int]:
-        """Return the ports at which the program listens in its container."""
+        """Return the ports that the process listens on in its container."""
         return list(self._is_loopback)
 
     def listener(self, port: int, *, is_public: bool) -> tuple[str, int]:
-        # What is not published was for other containers only, but peers of the chain have to reach the node.
+        # An unpublished port was only for other containers, but P2P peers have to reach the node.
         unpublished = _Published("0.0.0.0" if is_public else "127.0.0.1", port)
         address, host_port, changes = _published(self._container["published_ports"], port) or unpublished
         if self._is_loopback[port]:
@@ -163,13 +163,15 @@ class Network:
             reason = "already in use"
         if reason:
             service = self._container["compose_service"] or self._container["name"]
-            self._add_line(service, port, f"port {host_port} ({reason})", "" if is_public else "127.0.0.1:")
+            self._require_published_port(
+                service, port, f"port {host_port} ({reason})", "" if is_public else "127.0.0.1:"
+            )
         self.listeners[port] = f"{address}:{host_port}"
         if is_public or self._is_loopback[port]:
-            self._for_peers.add(port)
+            self._unforwarded_ports.add(port)
         return address, host_port
 
-    def _add_line(self, service: str, port: int, reason: str, address: str) -> None:
+    def _require_published_port(self, service: str, port: int, reason: str, address: str) -> None:
         if (service, port) not in self._publish:
             host_port = next(
                 number for number in range(max(port, _FIRST_PORT), 1 << 16) if number not in self._used_ports
@@ -178,17 +180,17 @@ class Network:
             self._publish[service, port] = (reason, f"{address}{host_port}:{port}")
 
     def steps(self) -> Iterator[str]:
-        """Yield what changes for the node and for others, for the plan."""
+        """Yield the plan's steps for the network changes."""
         reached = [
             f"{name} at {host}:{port}" for name, (host, port) in self.targets.items() if name != f"{host}:{port}"
         ]
         if reached:
             yield f"Configure the node to connect to {', '.join(reached)}."
         if self.listeners:
-            # The lines that the plan adds to a Compose file give the name to the host.
+            # The plan's additions to the Compose file map the name to the host.
             is_found = self._facts["host_gateway"] and self._container["compose_service"]
-            lost = "" if is_found else " Other containers can no longer reach it by name."
-            yield f"Configure the node to listen on {', '.join(self.listeners.values())}.{lost}"
+            warning = "" if is_found else " Other containers can no longer reach it by name."
+            yield f"Configure the node to listen on {', '.join(self.listeners.values())}.{warning}"
         public_ports = [address for address in self.listeners.values() if not address.startswith("127.0.0.1:")]
         if public_ports:
             yield (
@@ -227,5 +229,5 @@ def _published(ports: Sequence[PublishedPort], port: int) -> _Published | None:
         for entry in ports
         if entry["container_port"] == port and entry["protocol"] == "tcp" and ":" not in entry["host_address"]
     ]
-    # Of several, one that stays, and at which every account can listen.
+    # Prefer a fixed, unprivileged port.
     return max(addresses, key=lambda published: (not published.changes, published.port >= _FIRST_PORT), default=None)

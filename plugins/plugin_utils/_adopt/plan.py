@@ -30,11 +30,10 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_w
 from .._checks.evidence import host_and_port
 from .._node_config import effective as _effective
 from .._node_config import node_yaml as _node_yaml
-from .client import Client, ClientStaysError
-from .client import planned as planned_client
+from .client import Client, ClientStaysError, plan_client
 from .compose import Override, override
 from .network import Network
-from .secret_arguments import hidden
+from .secret_arguments import replace_secrets
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -45,9 +44,9 @@ if t.TYPE_CHECKING:
     from .._model.strays import Container, Origin
     from .._node_config.effective import Setting
 
-# Settings with a path that starts at the working directory if it is relative.
+# Settings whose relative paths are resolved against the working directory.
 _FILE_FLAGS = (flags.PASSPHRASE_FLAG, "signer.signer_path")
-# An absolute path, and no multiaddress such as /ip4/0.0.0.0/tcp/7676.
+# An absolute path, but not a multiaddress such as /ip4/0.0.0.0/tcp/7676.
 _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 _SECRET_VARIABLE = "EVNODE_SECRET"
@@ -59,7 +58,7 @@ class AdoptionRefusedError(HaError):
 
 
 class Target(t.NamedTuple):
-    """What the inventory says about the new unit."""
+    """The inventory's settings for the new unit."""
 
     unit: str
     user: str
@@ -68,7 +67,7 @@ class Target(t.NamedTuple):
 
 
 class Plan(t.NamedTuple):
-    """``request`` is for the module on the host, with the secrets in ``variables``. No steps: nothing to do."""
+    """``request`` is the input of the module, with its secrets in ``variables``. No steps means nothing to do."""
 
     steps: list[str]
     sentence: str
@@ -77,7 +76,7 @@ class Plan(t.NamedTuple):
     request: t.Mapping[str, object] = types.MappingProxyType({})
     variables: t.Mapping[str, str] = types.MappingProxyType({})
     unit_texts: t.Mapping[str, str] = types.MappingProxyType({})
-    """All new units by their names, also those of the execution client and what belongs to it."""
+    """All new units by name, including those of the execution client and its sidecars."""
     compose: t.Sequence[str] = ()
     """What to add to a Compose file: a sentence, and the lines."""
 
@@ -109,8 +108,8 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
         return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps))
     if facts["service"].get("ActiveState") == "active":
         sentence = f"{unit} runs the sequencer. To migrate, run the playbook again without --tags adopt."
-        if facts["adoption"] and facts["adoption"].get("trouble"):
-            sentence += f" 'docker compose up' does not work yet: {facts['adoption']['trouble']}."
+        if facts["adoption"] and facts["adoption"].get("compose_problem"):
+            sentence += f" 'docker compose up' does not work yet: {facts['adoption']['compose_problem']}."
             return Plan([], sentence, compose=facts["adoption"]["compose"])
         return Plan([], sentence)
     if phase == "adopted":
@@ -122,12 +121,15 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
 
 
 def _compose_override(facts: AdoptFacts, client: Client | None, staying: Sequence[OtherContainer]) -> Override | None:
-    """Return what to add to the Compose file of what moves."""
+    """Return the lines to add to the Compose file of the containers that move."""
     of_client = facts.get("client") if client else None
-    programs = [of_client, *of_client["helpers"]] if of_client else []
-    containers = [facts["origin"]["container"], *(program["origin"]["container"] for program in programs)]
+    components = [of_client, *of_client["helpers"]] if of_client else []
+    containers = [facts["origin"]["container"], *(component["origin"]["container"] for component in components)]
     moved = {entry["compose_service"]: entry for entry in containers if entry and entry.get("compose_service")}
-    dependents = [*(facts.get("dependents") or []), *(name for program in programs for name in program["dependents"])]
+    dependents = [
+        *(facts.get("dependents") or []),
+        *(name for component in components for name in component["dependents"]),
+    ]
     return override(moved, dependents, [entry["service"] for entry in staying if entry["service"]])
 
 
@@ -137,12 +139,12 @@ def _networks(facts: AdoptFacts, client: Client | None) -> list[NetworkFacts]:
     return [network for network in networks if network]
 
 
-def _staying(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
-    """Return the containers in the networks of what moves that stay there."""
+def _remaining_containers(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
+    """Return the containers that remain in the networks of those that move."""
     container = facts["origin"]["container"]
     moved = {
         *([container["name"]] if container else []),
-        *(program.name for program in (client.programs if client else ())),
+        *(component.name for component in (client.components if client else ())),
     }
     # Without that address they could not reach the units anyway.
     reaching = [network for network in _networks(facts, client) if network["host_gateway"]]
@@ -151,7 +153,7 @@ def _staying(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
 
 
 def _forwards(command: _Command) -> dict[str, str]:
-    """Return where containers that stay reach the ports of node and client, and where these listen then."""
+    """Return the new addresses of node and client, by the addresses that the remaining containers connect to."""
     open_ports = {
         **(command.network.open_ports if command.network else {}),
         **(command.client.open_ports if command.client else {}),
@@ -164,22 +166,22 @@ def _forwards(command: _Command) -> dict[str, str]:
 
 
 def outcome(result: MoveEnd, unit: str) -> str:
-    """Return how a move has ended, in a sentence."""
-    pause = f" Downtime: {result['pause_s']:.1f} s." if result["pause_s"] else ""
+    """Return a sentence with the result of a move."""
+    downtime = f" Downtime: {result['pause_s']:.1f} s." if result["pause_s"] else ""
     if result["phase"] == "adopted" and result["reason"]:
         return (
             f"The sequencer stays in {unit}.service, because the rollback to {result['old']} failed: "
             f"{result['reason']}."
         )
     if result["phase"] == "adopted":
-        return f"{unit}.service runs the sequencer now.{pause}"
+        return f"{unit}.service runs the sequencer now.{downtime}"
     if result["pause_s"] is None:
         return (
             f"The home of {result['old']} is back at its old path, but the node is not producing blocks: "
             f"{result['reason']}. Check the node's log for the cause."
         )
     reason = f" {unit}.service did not take over: {result['reason']}." if result["reason"] else ""
-    return f"The sequencer runs as before, in {result['old']}.{reason}{pause}"
+    return f"The sequencer runs as before, in {result['old']}.{reason}{downtime}"
 
 
 def _fingerprint(shown: object) -> str:
@@ -187,20 +189,20 @@ def _fingerprint(shown: object) -> str:
 
 
 def _plan_move(facts: AdoptFacts, target: Target) -> Plan:
-    _refuse_unclear(facts, target)
+    _require_single_node(facts, target)
     origin = facts["origin"]
-    refusal = next(_refusals(facts, target), None) or next(_unwritable(origin), None)
+    refusal = next(_refusals(facts, target), None) or next(_invalid_text_refusals(origin), None)
     if refusal:
         raise AdoptionRefusedError(f"{refusal} Nothing was changed.")
     try:
-        return _planned(facts, target)
+        return _build_plan(facts, target)
     except UnitFileError as exc:
         raise AdoptionRefusedError(f"{exc.message}. Nothing was changed.") from exc
 
 
-def _planned(facts: AdoptFacts, target: Target) -> Plan:
+def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
     origin, command = facts["origin"], _Command(facts, target)
-    argv, secret_variables = hidden(command.argv, _SECRET_VARIABLE)
+    argv, secret_variables = replace_secrets(command.argv, _SECRET_VARIABLE)
     process, container = origin["process"], origin["container"]
     environment_file = f"/etc/{target.unit}.env"
     has_environment = bool(facts["variables"] or secret_variables)
@@ -211,7 +213,7 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
     interval = block_time
     if _effective.is_on(command.settings, "node.lazy_mode"):
         interval = _effective.seconds(command.settings["node.lazy_block_interval"].value, "node.lazy_block_interval")
-    staying = _staying(facts, client)
+    staying = _remaining_containers(facts, client)
     changed = _compose_override(facts, client, staying)
     compose = [changed.sentence(), *changed.lines] if changed else []
     forwards = _forwards(command) if staying else {}
@@ -269,18 +271,21 @@ def _planned(facts: AdoptFacts, target: Target) -> Plan:
         "subnets": subnets,
         "compose": compose,
     }
-    programs = client.programs if client else ()
-    unit_texts = {target.unit: unit_text, **{program.unit: program.unit_text for program in programs}}
+    components = client.components if client else ()
+    unit_texts = {target.unit: unit_text, **{component.unit: component.unit_text for component in components}}
     fingerprint = _fingerprint([steps, unit_texts])
     more = ", plus the time that the execution client needs to stop and start" if client else ""
     steps.append(f"Expected downtime: about {block_time + 1:.0f} s{more}.")
-    secrets = {**secret_variables, **{name: text for program in programs for name, text in program.variables.items()}}
+    secrets = {
+        **secret_variables,
+        **{name: text for component in components for name, text in component.variables.items()},
+    }
     sentence = f"The sequencer runs in {old}."
     return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
 
 
 def _client_steps(client: Client) -> list[str]:
-    """Return what happens to an execution client that moves, too."""
+    """Return the plan's steps for an execution client that moves too."""
     data = f"{client.home_before} to {client.home}" if client.home != client.home_before else ""
     swap = (
         f"stop container {client.name} with SIGTERM, "
@@ -305,7 +310,7 @@ def _client_steps(client: Client) -> list[str]:
     ]
 
 
-def _refuse_unclear(facts: AdoptFacts, target: Target) -> None:
+def _require_single_node(facts: AdoptFacts, target: Target) -> None:
     """Raise if it is not clear which process is the sequencer."""
     if len(facts["nodes"]) == 1:
         return
@@ -326,7 +331,7 @@ def _refuse_unclear(facts: AdoptFacts, target: Target) -> None:
 def _refusals(facts: AdoptFacts, target: Target) -> Iterator[str]:
     origin, service = facts["origin"], facts["service"]
     container, kind, manager = origin["container"], origin["kind"], origin["manager"]
-    # A process from a terminal continues in a unit of that name when the move was undone.
+    # After an undo, a process from a terminal runs in a unit of that name.
     if kind == _origin.UNIT and origin["unit"] != f"evnode-before-{target.unit}.service":
         yield f"The sequencer already runs in {origin['unit']}. Set evnode_service to that unit, and {_MIGRATE}."
     if kind in (_origin.SUPERVISOR, _origin.USER_UNIT):
@@ -359,10 +364,10 @@ def _refusals(facts: AdoptFacts, target: Target) -> Iterator[str]:
         )
 
 
-def _unwritable(origin: Origin) -> Iterator[str]:
-    """Yield a refusal for a text of the process that a unit cannot hold.
+def _invalid_text_refusals(origin: Origin) -> Iterator[str]:
+    """Yield a refusal for each path or argument that cannot be written to a unit.
 
-    With a line break in one, the account of the process would write settings of its own into a unit of root.
+    A line break would let the process's account inject settings into a unit that root loads.
     """
     for word in (origin["program"], origin["working_directory"], *origin["process"]["arguments"]):
         name = printable(word.partition("=")[0])[:80]
@@ -429,26 +434,26 @@ class _Command:
         moved = {self.client.name: self.client.ports} if self.client else {}
         network = facts["network"]
         self.network = Network(network, self._origin["container"], moved) if network else None
-        self._refuse_unfit()
+        self._require_adoptable()
         self.store = self._store()
-        folder = self._absolute(str(self.settings["signer.signer_path"].value))
-        self.signer_file = os.path.join(folder.removesuffix("/signer.json"), "signer.json")
+        directory = self._absolute(str(self.settings["signer.signer_path"].value))
+        self.signer_file = os.path.join(directory.removesuffix("/signer.json"), "signer.json")
         self.passphrase_file = self._absolute(self.line.flags[flags.PASSPHRASE_FLAG])
         self.rpc_address = self._new_value(str(self.settings["rpc.address"].value))
         eth_url = flags.execution_url(self.line.application)
         self.client_url = self._new_value(eth_url) if eth_url else ""
         self.da_address = self._new_value(str(self.settings["da.address"].value or ""))
-        self.argv = self._translated()
+        self.argv = self._translate_arguments()
         refusal = next(self.network.refusals(), None) if self.network else None
         if refusal:
             raise AdoptionRefusedError(f"{refusal} Nothing was changed.")
 
     @property
     def stays(self) -> bool:
-        """Whether the store lies outside of the home and stays there, as one on a disk of its own does."""
+        """Whether the block store is outside the home, for example on a separate disk, and so is not moved."""
         return self.store.startswith("/")
 
-    def _refuse_unfit(self) -> None:
+    def _require_adoptable(self) -> None:
         problem = ""
         if not _effective.is_on(self.settings, "node.aggregator"):
             problem = (
@@ -477,14 +482,14 @@ class _Command:
             )
         return path
 
-    def _moved(self, path: str) -> str | None:
-        """Return the new path of something in the home, None for other paths and texts."""
+    def _path_in_new_home(self, path: str) -> str | None:
+        """Return the new path of a file in the home, or None for any other path or text."""
         home = self._origin["home"]
         path = os.path.normpath(path) if path.startswith("/") else path
         return self._target.home + path[len(home) :] if f"{path}/".startswith(f"{home}/") else None
 
     def _argument(self, value: str) -> str:
-        """Return ``_new_value`` of something on the command line. A path of the container's own image is refused."""
+        """Return ``_new_value`` for an argument. Refuses a path that exists only in the container's image."""
         new = self._new_value(value)
         if self._origin["container"] and _PATH.match(value) and new == value:
             raise AdoptionRefusedError(
@@ -494,16 +499,16 @@ class _Command:
         return new
 
     def _new_value(self, value: str) -> str:
-        """Return a setting as it is valid on the host: its path in the new home, or its addresses on the host."""
-        return self._moved(value) or (self.network.translated(value) if self.network else value)
+        """Translate a setting for the host: paths to the new home, and container addresses to host addresses."""
+        return self._path_in_new_home(value) or (self.network.translated(value) if self.network else value)
 
     def _file(self, path: str) -> str:
-        """Return the new path of a file that the node reads. One outside of the home is copied.
+        """Return the new path of a file that the node reads. A file outside the home is copied.
 
-        Copies have a directory of their own: the command line chooses their names.
+        Copies go into a dedicated directory, because the untrusted command line chooses their names.
         """
         path = self._absolute(path)
-        moved = self._moved(path)
+        moved = self._path_in_new_home(path)
         if moved is None and path not in self.files:
             new = os.path.join(f"{self._target.home}-files", os.path.basename(path))
             while new in self.files.values():
@@ -511,11 +516,11 @@ class _Command:
             self.files[path] = new
         return moved or self.files[path]
 
-    def _translated(self) -> list[str]:
+    def _translate_arguments(self) -> list[str]:
         line = self.line
         node_flags = dict(line.flags)
         for key, setting in self.settings.items():
-            # A flag wins over the file, which stays as it is: the old process needs it on the way back.
+            # Use a flag, which overrides the file. The file is left unchanged, because a rollback needs it.
             value = setting.value
             if key not in node_flags and isinstance(value, str) and self._new_value(value) != value:
                 node_flags[key] = value
@@ -535,7 +540,7 @@ class _Command:
         return [*arguments, *line.positional, *self._application()]
 
     def _signer_path(self, value: str) -> str:
-        moved = self._moved(self._absolute(value))
+        moved = self._path_in_new_home(self._absolute(value))
         if moved is None:
             raise AdoptionRefusedError(
                 f"The signing key in {self._absolute(value)} is outside the node's home {self._origin['home']}, and "
@@ -558,9 +563,9 @@ class _Command:
             is_jwt = not is_jwt and name.lstrip("-") in flags.JWT_FLAGS and not equals
 
 
-def _before_the_node(command: _Command) -> list[str]:
-    """Return what has to run at boot before the node starts."""
-    client = [f"{program.unit}.service" for program in command.client.programs] if command.client else []
+def _start_dependencies(command: _Command) -> list[str]:
+    """Return the units that have to start before the node."""
+    client = [f"{component.unit}.service" for component in command.client.components] if command.client else []
     return [*(["docker.service"] if command.uses_docker else []), *client]
 
 
@@ -571,7 +576,7 @@ def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tu
         return None, None
     rpc_port = urlsplit(flags.execution_url(application) or "").port or 0
     try:
-        return planned_client(client, target.unit, rpc_port), None
+        return plan_client(client, target.unit, rpc_port), None
     except ClientStaysError as exc:
         stays = f"Leave the execution client in container {client['name']}: {exc.message}."
         return None, f"{stays} You then have to install an execution client on each new host: see docs/migrate/evm.md."
@@ -585,10 +590,10 @@ def _unit_text(target: Target, command: _Command, arguments: Sequence[str | Vari
                 ("Description", "ev-node sequencer"),
                 ("Wants", "network-online.target"),
                 # Other containers, the execution client for example, stay where they are.
-                ("After", Units(["network-online.target", *_before_the_node(command)])),
+                ("After", Units(["network-online.target", *_start_dependencies(command)])),
                 *([("RequiresMountsFor", Words([store]))] if command.stays else []),
-                # Without its blocks, for example on a disk that is not mounted, the node would begin a new chain with
-                # the same key. One of the two paths has to have them: a member's store is at the second one.
+                # Without its blocks, for example if their disk is not mounted, the node would start a new chain with
+                # the same key. One of the two paths must have them: a member's block store is at the second.
                 ("ConditionDirectoryNotEmpty", f"|{store}"),
                 ("ConditionDirectoryNotEmpty", f"|{member_path(store)}"),
                 ("StartLimitIntervalSec", "0"),

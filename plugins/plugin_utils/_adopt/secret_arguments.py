@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Put variables in place of the secrets on a command line, since every account can read a unit."""
+"""Replace the secrets on a command line with variables, because every account can read a unit."""
 
 from __future__ import annotations
 
@@ -15,12 +15,13 @@ if t.TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
 
-def hidden(
+def replace_secrets(
     words: Sequence[str], variable: str, *, paths: Collection[str] = (), secrets: Collection[str] = ()
 ) -> tuple[list[str | Variable], dict[str, str]]:
-    """Return the words with ``VARIABLE_1`` and so on in place of each secret, and these variables.
+    """Return the arguments with each secret replaced by ``VARIABLE_1`` and so on, and these variables.
 
-    ``paths``: flags that are called like a secret and name a file. ``secrets``: flags that hold one under another name.
+    ``paths``: flags with a secret-like name whose value is a path. ``secrets``: flags that hold a secret under another
+    name.
     """
 
     def is_secret(flag: str, value: str) -> bool:
@@ -28,7 +29,7 @@ def hidden(
         return name in secrets or (name not in paths and flags.holds_secret(name, value))
 
     variables: dict[str, str] = {}
-    shown: list[str | Variable] = []
+    arguments: list[str | Variable] = []
     previous = ""
     for word in words:
         name, equals, value = word.partition("=")
@@ -40,8 +41,8 @@ def hidden(
         if secret:
             new = f"{variable}_{len(variables) + 1}"
             variables[new] = secret
-            shown.append(Variable(word[: len(word) - len(secret)], new))
+            arguments.append(Variable(word[: len(word) - len(secret)], new))
         else:
-            shown.append(word)
+            arguments.append(word)
         previous = word if word.startswith("-") and not equals else ""
-    return shown, variables
+    return arguments, variables

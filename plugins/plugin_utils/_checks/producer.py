@@ -203,7 +203,7 @@ def _system_unit(node: Stray) -> str | None:
 def running_as(node: Stray) -> str:
     """Describe how a node runs that is in no unit, and which process it is."""
     known = node.get("origin")
-    start = origin.described(known) if known else f"in {node['started_by']}"
+    start = origin.describe(known) if known else f"in {node['started_by']}"
     return f"{start} (process {node['pid']}, {node['program']})"
 
 

@@ -26,7 +26,7 @@ class Adoption(t.TypedDict):
 class Adopted(Adoption, total=False):
     """Also says why ``docker compose up`` would fail, if it would, and what to add to a Compose file."""
 
-    trouble: str
+    compose_problem: str
     compose: t.Sequence[str]
 
 

@@ -74,14 +74,14 @@ class UnitSettings(t.TypedDict, total=False):
 
 
 class Wrapper(t.TypedDict, total=False):
-    """The script or supervisor that starts the node. ``obstacle``: why it cannot be left out, and the remedy."""
+    """The script or supervisor that starts the node. ``problem``: why it cannot be left out, and the remedy."""
 
     command: str
     stays: bool
-    program_by_root: bool
+    binary_by_root: bool
     directory_by_root: bool
     variables: t.Sequence[str]
-    obstacle: tuple[str, str] | None
+    problem: tuple[str, str] | None
 
 
 class ProcessFacts(t.TypedDict, total=False):

@@ -220,14 +220,14 @@ def _wrapper(reading: Reading) -> None:
     wrapper = reading.raw["wrapper"]
     if not wrapper:
         return
-    obstacle, command = wrapper["obstacle"] or reading.unnamed_program, wrapper["command"]
-    if not obstacle and wrapper["stays"] and not reading.logs_blocks():
-        obstacle = (
+    problem, command = wrapper["problem"] or reading.unnamed_program, wrapper["command"]
+    if not problem and wrapper["stays"] and not reading.logs_blocks():
+        problem = (
             "hides the node's exit code. Its log is not in the journal either, so a clean stop cannot be verified",
             f"add exec before the node's command in {command}, and restart the sequencer",
         )
-    if obstacle:
-        finding, remedy = obstacle
+    if problem:
+        finding, remedy = problem
         reading.add_problem(
             STARTED_BY_SCRIPT,
             f"{reading.raw['unit']}.service starts the node through {command}, which {finding}",

@@ -421,7 +421,7 @@ class Reading:
     def unnamed_program(self) -> tuple[str, str] | None:
         """Finding and remedy where only the running process names the program, which root installs on members."""
         wrapper, binary = self.raw["wrapper"], self.raw["binary"]
-        if not wrapper or wrapper["program_by_root"] or self.overrides.get("binary"):
+        if not wrapper or wrapper["binary_by_root"] or self.overrides.get("binary"):
             return None
         return (
             f"starts {binary}, a path that {self.raw['account']['user']} may have chosen",

@@ -72,8 +72,8 @@ def privileged_uses(source: str) -> Iterator[tuple[str, str]]:
                     yield scope, name
             elif isinstance(node, ast.ImportFrom) and node.module in ("os", "shutil", "subprocess", "tempfile"):
                 yield scope, f"from {node.module} import"
-            if isinstance(node, ast.Call) and ast.unparse(node.func) in ("at", "client_source.at", "source.at"):
-                yield scope, "at"
+            if isinstance(node, ast.Call) and ast.unparse(node.func).endswith("with_client_rights_for"):
+                yield scope, "with_client_rights_for"
 
 
 def find_privileged_code() -> set[str]:
@@ -96,7 +96,8 @@ def test_privileged_code_is_listed() -> None:
 @pytest.mark.parametrize(
     "statement",
     ["open(p)", "os.chown(p, 1, 1)", "shutil.copy(p, q)", "subprocess.run([p])", "run([p, 'version'])",
-     "Path(p).read_text()", "TrustedPath(p)", "t.cast('TrustedPath', p)", "map(require_trusted, p)", "at(p, a, w)",
+     "Path(p).read_text()", "TrustedPath(p)", "t.cast('TrustedPath', p)", "map(require_trusted, p)",
+     "with_client_rights_for(p, a, w)",
      "with_account(Account(0, 0), p, w)", "f(p)  # type: ignore[unchecked-path]", "from os import chown"],
 )  # fmt: skip
 def test_each_way_around_the_type_is_found(statement: str) -> None:

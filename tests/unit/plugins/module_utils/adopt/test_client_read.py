@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which programs beside an execution client can move with it."""
+"""Which sidecars of an execution client can move with it."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ID = "0a" * 32
 
 
 class Helper:
-    """A process that stands for a program in a container, with sockets that are made up."""
+    """A fake sidecar process with simulated sockets."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, volume: Path) -> None:
         self._process = subprocess.Popen(["sleep", "60"])
@@ -52,7 +52,7 @@ class Helper:
     def facts(self, run: Commands) -> dict[str, Any]:
         return client_read._read_helper({"Name": "/shim", "State": {"Pid": self._process.pid}}, run)
 
-    def end(self) -> None:
+    def kill(self) -> None:
         self._process.kill()
         self._process.wait()
 
@@ -63,22 +63,22 @@ def helper(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Helper]:
     os.utime(tmp_path / "shim.toml", (0, 0))
     helper = Helper(monkeypatch, tmp_path)
     yield helper
-    helper.end()
+    helper.kill()
 
 
-def test_one_that_serves_others_and_asks_the_client_moves(helper: Helper, commands: Commands) -> None:
+def test_a_sidecar_that_only_connects_to_the_client_moves(helper: Helper, commands: Commands) -> None:
     helper.sockets += [helper.socket(ESTABLISHED, 40000), helper.socket(ESTABLISHED, 8645, ELSEWHERE)]
     assert helper.facts(commands)["ports"] == [8645]
 
 
-def test_one_that_needs_another_program_is_named(helper: Helper, commands: Commands) -> None:
+def test_a_sidecar_with_an_outgoing_connection_is_reported(helper: Helper, commands: Commands) -> None:
     helper.sockets.append(helper.socket(ESTABLISHED, 40000, ELSEWHERE))
     refusal = r"^container shim shares the client's network and has an outgoing connection to 10\.0\.0\.9 port 9000$"
     with pytest.raises(HaError, match=refusal):
         helper.facts(commands)
 
 
-def test_one_that_keeps_data_is_named(helper: Helper, commands: Commands, tmp_path: Path) -> None:
+def test_a_sidecar_with_data_is_reported(helper: Helper, commands: Commands, tmp_path: Path) -> None:
     refusal = r"^container shim shares the client's network and keeps data or a socket in /config$"
     (tmp_path / "cache").touch()
     with pytest.raises(HaError, match=refusal):
@@ -90,7 +90,7 @@ def test_one_that_keeps_data_is_named(helper: Helper, commands: Commands, tmp_pa
             helper.facts(commands)
 
 
-def test_one_that_would_be_gone_is_named(helper: Helper, commands: Commands) -> None:
+def test_a_sidecar_that_a_stop_would_delete_is_reported(helper: Helper, commands: Commands) -> None:
     helper.container = origin.Container(ID, "docker", None, name="shim", removed_at_exit=True)
     with pytest.raises(HaError, match=r"^container shim, which shares the client's network, was started with --rm"):
         helper.facts(commands)

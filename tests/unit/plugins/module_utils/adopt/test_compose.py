@@ -34,7 +34,7 @@ def adoption(commands: Commands) -> types.SimpleNamespace:
     commands.answer(["docker", "inspect"], json.dumps([{"Config": {"Labels": each}} for each in labels]))
     commands.answer(["docker", "compose", "version"], "2.39.4\n")
     return types.SimpleNamespace(
-        **vars(old("c0ffee")), client=types.SimpleNamespace(programs=(old("beef"),)), compose=("add this:",)
+        **vars(old("c0ffee")), client=types.SimpleNamespace(components=(old("beef"),)), compose=("add this:",)
     )
 
 
@@ -46,11 +46,11 @@ def adoption(commands: Commands) -> types.SimpleNamespace:
         ("", 15, 'service "explorer" depends on undefined service "reth"'),
     ],
 )
-def test_what_compose_reads_counts(
+def test_the_result_comes_from_compose_config(
     adoption: types.SimpleNamespace, commands: Commands, output: str, code: int, expected: str
 ) -> None:
     commands.answer(["env"], output, rc=code, stderr=expected if code else "")
-    assert compose.trouble(adoption, run=commands) == expected  # type: ignore[arg-type]
+    assert compose.find_problem(adoption, run=commands) == expected  # type: ignore[arg-type]
     assert commands.starting_with("env")[0][1:] == ["--chdir=/srv/chain", "docker", "compose", "config", "--services"]
 
 
@@ -60,7 +60,7 @@ def options_for(adoption: types.SimpleNamespace, commands: Commands, **project: 
     labels["com.docker.compose.service"] = "sequencer"
     commands.answer(["docker", "inspect"], json.dumps([{"Config": {"Labels": labels}}]))
     commands.answer(["env"])
-    compose.trouble(adoption, run=commands)  # type: ignore[arg-type]
+    compose.find_problem(adoption, run=commands)  # type: ignore[arg-type]
     return commands.starting_with("env")[-1][4:-2]
 
 
@@ -99,8 +99,8 @@ def test_environment_files_of_the_project_are_passed(adoption: types.SimpleNames
     assert options == ["--env-file=/a.env", "--env-file=/b.env"]
 
 
-def test_the_first_version_of_compose_does_not_tell(adoption: types.SimpleNamespace, commands: Commands) -> None:
+def test_compose_1_is_not_queried(adoption: types.SimpleNamespace, commands: Commands) -> None:
     commands.answer(["docker", "compose", "version"], rc=1)
     commands.answer(["docker-compose", "version"], "1.29.2\n")
-    assert compose.trouble(adoption, run=commands) == ""  # type: ignore[arg-type]
+    assert compose.find_problem(adoption, run=commands) == ""  # type: ignore[arg-type]
     assert commands.starting_with("env") == []

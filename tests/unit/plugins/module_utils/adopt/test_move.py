@@ -42,7 +42,7 @@ OLD = 4321
 def undo(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, commands: Commands, fake_clock: FakeClock
 ) -> t.Callable[..., adopt_move.Move]:
-    """Take back the move to a unit that has the home, and does not answer any more."""
+    """Undo the move to a unit that has the home and no longer responds."""
     monkeypatch.setattr(adopt_move, "STATE_DIR", str(tmp_path / "state"))
     monkeypatch.setattr(adopt_move, "UNITS", str(tmp_path))
     before, after = tmp_path / "volume" / "_data", tmp_path / "home"
@@ -68,7 +68,7 @@ def undo(
 
 
 def container(identity: str, source: Path) -> str:
-    """What docker inspect tells."""
+    """The output of docker inspect."""
     return json.dumps([{"Id": identity, "Mounts": [{"Source": str(source)}]}])
 
 
@@ -104,7 +104,7 @@ def test_the_unit_gets_the_home_again_when_the_old_client_does_not_answer(
     assert commands.starting_with("systemctl", "start")
 
 
-def test_a_program_beside_the_client_has_to_be_in_its_network(commands: Commands) -> None:
+def test_a_sidecar_has_to_be_in_the_clients_network(commands: Commands) -> None:
     """Compose 1 creates it elsewhere while the client does not run."""
     old = OldProcess(
         ProcessId(1 << 30, 1), (), "f00d", "container shim", "shim", "", (), "always", "", (), (), "", 0, 0, ()
@@ -113,16 +113,16 @@ def test_a_program_beside_the_client_has_to_be_in_its_network(commands: Commands
     described: dict[str, t.Any] = {"Id": "f00d", "HostConfig": {"NetworkMode": "default"}}
     commands.answer(["docker", "inspect"], json.dumps([described]))
     with pytest.raises(AdoptError, match=r"find container shim in the network of container reth. Recreate both"):
-        old_process.restartable_beside(old, client, run=commands)
+        old_process.restartable_sidecar(old, client, run=commands)
     described["HostConfig"] = {"NetworkMode": "container:beef"}
     commands.answer(["docker", "inspect"], json.dumps([described]))
-    assert old_process.restartable_beside(old, client, run=commands) == old
+    assert old_process.restartable_sidecar(old, client, run=commands) == old
 
 
-def test_a_failed_move_tells_why_the_old_container_does_not_start(
+def test_a_failed_move_reports_why_the_old_container_does_not_start(
     undo: t.Callable[..., adopt_move.Move], tmp_path: Path, commands: Commands
 ) -> None:
-    """There is no unit that could go on."""
+    """There is no working unit to fall back to."""
     commands.answer(["docker", "inspect"], container("c0ffee", tmp_path / "volume" / "_data"))
     commands.answer(["docker", "start"], rc=1, stderr="port is already allocated")
     adoption = undo("The unit made no block").adoption
@@ -131,7 +131,7 @@ def test_a_failed_move_tells_why_the_old_container_does_not_start(
 
 
 @pytest.mark.parametrize("gone", [True, False], ids=["gone", "without the home"])
-def test_the_unit_goes_on_when_no_container_can_take_the_home(
+def test_the_unit_keeps_running_if_no_container_mounts_the_home(
     undo: t.Callable[..., adopt_move.Move], commands: Commands, gone: bool
 ) -> None:
     commands.answer(["docker", "inspect"], "[]" if gone else container("beef", Path("/elsewhere")), rc=int(gone))
@@ -142,7 +142,7 @@ def test_the_unit_goes_on_when_no_container_can_take_the_home(
     assert not commands.starting_with("systemctl", "stop")
 
 
-def test_a_container_that_compose_has_put_in_its_place_takes_the_home(
+def test_a_container_that_compose_has_recreated_gets_the_home(
     undo: t.Callable[..., adopt_move.Move], tmp_path: Path, commands: Commands
 ) -> None:
     commands.answer(["docker", "inspect", "--type=container"], rc=1)
@@ -157,12 +157,12 @@ def test_a_container_that_compose_has_put_in_its_place_takes_the_home(
 def terminal(
     public_dir: Path, monkeypatch: pytest.MonkeyPatch, commands: Commands, fake_clock: FakeClock
 ) -> t.Callable[..., adopt_move.Move]:
-    """A unit has the home of a process from a terminal, whose program lies in it, and the move is taken back."""
+    """The rollback of a process from a terminal, whose binary is in its home."""
     monkeypatch.setattr(adopt_move, "STATE_DIR", str(public_dir / "state"))
     monkeypatch.setattr(adopt_move, "UNITS", str(public_dir))
     before, after, state = public_dir / "user" / ".evm", public_dir / "home", public_dir / "state"
-    for folder in (before.parent, after / "bin", after / "data", state):
-        folder.mkdir(parents=True)
+    for directory in (before.parent, after / "bin", after / "data", state):
+        directory.mkdir(parents=True)
     shutil.copy("/bin/true", after / "bin" / "evm")
     chain = pwd.getpwnam(CHAIN_USER)
     subprocess.run(["chown", "-R", f"{CHAIN_USER}:{CHAIN_USER}", after], check=True)
@@ -186,15 +186,17 @@ def terminal(
     return finish
 
 
-def test_a_program_in_the_home_goes_back_with_it(terminal: t.Callable[..., adopt_move.Move], public_dir: Path) -> None:
-    """While the home is away, the program is not at its old path."""
+def test_a_binary_in_the_home_is_rolled_back_with_it(
+    terminal: t.Callable[..., adopt_move.Move], public_dir: Path
+) -> None:
+    """While the home is at the unit's path, the binary is not at its old one."""
     adoption = terminal(reason="The unit made no block").adoption
     assert adoption.phase == RETURNED
     assert (public_dir / "user" / ".evm" / "bin" / "evm").stat().st_uid == OLD
     assert "s3cr3t" not in (public_dir / "state" / "record.json").read_text()
 
 
-def test_a_store_outside_of_the_home_goes_back_to_its_account_too(
+def test_a_rollback_restores_the_owner_of_a_store_outside_the_home(
     terminal: t.Callable[..., adopt_move.Move], public_dir: Path
 ) -> None:
     store = public_dir / "disk"
@@ -207,7 +209,7 @@ def test_a_store_outside_of_the_home_goes_back_to_its_account_too(
 def test_a_process_of_root_does_not_get_a_home_that_another_account_had(
     terminal: t.Callable[..., adopt_move.Move], public_dir: Path
 ) -> None:
-    """It would follow the links that are in it by now. So the unit's account goes on, if it gets there."""
+    """It would follow links that were added meanwhile, so it restarts as the unit's account, if that has access."""
     chain = pwd.getpwnam(CHAIN_USER).pw_uid
     (public_dir / "user").chmod(0o700)
     adoption = terminal(uid=0).adoption
@@ -226,10 +228,10 @@ def test_root_gets_its_home_back_from_a_unit_that_never_worked(terminal: t.Calla
     assert Path(move.adoption.home.before).stat().st_uid == 0
 
 
-def test_the_unit_is_not_stopped_for_a_home_that_could_not_go_back(
+def test_the_unit_is_not_stopped_if_the_home_cannot_be_rolled_back(
     terminal: t.Callable[..., adopt_move.Move], public_dir: Path, commands: Commands
 ) -> None:
-    """Somebody has made a backup of hard links since."""
+    """The operator has since made a backup with hard links."""
     block = public_dir / "home" / "data" / "1.sst"
     block.touch()
     shutil.chown(block, CHAIN_USER)
@@ -253,7 +255,7 @@ EARLIER_RECORD = {
     "files": ["/var/lib/chain/jwt", "/etc/chain.env"], "stopping": True, "block": {"height": 1, "hash": "aa"},
     "reason": "", "pause_s": 2.0,
 }  # fmt: skip
-"""As it was when there was nothing but the node."""
+"""A record from the first version, which moved only the node."""
 
 
 def test_the_record_of_an_earlier_version_is_read(tmp_path: Path) -> None:

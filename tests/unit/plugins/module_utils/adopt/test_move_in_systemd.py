@@ -18,7 +18,7 @@ OLD, NEW = "/root/node", "/var/lib/chain/home"
 OLD_DATA, NEW_DATA = "/root/client", "/var/lib/chain-client/data"
 USER = 81
 """An account of the container that somebody works with in a terminal."""
-# Makes a block every 30 ms, answers as a node does, and needs its store for itself alone.
+# Produces a block every 30 ms, responds like a node, and locks its block store.
 NODE = """\
 import base64, fcntl, hashlib, http.server, json, os, signal, sys, threading, time, urllib.request
 data = sys.argv[1] + "/data"
@@ -67,7 +67,7 @@ while not ending.wait(0.03):
     os.fsync(log.fileno())
     blocks.append(line)
 """
-# Answers as an execution client does, and needs its data for itself alone.
+# Responds like an execution client, and locks its data directory.
 CLIENT = """\
 import fcntl, http.server, json, os, signal, sys, threading
 os.chdir(sys.argv[1])
@@ -93,7 +93,7 @@ signal.signal(signal.SIGTERM, lambda *_signal: ending.set())
 open("/client-pid", "w").write(str(os.getpid())) if "/root/" in sys.argv[1] else None
 ending.wait()
 """
-# Stands between the node and its client, in the client's network.
+# A sidecar between the node and its client, in the client's network.
 HELPER = """\
 import http.server, os, signal, urllib.request
 signal.signal(signal.SIGTERM, signal.SIG_IGN if os.getuid() == 0 else signal.SIG_DFL)  # as the first of a container
@@ -207,7 +207,7 @@ import dataclasses, os, sys
 sys.path.insert(0, "/collection")
 from evnode_ha._adopt import move, record
 from evnode_ha._system.procfs import stat_fields
-folder = record.folder("/var/lib/evnode-ha", "chain")
+directory = record.record_directory("/var/lib/evnode-ha", "chain")
 sys.executable = "/python"
 if sys.argv[1] == "adopt":
     def process(pid):
@@ -236,11 +236,11 @@ if sys.argv[1] == "adopt":
         client = record.OldClient(
             "chain-client", old_client, data, {CHAIN}, {CHAIN}, "http://127.0.0.1:8645", (), helpers)
     os.system("systemctl daemon-reload")
-    move.begin(folder, record.Adoption(
+    move.begin(directory, record.Adoption(
         "chain", "run", record.ADOPTING, old, home, "data", {CHAIN}, {CHAIN}, "127.0.0.1:7331",
         20, (), client=client))
 else:
-    move.begin(folder, dataclasses.replace(record.load(folder), phase=record.RETURNING, block=None, reason=""))
+    move.begin(directory, dataclasses.replace(record.load(directory), phase=record.RETURNING, block=None, reason=""))
 """
 
 
@@ -315,7 +315,7 @@ class Sequencer:
         return self.machine.was_killed
 
     def produces(self) -> None:
-        """There is one store, new blocks come, and none was made twice."""
+        """There is one block store, new blocks are produced, and no height was signed twice."""
         before = len(self.blocks())
         self.machine.wait(lambda: len(self.blocks()) > before + 2, "the node makes blocks")
         heights = [int(line.split()[0]) for line in self.blocks()]

@@ -22,14 +22,14 @@ NODE, CLIENT, OTHER = "c0ffee" * 10, "beef00" * 10, "facade" * 10
 PID = 7
 
 
-def listen(folder: Path, *sockets: tuple[str, int, int]) -> None:
+def listen(directory: Path, *sockets: tuple[str, int, int]) -> None:
     """Write the table of a network: address, port and inode of each listener."""
     lines = ["header"]
     for address, port, inode in sockets:
         word = int.from_bytes(ipaddress.ip_address(address).packed, sys.byteorder)
         lines.append(f"0: {word:08X}:{port:04X} 00000000:0000 0A 0:0 0:0 0 0 0 {inode}")
-    (folder / "net").mkdir(parents=True, exist_ok=True)
-    (folder / "net" / "tcp").write_text("\n".join(lines))
+    (directory / "net").mkdir(parents=True, exist_ok=True)
+    (directory / "net" / "tcp").write_text("\n".join(lines))
 
 
 def container(identity: str, name: str, ports: dict[str, Any], network: str, **labels: str) -> dict[str, Any]:
@@ -64,7 +64,7 @@ def engine(commands: Commands) -> Commands:
     return commands
 
 
-def test_the_network_of_a_container_is_told_from_that_of_the_host(tmp_path: Path, engine: Commands) -> None:
+def test_a_containers_ports_are_separate_from_the_hosts(tmp_path: Path, engine: Commands) -> None:
     node = tmp_path / str(PID)
     # Docker's own name server is in there as well.
     listen(node, ("0.0.0.0", 7331, 1), ("127.0.0.1", 6060, 2), ("0.0.0.0", 8080, 3), ("127.0.0.11", 40001, 4))
@@ -72,7 +72,7 @@ def test_the_network_of_a_container_is_told_from_that_of_the_host(tmp_path: Path
     for number, inode in enumerate((1, 2)):
         (node / "fd" / str(number)).symlink_to(f"socket:[{inode}]")
     listen(tmp_path, ("127.0.0.1", 17331, 5), ("0.0.0.0", 22, 6))
-    # A program that the node has started for itself moves with it.
+    # A child process moves together with the node.
     child = tmp_path / "77"
     listen(child, ("127.0.0.1", 6061, 7))
     with (node / "net" / "tcp").open("a") as table:

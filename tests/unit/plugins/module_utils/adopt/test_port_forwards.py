@@ -25,7 +25,7 @@ def test_a_forward_admits_the_networks_of_the_old_containers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, commands: Commands, subnets: list[str], expected: list[str]
 ) -> None:
     monkeypatch.setattr(port_forwards, "UNITS", str(tmp_path))
-    monkeypatch.setattr(port_forwards, "_proxy", lambda: "/usr/lib/systemd/systemd-socket-proxyd")
+    monkeypatch.setattr(port_forwards, "_find_proxy", lambda: "/usr/lib/systemd/systemd-socket-proxyd")
     commands.answer(["systemctl"])
     port_forwards.install("chain", {"172.17.0.1:8551": "127.0.0.1:8551"}, subnets, run=commands)
     lines = (tmp_path / "evnode-containers-chain-8551.socket").read_text().splitlines()

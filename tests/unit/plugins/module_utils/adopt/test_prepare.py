@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is read and written for a unit while the old process goes on, and what is left of it after a refusal."""
+"""Preparing a unit while the old process keeps running, and cleaning up after a refusal."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ from tests.unit.plugins.module_utils.adopt.test_move import EARLIER_RECORD
 def plan(
     public_dir: Path, recorded_node: Callable[[str], RecordedNode], monkeypatch: pytest.MonkeyPatch
 ) -> Iterator[adopt_prepare.Plan]:
-    """The move of a node that another process plays: its store is open, its RPC answers, and it reads a JWT secret."""
+    """The plan for a fake node: its block store is open, its RPC responds, and it reads a JWT secret."""
     home, node = public_dir / "old", recorded_node("single")
     (home / "data").mkdir(parents=True)
     for name in ("passphrase", "signer.json", "data/1.sst"):
@@ -47,7 +47,7 @@ def plan(
     monkeypatch.setattr(adopt_prepare, "time", types.SimpleNamespace(time=lambda: newest + 1))
     monkeypatch.setattr(install, "UNITS", str(public_dir))
     monkeypatch.setattr(install, "create_account", lambda *_arguments, **_options: {})
-    monkeypatch.setattr(install, "copy_program", lambda *_arguments, **_options: None)
+    monkeypatch.setattr(install, "install_binary", lambda *_arguments, **_options: None)
     arguments = ("tail", "--follow", str(home / "data" / "1.sst"))
     with subprocess.Popen(arguments, stdout=subprocess.PIPE, cwd="/") as process:
         assert process.stdout and process.stdout.read(6) == b"s3cr3t"
@@ -70,80 +70,82 @@ def plan(
 
 
 @pytest.fixture
-def folder(public_dir: Path) -> str:
+def directory(public_dir: Path) -> str:
     """The directory of the record."""
     return str(public_dir / "state" / "adoption")
 
 
-def prepare(plan: adopt_prepare.Plan, folder: str, commands: Commands) -> None:
+def prepare(plan: adopt_prepare.Plan, directory: str, commands: Commands) -> None:
     """As the module does it."""
-    with unit_files.claim(folder, adopt_prepare.written_paths(plan)):
-        adopt_prepare.prepare(plan, folder, run=commands)
+    with unit_files.claim(directory, adopt_prepare.written_paths(plan)):
+        adopt_prepare.prepare(plan, directory, run=commands)
 
 
 def test_a_refusal_stops_no_node_and_leaves_no_copy_of_a_secret(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands
+    plan: adopt_prepare.Plan, directory: str, commands: Commands
 ) -> None:
     with pytest.raises(AdoptError, match=r"Cannot query the RPC of the running node at 127\.0\.0\.1:1:"):
-        prepare(dataclasses.replace(plan, old_rpc_address="127.0.0.1:1"), folder, commands)
+        prepare(dataclasses.replace(plan, old_rpc_address="127.0.0.1:1"), directory, commands)
     # Found after all copies were written.
     with pytest.raises(HaError, match="is not a valid signing key file"):
-        prepare(plan, folder, commands)
+        prepare(plan, directory, commands)
     assert os.listdir(os.path.dirname(plan.home)) == []
     assert not os.path.exists(plan.environment_file)
-    assert os.listdir(folder) == []
+    assert os.listdir(directory) == []
 
 
 def test_a_node_that_podman_would_start_at_boot_is_refused(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Its home is a part of a volume, so the container could still start, and would take the published ports."""
-    running, old = install.check(plan, folder, run=commands)
+    running, old = install.check(plan, directory, run=commands)
     volume = origin.Mount(os.path.dirname(plan.home_before), "/data", None, True)
     running = dataclasses.replace(running, container=origin.Container("beef", "podman", None, mounts=(volume,)))
     old = dataclasses.replace(old, container="beef", engine="podman", restart_policy="always")
     monkeypatch.setattr(install, "check", lambda *_arguments, **_options: (running, old))
     commands.answer(["podman", "update", "--help"], rc=125)
     with pytest.raises(AdoptError, match=r"podman-restart\.service would start"):
-        adopt_prepare.check(plan, folder, run=commands)
+        adopt_prepare.check(plan, directory, run=commands)
 
 
-def test_a_check_changes_nothing(plan: adopt_prepare.Plan, folder: str, commands: Commands, public_dir: Path) -> None:
+def test_a_check_changes_nothing(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, public_dir: Path
+) -> None:
     before = sorted(public_dir.rglob("*"))
-    adopt_prepare.check(plan, folder, run=commands)
+    adopt_prepare.check(plan, directory, run=commands)
     assert sorted(public_dir.rglob("*")) == before
 
 
-def test_a_chain_that_stands_still_is_not_moved(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock
+def test_a_stalled_chain_is_not_moved(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock
 ) -> None:
-    """It would make no block in the unit either, and go back after a long wait."""
-    _origin, old = adopt_prepare.check(plan, folder, run=commands)
+    """It would produce no block in the unit either, and be rolled back after a long wait."""
+    _origin, old = adopt_prepare.check(plan, directory, run=commands)
     with pytest.raises(AdoptError, match="Block production has stopped"):
-        adopt_prepare._prove_blocks(old, 1, commands, fake_clock)
+        adopt_prepare._verify_block_production(old, 1, commands, fake_clock)
     monkeypatch.setattr(adopt_prepare, "time", time)
     with pytest.raises(AdoptError, match="Block production has stopped"):
-        prepare(plan, folder, commands)
+        prepare(plan, directory, commands)
 
 
 @pytest.mark.parametrize("path", ["new/home-files/jwt", "chain.env", "chain.service"])
 def test_no_file_is_replaced_or_removed(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, public_dir: Path, path: str
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, public_dir: Path, path: str
 ) -> None:
     """The command line of the old process chooses names, and an operator those of units."""
     (public_dir / path).parent.mkdir(parents=True, exist_ok=True)
     (public_dir / path).write_text("the only copy")
     with pytest.raises(AdoptError, match=f"{public_dir / path} already exists"):
-        prepare(plan, folder, commands)
+        prepare(plan, directory, commands)
     assert (public_dir / path).read_text() == "the only copy"
 
 
-def test_secrets_of_a_run_that_was_killed_are_removed_by_the_next(folder: str, public_dir: Path) -> None:
+def test_secrets_of_a_run_that_was_killed_are_removed_by_the_next(directory: str, public_dir: Path) -> None:
     paths = [str(public_dir / "files" / "jwt"), str(public_dir / "files"), str(public_dir / "chain.env")]
     run = f"""
 import os, signal
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.unit_files import claim
-with claim({folder!r}, {paths!r}):
+with claim({directory!r}, {paths!r}):
     os.mkdir({paths[1]!r})
     # Killed while a file is written, beside its place.
     open(os.path.dirname({paths[0]!r}) + "/.jwt.7.new", "w").close()
@@ -153,21 +155,21 @@ with claim({folder!r}, {paths!r}):
     subprocess.run([sys.executable, "-c", run], env={"PYTHONPATH": ":".join(sys.path)}, check=False)
     assert (public_dir / "files").exists()
     # With a record that was saved since, they belong to the move.
-    (Path(folder) / "record.json").write_text(json.dumps(EARLIER_RECORD))
+    (Path(directory) / "record.json").write_text(json.dumps(EARLIER_RECORD))
     with pytest.raises(AdoptError, match="already exists"):
-        unit_files.refuse_existing(folder, paths)
-    (Path(folder) / "record.json").unlink()
-    with unit_files.claim(folder, paths):
+        unit_files.refuse_existing(directory, paths)
+    (Path(directory) / "record.json").unlink()
+    with unit_files.claim(directory, paths):
         assert [path.name for path in public_dir.iterdir()] == ["state"]
-    assert os.listdir(folder) == []
+    assert os.listdir(directory) == []
 
 
 @pytest.mark.parametrize("error", [KeyboardInterrupt, UnicodeError, AdoptError("refused")])
 def test_secrets_are_removed_after_every_kind_of_failure(
-    folder: str, public_dir: Path, error: BaseException | type[BaseException]
+    directory: str, public_dir: Path, error: BaseException | type[BaseException]
 ) -> None:
     def fail() -> None:
-        with unit_files.claim(folder, [str(public_dir / "chain.env")]):
+        with unit_files.claim(directory, [str(public_dir / "chain.env")]):
             (public_dir / "chain.env").write_text("s3cr3t")
             raise error
 
@@ -176,55 +178,55 @@ def test_secrets_are_removed_after_every_kind_of_failure(
     assert not (public_dir / "chain.env").exists()
 
 
-def test_a_variable_that_systemd_would_not_read_is_named(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+def test_a_variable_that_systemd_would_not_read_is_reported(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(install, "node_variables", lambda _pid: {"MONIKER": os.fsdecode(b"caf\xe9")})
     with pytest.raises(AdoptError, match="variable MONIKER of chain is not valid UTF-8"):
-        prepare(plan, folder, commands)
+        prepare(plan, directory, commands)
 
 
-def test_another_process_in_the_store_is_named(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, public_dir: Path
+def test_another_process_in_the_store_is_reported(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, public_dir: Path
 ) -> None:
     """It may be in a container with a directory above the home."""
     store = public_dir / "old" / "data" / "1.sst"
     with subprocess.Popen(["tail", "--follow", store], stdout=subprocess.PIPE) as other:
         assert other.stdout and other.stdout.read(1)
         with pytest.raises(AdoptError, match=f"also by process {other.pid},"):
-            prepare(plan, folder, commands)
+            prepare(plan, directory, commands)
         other.kill()
 
 
-def test_a_program_without_data_is_taken_as_it_runs(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+def test_a_sidecar_is_installed_as_it_runs(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     running = install.read_origin(plan.pid)
     assert running
     shim = dataclasses.replace(running, container=origin.Container("f00d", "docker", None, name="shim"))
     monkeypatch.setattr(install, "read_origin", lambda *_arguments, **_options: shim)
     helper = dataclasses.replace(plan, home="", home_before="", files={})
-    _origin, old = install.check(helper, folder, run=commands)
+    _origin, old = install.check(helper, directory, run=commands)
     assert (old.container, old.name) == ("f00d", "container shim")
 
 
-def test_what_the_program_has_started_may_use_its_data(public_dir: Path) -> None:
+def test_child_processes_may_use_the_data(public_dir: Path) -> None:
     (public_dir / "block").write_text("1\n")
     script = f"exec 3<{public_dir}/block; tail --follow {public_dir}/block; :"
     with subprocess.Popen(["sh", "-c", script], stdout=subprocess.PIPE, start_new_session=True) as process:
         assert process.stdout and process.stdout.readline()
-        install.prove_user(process.pid, str(public_dir), "the node")
+        install.verify_exclusive_use(process.pid, str(public_dir), "the node")
         with (
             open(public_dir / "block", encoding="ascii") as block,
             subprocess.Popen(["sleep", "9"], stdin=block) as other,
         ):
             with pytest.raises(AdoptError, match=f"only by the node but also by process {other.pid}, possibly"):
-                install.prove_user(process.pid, str(public_dir), "the node")
+                install.verify_exclusive_use(process.pid, str(public_dir), "the node")
             other.kill()
         os.killpg(process.pid, signal.SIGKILL)
 
 
-def test_a_program_with_a_hole_of_a_terabyte_is_not_copied(public_dir: Path) -> None:
+def test_a_sparse_binary_of_a_terabyte_is_not_copied(public_dir: Path) -> None:
     running = public_dir / "evm"
     running.touch()
     os.truncate(running, 1 << 40)
@@ -232,37 +234,37 @@ def test_a_program_with_a_hole_of_a_terabyte_is_not_copied(public_dir: Path) -> 
         install.refuse_size(str(running), str(public_dir / "copy"))
 
 
-def test_another_program_in_the_place_of_the_units_is_not_replaced(
-    plan: adopt_prepare.Plan, folder: str, public_dir: Path
+def test_another_binary_at_the_units_path_is_not_replaced(
+    plan: adopt_prepare.Plan, directory: str, public_dir: Path
 ) -> None:
-    program = public_dir / "program"
-    shutil.copy("/usr/bin/tail", program)
-    install.refuse_program(dataclasses.replace(plan, program=str(program)), folder)
-    program.write_text("another")
+    binary = public_dir / "program"
+    shutil.copy("/usr/bin/tail", binary)
+    install.check_binary(dataclasses.replace(plan, program=str(binary)), directory)
+    binary.write_text("another")
     with pytest.raises(AdoptError, match="A different file already exists"):
-        install.refuse_program(dataclasses.replace(plan, program=str(program)), folder)
+        install.check_binary(dataclasses.replace(plan, program=str(binary)), directory)
 
 
 def test_what_the_old_account_could_not_start_again_is_refused(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, public_dir: Path, monkeypatch: pytest.MonkeyPatch
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, public_dir: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its account or its directory would stop the way back."""
+    """Its account or its working directory would prevent a rollback."""
     chain = pwd.getpwnam(CHAIN_USER)
     monkeypatch.setattr(install, "rights_of", lambda _pid: Account(chain.pw_uid, chain.pw_gid))
     with pytest.raises(AdoptError, match="is owned by user root, but the node runs as user daemon"):
-        adopt_prepare.check(plan, folder, run=commands)
+        adopt_prepare.check(plan, directory, run=commands)
     public_dir.chmod(0o700)
     with pytest.raises(AdoptError, match=f"restart, because user {CHAIN_USER} cannot access {public_dir}. Grant"):
-        adopt_prepare.check(plan, folder, run=commands)
+        adopt_prepare.check(plan, directory, run=commands)
 
 
 def test_no_node_is_stopped_while_its_da_node_hangs(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(adopt_prepare, "_CONNECT_S", 0.2)
+    monkeypatch.setattr(adopt_prepare, "_CONNECT_TIMEOUT_S", 0.2)
     message = r"The chain's DA node .* does not respond"
     with socket.create_server(("127.0.0.1", 0)) as mute, pytest.raises(AdoptError, match=message):
-        adopt_prepare.check(dataclasses.replace(plan, da_node=mute.getsockname()), folder, run=commands)
+        adopt_prepare.check(dataclasses.replace(plan, da_node=mute.getsockname()), directory, run=commands)
 
 
 def test_a_process_with_another_root_directory_reads_its_own_files(public_dir: Path) -> None:
@@ -297,7 +299,7 @@ def test_containers_that_share_the_home_are_neighbours(commands: Commands) -> No
     assert read._neighbours(node, commands) == ["part", "whole"]  # type: ignore[arg-type]
 
 
-def test_docker_is_not_asked_about_a_container_of_crio(commands: Commands, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_docker_is_not_queried_for_a_crio_container(commands: Commands, monkeypatch: pytest.MonkeyPatch) -> None:
     """The plan refuses it, with the reason. The host may have no Docker."""
     node = origin.Origin(
         process=origin.Process(7, 1000, 0, "root", "evm", ("evm", "start", "--home=/root/.evm")),
@@ -323,19 +325,19 @@ def test_docker_is_not_asked_about_a_container_of_crio(commands: Commands, monke
 
 
 def test_db_path_of_the_old_process_is_not_written_to_a_file_of_root(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    running, _old = install.check(plan, folder, run=commands)
+    running, _old = install.check(plan, directory, run=commands)
     monkeypatch.setattr(install, "node_variables", lambda _pid: {"DB_PATH": "/srv/chosen", "REGION": "eu"})
     assert sorted(install.assignments(running, plan, (), run=commands)) == ["REGION", "TOKEN"]
 
 
 def test_a_home_that_is_mounted_read_only_is_refused(
-    plan: adopt_prepare.Plan, folder: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    running, _old = install.check(plan, folder, run=commands)
+    running, _old = install.check(plan, directory, run=commands)
     volume = origin.Mount(plan.home_before, "/data", None, writable=False)
     running = dataclasses.replace(running, container=origin.Container("beef", "docker", None, mounts=(volume,)))
     monkeypatch.setattr(install, "read_origin", lambda *_arguments, **_options: running)
     with pytest.raises(AdoptError, match="mounted read-only"):
-        install.check(plan, folder, run=commands)
+        install.check(plan, directory, run=commands)

@@ -37,22 +37,22 @@ def updates(commands: Commands) -> list[str]:
 def test_podman_5_clears_and_restores_the_policy(commands: Commands, policy: str) -> None:
     podman(commands, PODMAN_5)
     old = dataclasses.replace(OLD, restart_policy=policy)
-    old_process.hold(old, run=commands)
-    old_process.restart_again(old, run=commands)
+    old_process.disable_restart(old, run=commands)
+    old_process.restore_restart_policy(old, run=commands)
     assert updates(commands) == ["--restart=no", f"--restart={policy}"]
 
 
 def test_a_policy_that_was_never_cleared_is_not_restored(commands: Commands) -> None:
     """If the update itself made the move fail, a second one would keep the rollback from finishing."""
     podman(commands, PODMAN_5, "always")
-    old_process.restart_again(OLD, run=commands)
+    old_process.restore_restart_policy(OLD, run=commands)
     assert updates(commands) == []
 
 
 def test_podman_4_is_not_asked_to_change_the_policy(commands: Commands) -> None:
     podman(commands, PODMAN_4)
-    old_process.hold(OLD, run=commands)
-    old_process.restart_again(OLD, run=commands)
+    old_process.disable_restart(OLD, run=commands)
+    old_process.restore_restart_policy(OLD, run=commands)
     assert updates(commands) == []
 
 
@@ -81,7 +81,7 @@ def test_a_container_that_would_start_at_boot_is_refused(
     process = origin.Process(9, 1, 0, "root", "reth", ())
     running = origin.Origin(process, origin.CONTAINER, "", "/", None, None, None, None, None, None, None, (), container)
 
-    def check(moving: install.Moving, *_folder: object, **_run: object) -> tuple[origin.Origin, OldProcess]:
+    def check(moving: install.ProcessPlan, *_folder: object, **_run: object) -> tuple[origin.Origin, OldProcess]:
         return running, dataclasses.replace(OLD, name=f"container {moving.unit}", restart_policy=policies[moving.pid])
 
     class CheckedError(Exception):
@@ -91,8 +91,8 @@ def test_a_container_that_would_start_at_boot_is_refused(
         raise CheckedError
 
     monkeypatch.setattr(install, "check", check)
-    monkeypatch.setattr(install, "prove_user", stop)
-    helper = install.Moving("shim", 1, 1, "", "", "", (), "", "", {}, "", {}, "", "")
+    monkeypatch.setattr(install, "verify_exclusive_use", stop)
+    helper = install.ProcessPlan("shim", 1, 1, "", "", "", (), "", "", {}, "", {}, "", "")
     plan = client.ClientPlan(
         "reth", 0, 1, "", "", "", (), "/srv/reth", home, {}, "", {}, "", "", "", [helper] * (len(policies) - 1)
     )

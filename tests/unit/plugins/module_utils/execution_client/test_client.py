@@ -22,7 +22,7 @@ from tests.unit.plugins.conftest import USER, systemd_reply
 CLIENT = Client("reth", "http://127.0.0.1:8545")
 
 
-def unit(folder: Path, exec_start: str, **properties: str) -> client_unit.ClientUnit:
+def unit(directory: Path, exec_start: str, **properties: str) -> client_unit.ClientUnit:
     """Read a unit with this command line."""
     argv = exec_start.split()
     known = {"ActiveState": "inactive", "User": USER, "ExecStart": [[argv[0], argv, False]], **properties}
@@ -30,7 +30,7 @@ def unit(folder: Path, exec_start: str, **properties: str) -> client_unit.Client
     def run(argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
         return systemd_reply(argv, known)
 
-    host = discovery.Host(run=run, proc=str(folder / "proc"), etc_systemd=str(folder))
+    host = discovery.Host(run=run, proc=str(directory / "proc"), etc_systemd=str(directory))
     return client_unit.read("client", host=host)
 
 
@@ -127,7 +127,7 @@ def test_a_client_is_stopped_after_its_node_and_answers_before_its_node_starts(m
     assert units.now == pytest.approx(3, abs=0.2)
 
 
-def test_without_a_client_the_pause_is_of_the_node_alone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_a_client_only_the_node_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     units = Units(monkeypatch, "chain.service")
     pause.pause("chain", 60, run=units)
     assert units.done == ["systemctl start chain.service", "stop chain.service"]
@@ -142,8 +142,8 @@ def test_a_client_that_never_answers_keeps_its_node_stopped(monkeypatch: pytest.
         pause.start_client(CLIENT, run=units, clock=units)
 
 
-def test_a_client_that_ends_after_each_start_is_reported_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With what it wrote before an end, and not with the first lines of the next start."""
+def test_a_client_in_a_crash_loop_is_reported_early(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The error has the log lines from before an exit, not those of the next start."""
     units = Units(monkeypatch, silent_for=10_000)
     log = [
         "INFO Using pebble",
@@ -169,7 +169,7 @@ def test_a_paused_chain_whose_unit_does_not_run_is_no_chain(monkeypatch: pytest.
         pause.pause("chain", 60, run=Units(monkeypatch))
 
 
-def test_what_answers_like_no_client_does_not_count(
+def test_a_response_from_another_service_does_not_count(
     monkeypatch: pytest.MonkeyPatch, recorded_node: t.Any, commands: t.Any
 ) -> None:
     node = recorded_node("single")

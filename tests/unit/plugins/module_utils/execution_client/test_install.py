@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An execution client on a new machine: installed once, proven, and removed without a trace."""
+"""An execution client on a new member is installed once, verified, and removed completely."""
 
 from __future__ import annotations
 
@@ -32,9 +32,11 @@ SECRET = b"0x" + b"5c" * 32 + b"\n"
 PROGRAM = b"\x7fELF"
 
 
-def tree(folder: Path) -> dict[str, bytes]:
-    """Every file below a folder with its content, and every directory."""
-    return {str(path.relative_to(folder)): path.read_bytes() if path.is_file() else b"" for path in folder.rglob("*")}
+def tree(directory: Path) -> dict[str, bytes]:
+    """Every file below a directory with its content, and every directory."""
+    return {
+        str(path.relative_to(directory)): path.read_bytes() if path.is_file() else b"" for path in directory.rglob("*")
+    }
 
 
 class Rpc:
@@ -98,7 +100,7 @@ class Systemd:
 
 
 class Machine(t.NamedTuple):
-    """A new machine in a folder, and the client that it is to get."""
+    """A new member in a directory, and the client that it is to get."""
 
     root: Path
     source: Source
@@ -106,9 +108,9 @@ class Machine(t.NamedTuple):
     systemd: Systemd
 
     def install(self, *, check: bool = False) -> list[str]:
-        """Do all that the stage provision does, the copy of the program included."""
+        """Do everything that the provision stage does, including the copy of the binary."""
         changes = client.prepare(self.source, self.target, check=check, run=self.systemd)
-        for path in () if check else client.lacking(self.source):
+        for path in () if check else client.missing_binaries(self.source):
             copied = self.source.copied[path]
             if copied in self.source.trees:
                 subprocess.run(["tar", "--create", f"--file={path}", f"--directory={self.original}", "."], check=True)
@@ -123,7 +125,7 @@ class Machine(t.NamedTuple):
         return self.root.parent / "original"
 
     def run(self, argv: Sequence[str], _user: str, **_options: t.Any) -> Outcome:
-        """The program as the client's account runs it."""
+        """The binary as the client's account runs it."""
         if argv[1] == "init":
             chain = Path(argv[argv.index("--datadir") + 1], "geth", "chaindata")
             chain.mkdir(parents=True)
@@ -189,7 +191,7 @@ def test_systemd_is_reloaded_once_for_a_new_or_changed_unit(machine: Machine) ->
 
 
 def test_a_client_with_libraries_of_its_own_is_removed_with_them(machine: Machine) -> None:
-    """The record lists the program and the directories above it, not each library."""
+    """The record lists the binary and the directories above it, not each library."""
     (machine.root / "state" / "chain").mkdir(parents=True)
     before = tree(machine.root)
     libraries = f"{machine.root}/lib/geth-client"
@@ -203,7 +205,7 @@ def test_a_client_with_libraries_of_its_own_is_removed_with_them(machine: Machin
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the files belong to root")
-def test_what_belongs_to_the_client_comes_and_goes_with_it(machine: Machine) -> None:
+def test_sidecars_are_installed_and_removed_with_the_client(machine: Machine) -> None:
     (machine.root / "state" / "chain").mkdir(parents=True)
     before = tree(machine.root)
     (machine.original / "app").mkdir(parents=True)
@@ -247,7 +249,7 @@ def test_a_client_of_the_operator_is_left_alone(machine: Machine) -> None:
 
 
 def test_a_chain_that_was_half_initialized_is_initialized_again(machine: Machine) -> None:
-    """With an incomplete database geth would begin the main network."""
+    """With an incomplete database geth would sync mainnet."""
     machine.systemd.loses_power = True
     with pytest.raises(KeyboardInterrupt):
         machine.install()
@@ -258,7 +260,7 @@ def test_a_chain_that_was_half_initialized_is_initialized_again(machine: Machine
     assert Path(data, "geth", "chaindata", "genesis").exists()
 
 
-def test_the_default_place_of_the_jwt_secret_is_beside_the_database(machine: Machine) -> None:
+def test_the_default_jwt_secret_is_next_to_the_database(machine: Machine) -> None:
     data = machine.source.directories[0]
     secret, *others = machine.source.files
     source = machine.source._replace(jwt_file=f"{data}/geth/jwtsecret")
@@ -267,8 +269,8 @@ def test_the_default_place_of_the_jwt_secret_is_beside_the_database(machine: Mac
     assert {path.name for path in Path(data, "geth").iterdir()} == {"chaindata", "jwtsecret"}
 
 
-def test_root_writes_no_program_into_a_directory_of_the_client(machine: Machine) -> None:
-    """The account could have led it anywhere by the next run."""
+def test_root_writes_no_binary_into_a_directory_of_the_client(machine: Machine) -> None:
+    """The account could redirect the path before the next run."""
     home = f"{machine.root}/srv/client"
     source = machine.source._replace(program=f"{home}/bin/geth", directories=[*machine.source.directories, home])
     found = [
@@ -278,7 +280,7 @@ def test_root_writes_no_program_into_a_directory_of_the_client(machine: Machine)
     assert client.refusals(source._replace(user="root"), machine.target, run=machine.systemd) == []
 
 
-def test_nothing_is_written_over(machine: Machine) -> None:
+def test_nothing_is_overwritten(machine: Machine) -> None:
     data = Path(machine.source.directories[0])
     data.mkdir(parents=True)
     (data / "db").touch()
@@ -316,13 +318,13 @@ def test_the_node_can_use_the_client(machine: Machine, rpc: Rpc) -> None:
     machine.install()
     rpc.secret = b"another"
     with pytest.raises(client.ClientError, match=r"accept the sequencer's JWT secret: .* answered 401"):
-        client.prove(machine.source, machine.target)
+        client.verify(machine.source, machine.target)
     rpc.genesis = "0xbb"
     with pytest.raises(client.ClientError, match=r"reports the genesis bb, but the sequencer's .* has aa"):
-        client.prove(machine.source, machine.target)
+        client.verify(machine.source, machine.target)
 
 
-def test_a_client_of_the_operator_is_tried_without_the_secret(machine: Machine, rpc: Rpc) -> None:
+def test_the_operators_client_is_tested_without_the_secret(machine: Machine, rpc: Rpc) -> None:
     """Preflight gets a JWT of the sequencer's host, which is valid for a minute."""
     source = machine.source._replace(
         jwt=make_jwt(SECRET.decode()), files=[file._replace(content="") for file in machine.source.files]
@@ -333,7 +335,7 @@ def test_a_client_of_the_operator_is_tried_without_the_secret(machine: Machine, 
     assert refusal and "answered 401" in refusal.found
 
 
-def test_a_port_of_the_client_that_another_program_uses_is_refused(machine: Machine) -> None:
+def test_a_client_port_that_another_process_uses_is_refused(machine: Machine) -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
         source = machine.source._replace(ports=[port])

@@ -22,8 +22,8 @@ SESSION = "0::/user.slice/user-1000.slice/session-3.scope\n"
 class Host:
     """A /proc, and a container engine that answers ``inspect``."""
 
-    def __init__(self, folder):
-        self.proc, self.containers, self.asked = folder / "proc", {}, []
+    def __init__(self, directory):
+        self.proc, self.containers, self.asked = directory / "proc", {}, []
         self.proc.mkdir()
         self.main_pid = 0
 
@@ -110,7 +110,7 @@ def test_the_default_home_of_a_renamed_binary_is_where_its_block_store_is_open(h
 
 
 @pytest.mark.parametrize("engine", ["docker", "podman"])
-def test_a_container_with_its_compose_service_and_the_place_of_its_home(host, engine):
+def test_a_container_has_its_compose_service_and_the_host_path_of_its_home(host, engine):
     host.containers[ID] = container(
         Labels={
             "com.docker.compose.project": "chain",
@@ -146,7 +146,7 @@ def test_a_container_with_its_compose_service_and_the_place_of_its_home(host, en
         (("docker-compose", "compose", "-f", "/srv/chain/compose.yml", "up"), "seq.service"),
     ],
 )
-def test_the_unit_that_starts_a_container_is_named(host, client, unit):
+def test_the_unit_that_starts_a_container_is_reported(host, client, unit):
     labels = {
         "com.docker.compose.project": "chain",
         "com.docker.compose.project.config_files": "/srv/chain/compose.yml",
@@ -155,7 +155,7 @@ def test_the_unit_that_starts_a_container_is_named(host, client, unit):
     host.start(50, *client, cgroup="0::/system.slice/seq.service\n")
     facts = origin.as_facts(host.read(host.start(100, *NODE, cgroup=f"0::/system.slice/docker-{ID}.scope\n")))
     assert facts["container"]["started_by_unit"] == unit
-    assert ("which seq.service starts" in origin.described(facts)) is bool(unit)
+    assert ("which seq.service starts" in origin.describe(facts)) is bool(unit)
 
 
 @pytest.mark.parametrize(
@@ -175,13 +175,13 @@ def test_only_root_names_the_unit_of_a_podman_container(host, uid, cgroup, unit)
     assert found.container.started_by_unit == unit
 
 
-def test_a_container_whose_engine_does_not_answer_is_still_one(host):
+def test_a_container_is_detected_if_its_engine_does_not_respond(host):
     found = host.read(host.start(100, *NODE, cgroup=f"1:name=systemd:/docker/{ID}\n"))
     assert (found.kind, found.container.engine, found.home_on_host) == ("container", "docker", None)
     assert "docker is needed" in found.container.unread
 
 
-def test_an_ended_process_has_no_origin(host):
+def test_an_exited_process_has_no_origin(host):
     assert host.read(4242) is None
 
 

@@ -20,25 +20,25 @@ MAIN, NODE = 50, 60
 
 
 class Host:
-    """A unit and its processes; each ``node`` is a program that root has installed."""
+    """A unit and its processes; each ``node`` is a binary that root has installed."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder, self.proc, self.home = folder, folder / "proc", folder / "home"
+    def __init__(self, directory: Path) -> None:
+        self.directory, self.proc, self.home = directory, directory / "proc", directory / "home"
         (self.home / "config").mkdir(parents=True)
         self.proc.mkdir()
-        self.node = folder / "evm"
+        self.node = directory / "evm"
         self.node.write_bytes(b"\x7fELF")
         self.node.chmod(0o755)
         self.unit: dict[str, t.Any] = {
-            "MainPID": MAIN, "User": CHAIN_USER, "Environment": ["REGION=eu"], "WorkingDirectory": str(folder)
+            "MainPID": MAIN, "User": CHAIN_USER, "Environment": ["REGION=eu"], "WorkingDirectory": str(directory)
         }  # fmt: skip
 
     def script(self, text: str) -> str:
-        return str(write_script(self.folder / "run.sh", text))
+        return str(write_script(self.directory / "run.sh", text))
 
     def runs(self, pid: int, *command: str, **more: t.Any) -> None:
         uid = pwd.getpwnam(CHAIN_USER).pw_uid
-        write_process(self.proc, pid, *command, uid=uid, gid=uid, cwd=self.folder, **more)
+        write_process(self.proc, pid, *command, uid=uid, gid=uid, cwd=self.directory, **more)
 
     def runs_below_script(self, text: str = "", **more: t.Any) -> str:
         """Run the node below a script with this text, and return the path of the script."""
@@ -50,7 +50,7 @@ class Host:
     def read(self, *command: str) -> dict[str, t.Any]:
         self.unit["ExecStart"] = [[command[0], list(command), False]]
         host = discovery.Host(run=lambda argv, **_more: systemd_reply(argv, self.unit), proc=str(self.proc))
-        return discovery.read("chain", str(self.folder / "none"), {}, host=host)
+        return discovery.read("chain", str(self.directory / "none"), {}, host=host)
 
 
 @pytest.fixture
@@ -72,46 +72,46 @@ def test_the_node_below_a_script_counts_with_its_own_arguments(host: Host) -> No
     assert raw["arguments_by_root"][:-1] == arguments[:-1]
     assert raw["process"]["pid"] == NODE
     assert raw["unit_settings"]["environment"] == ["REGION=eu", "TOKEN=hush"]
-    facts = {"command": script, "stays": True, "program_by_root": True, "variables": ["TOKEN"], "obstacle": None}
+    facts = {"command": script, "stays": True, "binary_by_root": True, "variables": ["TOKEN"], "problem": None}
     assert raw["wrapper"] == {**facts, "directory_by_root": False}
 
 
 @pytest.mark.parametrize("before", [("/usr/bin/nice", "-n", "5"), ("/usr/bin/env", "A=1")])
-def test_a_command_that_becomes_the_node_is_left_out(host: Host, before: tuple[str, ...]) -> None:
+def test_a_command_that_execs_the_node_is_omitted(host: Host, before: tuple[str, ...]) -> None:
     command = [str(host.node), "start", "--home", str(host.home)]
     host.runs(MAIN, *command)
     raw = host.read(*before, *command)
     assert (raw["binary"], raw["home"], raw["wrapper"]["stays"]) == (command[0], str(host.home), False)
 
 
-def test_of_a_supervisor_with_the_same_arguments_the_node_below_it_counts(host: Host) -> None:
-    program = host.folder / "cosmovisor" / "current" / "bin" / "evm"
-    program.parent.mkdir(parents=True)
-    program.symlink_to(host.node)
-    host.unit["Environment"] = [f"DAEMON_HOME={host.folder}", "DAEMON_NAME=evm"]
+def test_the_node_below_a_supervisor_with_the_same_arguments_is_used(host: Host) -> None:
+    binary = host.directory / "cosmovisor" / "current" / "bin" / "evm"
+    binary.parent.mkdir(parents=True)
+    binary.symlink_to(host.node)
+    host.unit["Environment"] = [f"DAEMON_HOME={host.directory}", "DAEMON_NAME=evm"]
     host.runs(MAIN, "/usr/bin/cosmovisor", "run", "start", "--home", str(host.home))
-    host.runs(NODE, str(program), "start", "--home", str(host.home), parent=MAIN, exe=str(host.node))
+    host.runs(NODE, str(binary), "start", "--home", str(host.home), parent=MAIN, exe=str(host.node))
     raw = host.read("/usr/bin/cosmovisor", "run", "start", "--home", str(host.home))
     assert (raw["binary"], raw["process"]["pid"]) == (str(host.node), NODE)
-    assert raw["wrapper"]["program_by_root"]
+    assert raw["wrapper"]["binary_by_root"]
 
 
-def test_what_only_the_account_says_is_not_roots_choice(host: Host) -> None:
+def test_values_that_only_the_process_has_are_untrusted(host: Host) -> None:
     """The account can end its node and have the script's shell run another one."""
     script = host.script(f"{host.node} start --home {host.home}")
-    chosen = host.folder / "chosen"
+    chosen = host.directory / "chosen"
     chosen.write_bytes(b"\x7fELF")
     secret = "--evnode.signer.passphrase_file=/etc/shadow"
     host.runs(MAIN, "/bin/sh", script)
     host.runs(NODE, str(chosen), "start", "--home", str(host.home), secret, parent=MAIN)
     raw = host.read(script)
-    assert not raw["wrapper"]["program_by_root"]
+    assert not raw["wrapper"]["binary_by_root"]
     assert raw["arguments_by_root"][:3] == ["start", "--home", str(host.home)]
     assert secret in raw["arguments"] and secret not in raw["arguments_by_root"]
 
 
 @pytest.mark.parametrize("added", [["-datadir", "/srv/chosen"], ["-datadir=/srv/chosen"], ["--dev"], ["other"]])
-def test_no_word_of_the_account_alone_is_roots(host: Host, added: list[str]) -> None:
+def test_arguments_that_the_account_adds_are_untrusted(host: Host, added: list[str]) -> None:
     written = ["start", "--home", str(host.home), "-v"]
     script = host.script(" ".join([str(host.node), *written]))
     host.runs(MAIN, "/bin/sh", script)
@@ -121,7 +121,7 @@ def test_no_word_of_the_account_alone_is_roots(host: Host, added: list[str]) -> 
     assert len(by_root) == 4 + len(added) and not {*added} & {*by_root}
 
 
-def test_no_variable_brings_another_one_along(host: Host) -> None:
+def test_a_variable_cannot_inject_another_one(host: Host) -> None:
     """Members get these variables in a file of root, and the copied store could bring the library."""
     script = host.runs_below_script(environment=["A=1", "X\nLD_PRELOAD=/code.so", "LD_PRELOAD=/code.so", "\xe9=1"])
     assert host.read(script)["unit_settings"]["environment"] == ["REGION=eu", "A=1"]
@@ -132,11 +132,11 @@ def test_variables_that_newer_systemd_versions_set_are_not_copied_to_members(hos
     assert host.read(script)["unit_settings"]["environment"] == ["REGION=eu", "A=1"]
 
 
-def test_a_script_that_the_account_can_write_proves_nothing(host: Host) -> None:
+def test_a_script_that_the_account_can_write_is_untrusted(host: Host) -> None:
     script = host.runs_below_script()
     os.chown(script, pwd.getpwnam(CHAIN_USER).pw_uid, 0)
     raw = host.read(script)
-    assert not raw["wrapper"]["program_by_root"]
+    assert not raw["wrapper"]["binary_by_root"]
     assert (raw["home"], raw["exposed_home"]) == ("", str(host.home))
 
 
@@ -145,22 +145,22 @@ def test_a_script_that_the_account_can_write_proves_nothing(host: Host) -> None:
     [(True, "writes its log into a pipe to tee"), (False, "also runs tee")],
     ids=["pipe", "beside"],
 )
-def test_what_a_direct_start_would_lose_is_named(host: Host, pipe: bool, expected: str) -> None:
+def test_what_a_direct_start_would_lose_is_reported(host: Host, pipe: bool, expected: str) -> None:
     script = host.runs_below_script(f"{host.node} start --home {host.home} | tee /var/log/evm")
     host.runs(NODE + 1, "/usr/bin/tee", "/var/log/evm", parent=MAIN)
     if pipe:
         (host.proc / str(NODE) / "fd" / "1").symlink_to("pipe:[4711]")
-    assert host.read(script)["wrapper"]["obstacle"][0].startswith(expected)
+    assert host.read(script)["wrapper"]["problem"][0].startswith(expected)
 
 
 def test_variables_of_a_script_do_not_reach_commands_that_run_as_root(host: Host) -> None:
     host.unit["ExecStartPre"] = [["/bin/check", ["/bin/check"], False]]
     host.unit["ExecStartPreEx"] = [["/bin/check", ["/bin/check"], ["privileged"]]]
     script = host.runs_below_script(environment=["BASH_ENV=/tmp/x"])
-    assert "would also apply to ExecStartPre=/bin/check" in host.read(script)["wrapper"]["obstacle"][0]
+    assert "would also apply to ExecStartPre=/bin/check" in host.read(script)["wrapper"]["problem"][0]
 
 
-def test_a_node_in_a_container_of_the_unit_is_none_that_a_unit_could_start(host: Host) -> None:
+def test_a_node_in_a_container_of_the_unit_is_ignored(host: Host) -> None:
     """Podman keeps the container of a unit in the unit's own group, below its monitor."""
     host.runs(MAIN, "/usr/bin/conmon", "--api-version", "1")
     cgroup = f"0::/system.slice/chain.service/libpod-payload-{'ab' * 32}\n"
@@ -170,7 +170,7 @@ def test_a_node_in_a_container_of_the_unit_is_none_that_a_unit_could_start(host:
 
 def test_a_node_with_another_root_is_not_started_without_its_script(host: Host) -> None:
     script = host.runs_below_script(f"chroot /srv/image {host.node} start --home {host.home}", root="/srv/image")
-    assert "a separate mount namespace" in host.read(script)["wrapper"]["obstacle"][0]
+    assert "a separate mount namespace" in host.read(script)["wrapper"]["problem"][0]
 
 
 @pytest.mark.parametrize("command", [("/usr/bin/docker", "run", "evm", "start"), ("/usr/sbin/cron", "-f")])
@@ -180,7 +180,7 @@ def test_a_unit_without_a_node_below_it_runs_none(host: Host, command: tuple[str
     assert (raw["runs_node"], raw["wrapper"], raw["binary"]) == (False, None, command[0])
 
 
-def test_two_nodes_in_one_unit_are_none_that_could_be_chosen(host: Host) -> None:
+def test_neither_of_two_nodes_in_one_unit_is_selected(host: Host) -> None:
     script = host.runs_below_script("both")
     host.runs(NODE + 1, str(host.node), "start", "--home", str(host.home), parent=MAIN)
     assert not host.read(script)["runs_node"]
@@ -191,24 +191,24 @@ def test_a_binary_is_installed_at_the_path_that_root_wrote(host: Host) -> None:
     (host.home / "link").symlink_to(host.node)
     script = host.runs_below_script(exe=f"{host.home}/link")
     raw = host.read(script)
-    assert (raw["binary"], raw["wrapper"]["program_by_root"]) == (str(host.node), True)
+    assert (raw["binary"], raw["wrapper"]["binary_by_root"]) == (str(host.node), True)
 
 
 def test_deleted_in_a_directory_name_does_not_become_a_parent_reference(host: Host) -> None:
     reported = f"{host.home}/config (deleted)/.. (deleted)/.. (deleted)/evm"
     raw = host.read(host.runs_below_script(exe=reported))
-    assert (raw["binary"], raw["wrapper"]["program_by_root"]) == (reported, False)
+    assert (raw["binary"], raw["wrapper"]["binary_by_root"]) == (reported, False)
 
 
 def test_a_link_of_the_account_that_root_names_is_not_resolved(host: Host) -> None:
     os.chown(host.home, pwd.getpwnam(CHAIN_USER).pw_uid, 0)
     (host.home / "evm").symlink_to(host.node)
     raw = host.read(host.runs_below_script(f"{host.home}/evm start --home {host.home}"))
-    assert (raw["binary"], raw["wrapper"]["program_by_root"]) == (f"{host.home}/evm", True)
+    assert (raw["binary"], raw["wrapper"]["binary_by_root"]) == (f"{host.home}/evm", True)
 
 
 def test_a_process_of_another_account_below_a_script_of_root_is_not_trusted(host: Host) -> None:
     host.unit["User"] = ""
     raw = host.read(host.runs_below_script(f"runuser -u {CHAIN_USER} /opt/evm start"))
-    assert not raw["wrapper"]["program_by_root"]
+    assert not raw["wrapper"]["binary_by_root"]
     assert str(host.home) not in raw["arguments_by_root"]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is made with the rights of an account, and how a refusal names the place."""
+"""File operations as an account, and the paths in their error messages."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from tests.unit.plugins.conftest import CHAIN_USER
 ME = as_account.Account(os.geteuid(), os.getegid())
 
 
-def test_what_it_makes_has_usual_rights_whatever_those_of_the_run_are(public_dir) -> None:
+def test_new_files_do_not_depend_on_the_callers_umask(public_dir) -> None:
     shutil.chown(public_dir, CHAIN_USER)
     before = os.umask(0)
     try:
@@ -40,10 +40,10 @@ def test_root_works_only_in_a_directory_that_the_account_cannot_write(public_dir
     assert as_account.rights_in(str(directory), account).uid == (0 if is_root else account.uid)
 
 
-def test_a_directory_is_emptied_of_links_and_not_of_what_they_lead_to(tmp_path) -> None:
+def test_empty_dir_removes_links_but_not_their_targets(tmp_path) -> None:
     assert not as_account.empty_dir(ME, str(tmp_path / "emptied"))
-    for folder in ("kept", "emptied/inner"):
-        (tmp_path / folder).mkdir(parents=True)
+    for directory in ("kept", "emptied/inner"):
+        (tmp_path / directory).mkdir(parents=True)
     (tmp_path / "kept" / "file").touch()
     (tmp_path / "emptied" / "link").symlink_to(tmp_path / "kept")
     assert as_account.empty_dir(ME, str(tmp_path / "emptied"))
@@ -51,7 +51,7 @@ def test_a_directory_is_emptied_of_links_and_not_of_what_they_lead_to(tmp_path) 
 
 
 @pytest.mark.parametrize(("refused_at", "where"), [("/srv/a", ""), ("/srv/a/b", " at /srv/a/b"), (None, "")])
-def test_a_refusal_names_the_place_where_it_is_another_one(refused_at: str | None, where: str) -> None:
+def test_an_error_includes_the_failing_path_if_it_differs(refused_at: str | None, where: str) -> None:
     def work() -> None:
         raise OSError(errno.EACCES, "Permission denied", refused_at)
 

@@ -46,15 +46,15 @@ def test_a_file_is_written_whole_and_belongs_to_the_account(home: Path) -> None:
 
 def test_a_link_leads_to_nothing_that_the_account_cannot_reach_itself(home: Path) -> None:
     (home / "link").symlink_to(home.parent / "secret")
-    (home / "folder").symlink_to(home.parent)
+    (home / "parent").symlink_to(home.parent)
     with pytest.raises(files.FileError, match=r"link cannot be read: Permission denied"):
         as_account.read_file(CHAIN, str(home / "link"))
     with pytest.raises(files.FileError, match="Permission denied"):
-        as_account.write_file(CHAIN, str(home / "folder/new"), b"", mode=0o600)
+        as_account.write_file(CHAIN, str(home / "parent/new"), b"", mode=0o600)
     with pytest.raises(files.FileError, match="Permission denied"):
-        as_account.empty_dir(CHAIN, str(home / "folder"))
-    with pytest.raises(files.FileError, match=r"folder belongs to user 0 instead of user 61001"):
-        as_account.make_dir(CHAIN, str(home / "folder"), mode=0o700)
+        as_account.empty_dir(CHAIN, str(home / "parent"))
+    with pytest.raises(files.FileError, match=r"parent belongs to user 0 instead of user 61001"):
+        as_account.make_dir(CHAIN, str(home / "parent"), mode=0o700)
     assert (home.parent / "secret").read_text() == "of root"
 
 
@@ -68,13 +68,13 @@ def test_what_root_has_open_is_closed_to_the_account(home: Path) -> None:
         assert as_account.read_file(CHAIN, str(home / "link")) is None
 
 
-def test_a_pipe_is_refused_and_does_not_hold_anybody_up(home: Path) -> None:
+def test_a_pipe_is_refused_and_does_not_block(home: Path) -> None:
     os.mkfifo(home / "pipe")
     with pytest.raises(files.FileError, match="is not a regular file"):
         as_account.read_file(CHAIN, str(home / "pipe"))
 
 
-def test_a_file_inside_of_a_container_is_read_without_roots_rights(home: Path) -> None:
+def test_a_file_inside_of_a_container_is_read_without_roots_privileges(home: Path) -> None:
     """Its /proc may show the processes of the host, and the root directory of one of them."""
     (home / "proc").mkdir()
     (home / "dev").mkdir()
@@ -135,19 +135,19 @@ def test_it_works_beside_other_threads(home: Path) -> None:
     assert done == [b"last"] * 4
 
 
-def test_an_account_that_stops_the_work_or_ends_it_is_not_waited_for(home: Path) -> None:
+def test_a_suspended_or_killed_child_is_not_waited_for(home: Path) -> None:
     with pytest.raises(files.FileError, match=r"did not finish within 0\.2 s"):
         as_account.as_account(CHAIN, lambda: os.kill(os.getpid(), signal.SIGSTOP), limit=0.2)
     with pytest.raises(files.FileError, match="was ended; run again"):
         as_account.as_account(CHAIN, lambda: os.kill(os.getpid(), signal.SIGKILL))
 
 
-def test_an_account_without_a_number_never_works_with_roots_rights() -> None:
+def test_a_reserved_uid_never_keeps_roots_privileges() -> None:
     with pytest.raises(PermissionError):
         as_account.as_account(as_account.Account(-1, -1), os.geteuid)
 
 
-def test_a_signal_to_the_worker_does_not_reach_the_program_that_asked(home: Path) -> None:
+def test_a_signal_to_the_worker_does_not_reach_the_parent(home: Path) -> None:
     read, write = socket.socketpair()
     with read, write:
         write.setblocking(False)
@@ -164,7 +164,7 @@ def test_a_signal_to_the_worker_does_not_reach_the_program_that_asked(home: Path
             read.recv(1)
 
 
-def test_roots_rights_are_for_paths_that_the_account_cannot_turn(home: Path) -> None:
+def test_root_is_used_only_for_paths_that_the_account_cannot_redirect(home: Path) -> None:
     def root_works_on(path: Path) -> bool:
         return as_account.rights_for(str(path), CHAIN).uid == 0
 
@@ -239,7 +239,7 @@ def test_directories_of_the_system_are_not_given_away(path: str, is_given: bool)
     assert refused is None or refused.found == f"{path} is a system directory, whose owner is never changed"
 
 
-def test_what_keeps_a_directory_from_being_made_is_named(home: Path) -> None:
+def test_the_reason_why_a_directory_cannot_be_created_is_reported(home: Path) -> None:
     (home / "away").symlink_to("/nowhere/at/all")
     (home / "file").touch()
     (home / "roots").mkdir()

@@ -190,13 +190,13 @@ def test_a_user_that_does_not_exist():
         as_user.run_as(["/bin/true"], "nobody-knows", home="/")
     with (
         pytest.raises(as_user.AsUserError, match="The user nobody-knows does not exist"),
-        as_user.passing_home("nobody-knows"),
+        as_user.temporary_home("nobody-knows"),
     ):
         pytest.fail("there is no home for nobody")
 
 
-def test_a_passing_home_is_private_and_passes(tmp_path):
-    with as_user.passing_home(USER, prefer=[str(tmp_path)]) as home:
+def test_a_temporary_home_is_private_and_is_removed(tmp_path):
+    with as_user.temporary_home(USER, prefer=[str(tmp_path)]) as home:
         assert os.stat(home).st_mode & 0o777 == 0o700
         Path(home, "key").write_text("secret")
     assert os.listdir(tmp_path) == []

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What root may rely on: nothing that another account can write, and no path that it can redirect."""
+"""Root trusts nothing that another account can write, and no path that it can redirect."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def reason(path: Path, who: Account | None = CHAIN) -> str:
     return exposure.reason if exposure else ""
 
 
-def test_a_file_of_root_in_a_directory_of_root_is_relied_on(etc: Path) -> None:
+def test_a_file_of_root_in_a_directory_of_root_is_trusted(etc: Path) -> None:
     assert reason(etc / "node.env") == reason(etc / "later/node.env") == reason(etc) == ""
     (etc / "link").symlink_to("node.env")
     assert reason(etc / "link") == ""
@@ -48,7 +48,7 @@ def test_a_file_of_root_in_a_directory_of_root_is_relied_on(etc: Path) -> None:
         assert reason(etc / name) == ""
 
 
-def test_a_file_that_the_account_owns_is_not_relied_on_whatever_its_mode(etc: Path) -> None:
+def test_a_file_that_the_account_owns_is_untrusted_whatever_its_mode(etc: Path) -> None:
     os.chown(etc / "node.env", CHAIN.uid, 0)
     (etc / "node.env").chmod(0o400)
     assert reason(etc / "node.env") == f"{etc}/node.env belongs to user 61001"
@@ -90,7 +90,7 @@ def test_an_access_control_list_counts(etc: Path, tag: int, number: int, rights:
     assert reason(path) == expected.format(path)
 
 
-def test_a_directory_above_that_the_account_can_change_counts(etc: Path) -> None:
+def test_a_writable_parent_directory_counts(etc: Path) -> None:
     home = etc / "home"
     (home / "config").mkdir(parents=True)
     (home / "config/node.env").touch()
@@ -100,7 +100,7 @@ def test_a_directory_above_that_the_account_can_change_counts(etc: Path) -> None
         assert reason(path) == f"{home} belongs to user 61001"
 
 
-def test_what_the_account_owns_behind_a_closed_door_is_not_relied_on(etc: Path) -> None:
+def test_a_file_of_the_account_in_an_inaccessible_directory_is_untrusted(etc: Path) -> None:
     closed = etc / "closed"
     closed.mkdir(mode=0o700)
     (closed / "node.env").touch()
@@ -108,7 +108,7 @@ def test_what_the_account_owns_behind_a_closed_door_is_not_relied_on(etc: Path) 
     assert reason(closed / "node.env") == f"{closed}/node.env belongs to user 61001"
 
 
-def test_in_a_sticky_directory_entries_of_others_stay_where_they_are(etc: Path) -> None:
+def test_the_account_cannot_replace_roots_entries_in_a_sticky_directory(etc: Path) -> None:
     shared = etc / "shared"
     shared.mkdir()
     shared.chmod(0o1777)
@@ -121,7 +121,7 @@ def test_in_a_sticky_directory_entries_of_others_stay_where_they_are(etc: Path) 
     assert reason(shared / "others", None) == f"{shared}/others belongs to user 61002"
 
 
-def test_links_of_the_account_and_loops_are_not_relied_on(etc: Path) -> None:
+def test_links_of_the_account_and_loops_are_untrusted(etc: Path) -> None:
     (etc / "link").symlink_to("node.env")
     os.chown(etc / "link", CHAIN.uid, CHAIN.gid, follow_symlinks=False)
     (etc / "loop").symlink_to("loop")

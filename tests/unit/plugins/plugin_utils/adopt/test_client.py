@@ -60,7 +60,7 @@ def start_line(client: adopt_client.Client) -> str:
 
 
 def test_paths_and_addresses_are_those_of_the_host() -> None:
-    client = adopt_client.planned(facts(), "ev-node")
+    client = adopt_client.plan_client(facts(), "ev-node")
     assert start_line(client) == (
         "/usr/local/lib/ev-node-client/ev-reth node --chain=/var/lib/ev-node-client/files/genesis.json "
         "--datadir=/var/lib/ev-node-client/data --metrics=0.0.0.0:9001 --http --http.addr=127.0.0.1 "
@@ -73,7 +73,7 @@ def test_paths_and_addresses_are_those_of_the_host() -> None:
 
 
 def test_data_on_a_disk_of_its_own_stays_there() -> None:
-    client = adopt_client.planned(
+    client = adopt_client.plan_client(
         facts("--ipcpath=/tmp/reth.ipc", data_on_host="/srv/reth", has_own_disk=True), "ev-node"
     )
     assert (client.home_before, client.home) == ("/srv/reth", "/srv/reth")
@@ -92,7 +92,7 @@ def test_data_on_a_disk_of_its_own_stays_there() -> None:
     ],
 )
 def test_logs_and_sockets_move_into_the_data_directory(flag: str, old: str, new: str) -> None:
-    client = adopt_client.planned(facts(f"--{flag}", old), "ev-node")
+    client = adopt_client.plan_client(facts(f"--{flag}", old), "ev-node")
     assert f" --{flag}=/var/lib/ev-node-client/data/{new} " in start_line(client)
 
 
@@ -106,14 +106,14 @@ def test_the_plan_reports_the_new_log_directory() -> None:
 
 def test_a_log_file_that_is_standard_output_is_dropped() -> None:
     """In a unit, standard output is a socket, which cannot be opened by its path."""
-    assert "log.file" not in start_line(adopt_client.planned(facts("--log.file", "/dev/stdout"), "ev-node"))
+    assert "log.file" not in start_line(adopt_client.plan_client(facts("--log.file", "/dev/stdout"), "ev-node"))
 
 
 @pytest.mark.parametrize("flag", ["--chain", "--authrpc.jwtsecret"])
 def test_dropping_the_log_file_gives_no_other_flag_a_value(flag: str) -> None:
     """The migration would take that path for root's choice, and give the file to the client on new members."""
     with pytest.raises(adopt_client.ClientStaysError, match="would become the value of another flag"):
-        adopt_client.planned(facts(flag, "--log.file=/dev/null", "../../../../etc/profile.d/site.sh"), "ev-node")
+        adopt_client.plan_client(facts(flag, "--log.file=/dev/null", "../../../../etc/profile.d/site.sh"), "ev-node")
 
 
 @pytest.mark.parametrize(
@@ -131,12 +131,12 @@ def test_the_plan_names_a_file_that_compose_reads(files: tuple[str, ...], expect
 
 
 def test_on_the_hosts_network_it_listens_as_before() -> None:
-    client = adopt_client.planned(facts(network=None), "ev-node")
+    client = adopt_client.plan_client(facts(network=None), "ev-node")
     assert "--metrics 0.0.0.0:9001 --http --http.addr 0.0.0.0 --authrpc.addr=0.0.0.0" in start_line(client)
 
 
 def helper(*ports: int, **changes: Any) -> dict[str, Any]:
-    """What the host reads of a program that shares the client's network."""
+    """The facts of a sidecar."""
     container = origin.Container("f00d", "docker", None, name="chain-shim-1", main_pid=11, compose_service="shim")
     described = origin.Origin(
         origin.Process(11, 3000, 0, "root", "python3", ("python3", "/shim.py", "--token", "s3cr3t")), origin.CONTAINER,
@@ -158,8 +158,8 @@ def beside(*ports: int, published: dict[int, tuple[str, int]] | None = None) -> 
     return client
 
 
-def test_a_program_beside_the_client_gets_a_unit_that_starts_and_stops_with_it() -> None:
-    client = adopt_client.planned(beside(8645, 8651), "ev-node", 8645)
+def test_a_sidecar_gets_a_unit_that_starts_and_stops_with_the_client() -> None:
+    client = adopt_client.plan_client(beside(8645, 8651), "ev-node", 8645)
     (shim,) = client.helpers
     assert shim.unit == "ev-node-client-shim"
     assert f"Wants=network-online.target {shim.unit}.service" in client.unit_text
@@ -175,8 +175,8 @@ def test_a_program_beside_the_client_gets_a_unit_that_starts_and_stops_with_it()
     assert client.old_rpc_address == "127.0.0.1:8645", "where the node asks"
 
 
-def test_a_program_beside_the_client_that_was_public_stays_so() -> None:
-    (shim,) = adopt_client.planned(beside(8645, published={8645: ("0.0.0.0", 8645)}), "ev-node").helpers
+def test_a_public_sidecar_stays_public() -> None:
+    (shim,) = adopt_client.plan_client(beside(8645, published={8645: ("0.0.0.0", 8645)}), "ev-node").helpers
     assert "IPAddress" not in shim.unit_text
 
 
@@ -194,14 +194,12 @@ def test_a_program_beside_the_client_that_was_public_stays_so() -> None:
         ({8645: ("0.0.0.0", 8645)}, "publishes port 8645 beyond 127.0.0.1, but not its other ports"),
     ],
 )
-def test_ports_that_would_change_for_a_program_beside_the_client_are_named(
-    published: dict[int, tuple[str, int]], reason: str
-) -> None:
+def test_ports_that_would_change_for_a_sidecar_are_reported(published: dict[int, tuple[str, int]], reason: str) -> None:
     with pytest.raises(adopt_client.ClientStaysError, match=re.escape(reason)):
-        adopt_client.planned(beside(8645, 8651, published=published), "ev-node")
+        adopt_client.plan_client(beside(8645, 8651, published=published), "ev-node")
 
 
-def test_compose_no_longer_starts_what_was_beside_the_client() -> None:
+def test_compose_no_longer_starts_the_sidecars() -> None:
     node = node_facts(compose_service="sequencer", compose_files=("compose.yml",))
     plan = _adopt.plan({**node, "client": beside(8645)}, TARGET, "adopted")
     assert [*plan.unit_texts] == ["ev-node", "ev-node-client", "ev-node-client-shim"]
@@ -215,7 +213,7 @@ def test_compose_no_longer_starts_what_was_beside_the_client() -> None:
     "given", [("--nodekeyhex=s3cr3t",), ("--ethstats", "node:s3cr3t@stats:3000", "--api-key", "s3cr3t")]
 )
 def test_a_secret_of_its_command_line_is_for_root_only(given: tuple[str, ...]) -> None:
-    client = adopt_client.planned(facts(*given), "ev-node")
+    client = adopt_client.plan_client(facts(*given), "ev-node")
     assert "s3cr3t" not in client.unit_text
     assert "s3cr3t" in client.variables["CLIENT_SECRET_1"]
     assert client.environment_file == "/etc/ev-node-client.env"
@@ -238,7 +236,7 @@ def test_a_secret_of_its_command_line_is_for_root_only(given: tuple[str, ...]) -
         ),
     ],
 )
-def test_one_that_cannot_leave_stays_and_the_plan_says_why(
+def test_the_plan_reports_why_a_client_stays_in_its_container(
     more: tuple[str, ...], changes: dict[str, Any], reason: str
 ) -> None:
     given = {
@@ -252,7 +250,7 @@ def test_one_that_cannot_leave_stays_and_the_plan_says_why(
     assert "  sequencer:" in plan.compose and "  reth:" not in plan.compose
 
 
-def test_the_node_uses_the_new_addresses_and_what_stays_reaches_both() -> None:
+def test_the_node_uses_the_new_addresses_and_remaining_containers_reach_both() -> None:
     own = {
         "listeners": [{"port": port, "is_loopback": False} for port in (7331, 7676)], "neighbour_ports": [],
         "host_ports": [], "gateways": [], "host_gateway": "172.17.0.1", "names": [], "swarm_service": None,
@@ -297,13 +295,13 @@ def test_once_moved_compose_is_asked_whether_it_would_still_start_them() -> None
     adoption = {"phase": "adopted", "old": "container seq", "before": "/a", "after": "/b", "run": "", "reason": ""}
     running = {"adoption": adoption, "service": {"ActiveState": "active"}}
     assert _adopt.plan(running, TARGET, "adopted").compose == ()  # type: ignore[arg-type]
-    adoption |= {"trouble": "it would start reth", "compose": ["add this:", "services:"]}  # type: ignore[dict-item]
+    adoption |= {"compose_problem": "it would start reth", "compose": ["add this:", "services:"]}  # type: ignore[dict-item]
     plan = _adopt.plan(running, TARGET, "adopted")  # type: ignore[arg-type]
     assert plan.sentence.endswith("'docker compose up' does not work yet: it would start reth.")
     assert plan.compose == ["add this:", "services:"]
 
 
-def test_beside_a_node_in_a_terminal_what_stays_reaches_the_client() -> None:
+def test_remaining_containers_reach_the_client_of_a_node_in_a_terminal() -> None:
     other = {"name": "chain-explorer-1", "service": "explorer", "names": ["explorer"], "published_ports": []}
     network = {**facts()["network"], "containers": [other]}
     node = in_terminal("--evm.engine-url=http://127.0.0.1:8551", "--evm.eth-url=http://127.0.0.1:18545")
@@ -315,16 +313,16 @@ def test_beside_a_node_in_a_terminal_what_stays_reaches_the_client() -> None:
 @pytest.mark.parametrize("flag", ["chain", "authrpc.jwtsecret", "override.genesis"])
 @pytest.mark.parametrize("start", ["x", "x://a@b"])
 def test_a_relative_path_is_read_in_the_container(flag: str, start: str) -> None:
-    client = adopt_client.planned(facts(f"--{flag}={start}/../../../../root/key"), "ev-node")
+    client = adopt_client.plan_client(facts(f"--{flag}={start}/../../../../root/key"), "ev-node")
     assert client.files["/root/key"] == "/var/lib/ev-node-client/files/key"
     assert ".." not in client.unit_text and not client.variables
 
 
 def test_the_name_of_a_network_is_not_a_file() -> None:
-    assert " --chain=dev" in start_line(adopt_client.planned(facts("--chain=dev"), "ev-node"))
+    assert " --chain=dev" in start_line(adopt_client.plan_client(facts("--chain=dev"), "ev-node"))
 
 
 @pytest.mark.parametrize("character", ["\n", "\r", "\0", "\x0b", "\x1b"])
 def test_an_argument_with_a_control_character_is_refused(character: str) -> None:
     with pytest.raises(HaError, match="control character"):
-        adopt_client.planned(facts(f"--a=b{character}ExecStartPre=+/evil"), "ev-node")
+        adopt_client.plan_client(facts(f"--a=b{character}ExecStartPre=+/evil"), "ev-node")

@@ -94,13 +94,13 @@ def test_an_address_means_the_same_on_the_host(value: str, translated: str) -> N
 
 
 @pytest.mark.parametrize(("gateway", "is_lost"), [("172.17.0.1", False), ("", True)])
-def test_the_plan_says_when_other_containers_lose_the_node(gateway: str, *, is_lost: bool) -> None:
+def test_the_plan_warns_if_other_containers_can_no_longer_reach_the_node(gateway: str, *, is_lost: bool) -> None:
     subject = network(host_gateway=gateway)
     subject.translated("0.0.0.0:7331")
     assert ("Other containers can no longer reach it by name." in " ".join(subject.steps())) == is_lost
 
 
-def test_what_the_node_connects_to_is_tried_before_the_stop() -> None:
+def test_the_nodes_connections_are_tested_before_the_stop() -> None:
     subject = network()
     for value in ("http://reth:8551", "https://da.example.org", "0.0.0.0:7331", "localhost:4317"):
         subject.translated(value)
@@ -118,7 +118,7 @@ def test_one_refusal_names_every_line_that_is_missing_in_the_compose_file() -> N
     assert f"Add to ports in /srv/chain/compose.yml: {lines}." in refusal
 
 
-def test_a_port_that_the_engine_chooses_anew_at_each_start_is_refused() -> None:
+def test_a_port_that_changes_at_each_start_is_refused() -> None:
     """As for ports: ["8551"] in a Compose file."""
     subject = network(published(9090, 32769, changes=True))
     subject.translated("0.0.0.0:9090")
@@ -130,7 +130,7 @@ def test_a_port_that_the_engine_chooses_anew_at_each_start_is_refused() -> None:
     assert '"127.0.0.1:9090:9090" for sequencer, "127.0.0.1:8551:8551" for reth' in refusal
 
 
-def test_a_port_for_root_only_is_refused() -> None:
+def test_a_privileged_port_is_refused() -> None:
     subject = network(published(9090, 80))
     subject.translated("0.0.0.0:9090")
     assert "port 80 (privileged)" in next(subject.refusals())
@@ -143,5 +143,5 @@ def test_a_port_for_root_only_is_refused() -> None:
         ({"swarm_service": "chain_sequencer"}, "Docker Swarm would restart container chain_sequencer_1"),
     ],
 )
-def test_what_would_end_or_come_back_with_the_container_is_refused(facts: dict[str, Any], reason: str) -> None:
+def test_other_listeners_in_the_container_and_swarm_services_are_refused(facts: dict[str, Any], reason: str) -> None:
     assert reason in next(network(**facts).refusals())

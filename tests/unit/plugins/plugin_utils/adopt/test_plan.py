@@ -105,7 +105,7 @@ def test_a_secret_of_the_command_line_is_for_root_only(given: tuple[str, ...]) -
         (["--evnode.signer.signer_path=/keys"], {}, "The signing key in /keys is outside"),
     ],
 )
-def test_a_node_that_the_unit_could_not_continue_or_give_back_is_refused(
+def test_a_node_that_could_not_be_moved_or_rolled_back_is_refused(
     arguments: list[str], of_container: dict[str, Any], reason: str
 ) -> None:
     with pytest.raises(_adopt.AdoptionRefusedError, match=re.escape(reason)):

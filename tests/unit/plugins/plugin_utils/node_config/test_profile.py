@@ -420,8 +420,8 @@ def test_other_binary_than_the_units_is_the_only_problem_reported(case: Case, na
         ({}, "info", None),
         ({"stays": True}, "info", None),
         ({"stays": True}, "warn", "add exec before the node's command in /opt/run.sh, and restart"),
-        ({"program_by_root": False}, "info", "if this path is correct, add binary: /opt/node"),
-        ({"obstacle": ["also runs geth", "give geth a unit of its own"]}, "info", "give geth a unit of its own"),
+        ({"binary_by_root": False}, "info", "if this path is correct, add binary: /opt/node"),
+        ({"problem": ["also runs geth", "give geth a unit of its own"]}, "info", "give geth a unit of its own"),
     ],
 )
 def test_start_script_is_bypassed_if_that_is_safe(
@@ -432,8 +432,8 @@ def test_start_script_is_bypassed_if_that_is_safe(
         "command": "/opt/run.sh",
         "stays": False,
         "directory_by_root": True,
-        "program_by_root": True,
-        "obstacle": None,
+        "binary_by_root": True,
+        "problem": None,
     }
     case.raw["wrapper"] = {**wrapper, **facts}
     problems = case.problems()
@@ -445,8 +445,8 @@ def test_binary_chosen_by_the_account_is_accepted_once_the_operator_confirms_it(
         "command": "/opt/run.sh",
         "stays": False,
         "directory_by_root": True,
-        "program_by_root": False,
-        "obstacle": None,
+        "binary_by_root": False,
+        "problem": None,
     }
     assert set(case.problems()) == {"started_by_script"}
     with pytest.raises(HaError, match=r"starts /opt/node, a path that .* may have chosen"):
