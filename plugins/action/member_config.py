@@ -18,6 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
     APPLIED_CONFIG,
     CONFIG_DIR,
     ORIGINAL_CONFIG,
+    RAFT_STATE,
     RESTART_DELAY,
     STATE_DIR,
 )
@@ -28,7 +29,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_w
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import raft_state, sources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.compare import (
     expanded_values,
     pending_keys,
@@ -99,12 +100,15 @@ class ActionModule(ActionBase):
             snapshots = _operators_single(inventory, name, original, inputs, on_disk) if "single" in modes else None
             generated = [mode for mode in modes if mode != "single" or snapshots is None]
             snapshots, delays, long_timeouts = snapshots or {}, {}, False
+            state_files = []
             if generated:
                 request = self._request(inventory, name, original, inputs, options)
                 long_timeouts = has_long_timeouts(request)
                 for mode, built in build(request, generated).items():
                     snapshots[mode] = Snapshot(built.yaml, built.arguments, inputs.environment)
                     delays[mode] = built.restart_delay_s
+                    if built.raft_state:
+                        state_files.append(_state_file(profile, raft_state.to_json(built.raft_state, built.yaml)))
             texts = {mode: _texts(snapshot) for mode, snapshot in snapshots.items()}
             changed_keys = _changed_keys(on_disk, texts["raft"]) if "raft" in texts else []
         mode_files = [
@@ -114,7 +118,7 @@ class ActionModule(ActionBase):
             for file in _mode_files(profile, mode, texts[mode], delays.get(mode, 0))
         ]
         changed_keys = [] if options["keep_time"] else changed_keys
-        files_to_write = list(mode_files)
+        files_to_write = [*mode_files, *state_files]
         if "raft" in texts or (on_disk and on_disk["original"] is None):
             # First: without the record, a later run would take the files of the mode single for the original.
             files_to_write.insert(0, _record(profile, ORIGINAL_CONFIG, original.to_json()))
@@ -284,6 +288,11 @@ def _mode_files(profile: Profile, mode: str, texts: ModeTexts, restart_delay_s: 
 def _record(profile: Profile, name: str, text: str) -> dict[str, t.Any]:
     owner = {"owner": "root", "group": "root", "mode": "0600", "parents_mode": "0700"}
     return {"path": f"{STATE_DIR}/{profile['unit']}/{name}", "content": _encoded(text), **owner}
+
+
+def _state_file(profile: Profile, text: str) -> dict[str, t.Any]:
+    owner = {"owner": "root", "group": "root", "mode": "0644", "parents_mode": "0755"}
+    return {"path": f"{CONFIG_DIR}/{profile['unit']}/raft/{RAFT_STATE}", "content": _encoded(text), **owner}
 
 
 def _encoded(text: str) -> str:

@@ -48,6 +48,7 @@ from .._system.json_text import parse_json
 from .._system.paths import (
     DROP_IN,
     FIRST_DROP_IN,
+    RAFT_STATE,
     RECEIPT,
     RETURNS_LATE,
     STATE_DIR,
@@ -223,6 +224,7 @@ def read(
         ),
         "yaml": _yaml(yaml_source or yaml_path, yaml_path, account),
         "raft_yaml": _as_member(config_dir, unit) if mode == "raft" else None,
+        "raft_state": _text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == "raft" else None,
         # Up to commit cc0d223 a run wrote them on the first sequencer when it went back.
         "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
         "restart": _restart(config_dir, unit, host.run) if mode == "raft" else "",

@@ -38,6 +38,8 @@ LONG_LEASE = f"{RETURNS_LATE} until a run finds its node started again: the othe
 """Comment in the evnode.yaml of the first leader after the stage finalize."""
 LEASE_S = 2
 """Seconds for which the first leader keeps its lease, and so the others wait for it from ``finalize`` on."""
+RAFT_STATE = "raft-state.json"
+"""The file beside a member's evnode.yaml that records what its Raft timeouts were computed for."""
 RESTART_DELAY = "restart-delay"
 """The file beside a member's evnode.yaml with the seconds for which its unit waits before it starts the node again.
 

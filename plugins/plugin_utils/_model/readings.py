@@ -148,6 +148,7 @@ class Raw(t.TypedDict, total=False):
     files: NodeFiles
     yaml: YamlFile
     raft_yaml: str | None
+    raft_state: str | None
     can_follow: bool
     restart: str
     cluster: int

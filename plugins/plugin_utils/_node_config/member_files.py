@@ -30,10 +30,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import join_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
     ELECTED_S,
-    FIRST_LEADER,
-    FIRST_START,
     LEASE_S,
-    LONG_LEASE,
     PATIENCE_S,
 )
 
@@ -41,6 +38,7 @@ from . import effective as _effective
 from . import node_yaml as _node_yaml
 from . import timings as _timings
 from .raft_log import RETENTION
+from .raft_state import RaftState, legacy_comments
 from .snapshot import LISTENERS
 from .unfit import unfit
 
@@ -62,8 +60,6 @@ RAFT_SETTINGS = frozenset(
         "raft_dir", "send_timeout", "snap_count", "snapshot_threshold", "trailing_logs",
     )
 )  # fmt: skip
-FOR_TRIPS = "# Its timings are for round trips of up to"
-"""Comment in a member's evnode.yaml that records the round trip, so that later runs need not measure it."""
 # Settings that evnode_config_overrides cannot set because the collection does, with the remedy for each.
 _MADE = {
     "db_path": "remove it: every member uses the same data directory as the sequencer",
@@ -122,6 +118,7 @@ class ModeFiles(t.NamedTuple):
     arguments: list[str]
     yaml: bytes
     restart_delay_s: int = 0
+    raft_state: RaftState | None = None
 
 
 def has_long_timeouts(request: Request) -> bool:
@@ -244,7 +241,9 @@ def build(request: Request, modes: Sequence[str] = MODES) -> dict[str, ModeFiles
             mode_files[mode] = ModeFiles(builder.follower_arguments(), builder.yaml(builder.follower_settings(), mode))
         else:
             text = builder.yaml(builder.raft_settings(), mode)
-            mode_files[mode] = ModeFiles(builder.raft_arguments(), text, builder.restart_delay_s())
+            mode_files[mode] = ModeFiles(
+                builder.raft_arguments(), text, builder.restart_delay_s(), builder.raft_state()
+            )
     return mode_files
 
 
@@ -333,12 +332,12 @@ class _Builder:
             "# Changes here are overwritten. Set evnode_config_overrides in the inventory instead.\n"
         )
         if mode == "raft":
-            head += f"{FOR_TRIPS} {max(self.request.round_trip_ms, _timings.NEAR_MS):g} ms.\n"
-            if self.request.stage == "first":
-                head += f"{FIRST_START}\n" + (f"{FIRST_LEADER}\n" if self.me.sequencer else "")
-            elif self.me.sequencer and has_long_timeouts(self.request):
-                head += f"{LONG_LEASE}\n"
+            head += legacy_comments(self.raft_state())
         return (head + _node_yaml.dump(_node_yaml.with_settings(self.document, settings))).encode("utf-8")
+
+    def raft_state(self) -> RaftState:
+        max_rtt_ms = float(f"{max(self.request.round_trip_ms, _timings.NEAR_MS):g}")  # as rounded in the comment
+        return RaftState(self.request.stage == "final", max_rtt_ms, self.restart_delay_s() > 0)
 
     def restart_delay_s(self) -> int:
         """Return how long the node of the first leader stays down, until the others have elected another one.

@@ -19,14 +19,12 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import port_number, split_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
     CONFIG_DIR,
-    FIRST_START,
-    RETURNS_LATE,
 )
 
 from . import effective as _effective
 from . import node_yaml as _node_yaml
-from .member_files import FOR_TRIPS
 from .problems import BAD_FLAG, YAML_BROKEN, judge
+from .raft_state import read_state
 from .timings import HEARTBEAT, LEASE, NAMES, duration_ms, longest_lease_ms
 from .unfit import BAD_SETTING
 
@@ -42,7 +40,6 @@ _PATIENCE_S = 5.0
 _STALE_S, _STALE_BLOCKS = 10.0, 5
 # Longest block interval at which client ports are closed before a handover: clients are refused for some blocks.
 _QUICK_S = 5.0
-_FOR_TRIPS = re.compile(rf"^{FOR_TRIPS} ([0-9.]+) ms", re.MULTILINE)
 # Paths that the collection uses as root: the name in evnode_overrides, and the node's setting or flag.
 _PATHS = {
     "signer_path": "signer.signer_path",
@@ -167,6 +164,7 @@ class Reading:
         node = probed.get("node") or {}
         proposer = node.get("next_proposer") or genesis.get("proposer_address")
         signer = probed.get("signer") or {}
+        state = read_state(raw.get("raft_state"), self._raft_yaml)
         if asked:
             judge(self, probed, proposer)
         return {
@@ -230,13 +228,13 @@ class Reading:
             "mode": raw["mode"],
             "provisioned": raw["provisioned"],
             "membership": self._membership(),
-            "final": bool(self._as_member) and FIRST_START not in self._as_member and raw["can_follow"],
+            "final": state.finalized and raw["can_follow"],
             "lease_ms": self._lease_ms(),
             "heartbeat_ms": self._member_ms(HEARTBEAT),
             "raft_timings": {name: self._member_settings.get(f"raft.{name}", "") for name in NAMES},
-            "has_restart_delay": RETURNS_LATE in self._as_member,
+            "has_restart_delay": state.has_restart_delay,
             "p2p_peers": list(filter(None, self._member_settings.get("p2p.peers", "").split(","))),
-            "round_trip_ms": float((_FOR_TRIPS.search(self._as_member) or [0, 0])[1]),
+            "round_trip_ms": state.max_rtt_ms,
             "cluster": raw["cluster"],
             "handed_over": raw["handed_over"],
             "restart": raw["restart"],
@@ -245,15 +243,15 @@ class Reading:
         }
 
     @property
-    def _as_member(self) -> str:
+    def _raft_yaml(self) -> bytes:
         """The evnode.yaml with which this host runs as a cluster member, empty if it is none."""
-        return base64.b64decode(self.raw.get("raft_yaml") or "").decode("utf-8", "replace")
+        return base64.b64decode(self.raw.get("raft_yaml") or "")
 
     @functools.cached_property
     def _member_settings(self) -> dict[str, str]:
         """The settings with which this host runs as a cluster member, empty if it is none."""
         try:
-            document = _node_yaml.load(self._as_member)
+            document = _node_yaml.load(self._raft_yaml.decode("utf-8", "replace"))
         except _node_yaml.NodeYamlError:
             return {}
         return {key: str(value) for key, value in _node_yaml.flatten(document).items()}

@@ -121,6 +121,7 @@ def test_files_are_written_with_mode_and_group(member: Member) -> None:
         "/etc/evnode-ha/chain/follower/restart-delay": ("0644", "root"),
         "/etc/evnode-ha/chain/raft/args.env": ("0600", "root"),
         "/etc/evnode-ha/chain/raft/evnode.yaml": ("0640", "chaind"),
+        "/etc/evnode-ha/chain/raft/raft-state.json": ("0644", "root"),
         "/etc/evnode-ha/chain/raft/restart-delay": ("0644", "root"),
         "/srv/n/config/evnode.yaml.backup": ("0600", "chaind"),
         "/var/lib/evnode-ha/chain/applied-config.json": ("0600", "root"),
