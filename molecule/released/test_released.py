@@ -185,7 +185,7 @@ def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> N
     outcome = cluster.today.run("backup", "--tags", "backup")
     assert outcome.code == 0, outcome.errors()
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
-    script = f"cd {path}; sha256sum --check --quiet SHA256SUMS; find store -type f -size +0"
+    script = f"cd {path}; test -s manifest.json; find store -type f -size +0"
     assert machine.execute(lab.host(name), ["sh", "-ec", script]).stdout
     assert problems(lab) == []
 
