@@ -36,7 +36,7 @@ plugin_routing:
     combined:
       tombstone:
         removal_version: 1.0.0
-        warning_text: This module was internal. Call the module that its option "module" named.
+        warning_text: Use the module that the option "module" named.
     cutover_window:
       tombstone:
         removal_version: 1.0.0

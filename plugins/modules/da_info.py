@@ -12,6 +12,7 @@ short_description: Test whether a member could publish to the DA layer
 version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - Tests the token, the write permission and the funds at a Celestia node, from this host. Nothing is published.
   - The module does not fail if a test fails. RV(access) has the result, which never contains the token.
 extends_documentation_fragment:

@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import ast
 import json
+import re
 import typing as t
 from pathlib import Path
 
 import pytest
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.http_server import _ROUTES
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.metrics import HELP
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings import request as _request
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
@@ -108,3 +111,19 @@ def test_a_module_that_is_gone_names_its_replacement(release: dict[str, t.Any]) 
     for module in release.get("removed_modules", []):
         assert routing[module]["tombstone"]["warning_text"].startswith("Use "), module
         assert not (CHECKOUT / "plugins" / "modules" / f"{module}.py").exists()
+
+
+def test_changelog_lists_the_public_modules_and_all_others_say_that_they_are_internal() -> None:
+    modules = {path.stem: path.read_text() for path in (CHECKOUT / "plugins" / "modules").glob("*.py")}
+    public = {name for name, text in modules.items() if "is internal to the collection" not in text}
+    assert public == {module for release in RELEASES.values() for module in release["modules"]}
+    fragment = yaml.safe_load((CHECKOUT / "changelogs" / "fragments" / "modules.yml").read_text())
+    assert set(re.findall(r"``(\w+)``", fragment["minor_changes"][0].partition(". ")[0])) == public
+
+
+@each_release
+def test_routes_metrics_and_alerts_still_exist(release: dict[str, t.Any]) -> None:
+    rules = yaml.safe_load((CHECKOUT / "monitoring" / "alerts.yml").read_text())["groups"][0]["rules"]
+    assert set(release.get("alerts", [])) <= {rule["alert"] for rule in rules}
+    assert set(release.get("metrics", [])) <= {f"evnode_ha_{name}" for name in HELP}
+    assert set(release.get("routes", [])) <= _ROUTES.keys()
