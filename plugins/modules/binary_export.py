@@ -12,6 +12,7 @@ short_description: Export a binary of the sequencer, and install it on a new mem
 version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - Copies a binary, or archives a directory, to a file in C(/var/tmp) that only root and the SSH user can read.
     M(ansible.builtin.fetch) can then transfer the file without C(become), which avoids loading it into memory.
   - A binary is read with the permissions of its service account. A directory is only accepted if no user other than
