@@ -13,13 +13,13 @@
       ansible.builtin.meta: noop
       tags: [status, adopt, backup, lead, restart, rebuild, rotate, drill, rollback, remove]
 
-# A play of its own: a task that is skipped costs the controller a process for every host.
+# A separate play, because even a skipped task costs the controller a process for every host.
 - name: Gather the facts that settings refer to
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # all members that cannot be read are named together
+  ignore_unreachable: true # one error lists all unreadable members
   tasks:
     - name: "Skip fact gathering: no setting refers to facts"
       ansible.builtin.meta: end_play
@@ -33,18 +33,18 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # all members that cannot be read are named together
+  ignore_unreachable: true # one error lists all unreadable members
   vars:
     # With --limit the play above has no host, and the next task refuses the run.
     begin_request: "{{ hostvars['localhost'].discovery_request | default({}) }}"
     begin_tags: "{{ begin_request.tags | default(playbook_tags | default(ansible_run_tags) | list) }}"
   tasks:
-    # For its status every node is asked once, a sequencer that is not in a unit yet has none to read, and tags of another
-    # playbook are not about this one.
+    # Status reads every node itself, a sequencer that is still to be adopted has no unit to read, and the tags of an
+    # importing playbook select nothing here.
     - name: "Skip: this run does not compare the members"
       ansible.builtin.meta: end_play
       when: begin_tags in [[], ['status'], ['adopt']]
     - name: Read and compare the members
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.discovery
-        rolespec_validate: false # done above, for values from Ansible Vault too
+        rolespec_validate: false # already validated above, including vaulted values

@@ -4,7 +4,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # it is a finding
+  ignore_unreachable: true # an unreachable host is reported as a finding
   vars:
     health_tags: "{{ (hostvars['localhost'].discovery_request | default({})).tags | default([]) }}"
   tasks:

@@ -1,6 +1,6 @@
 ---
-# What the stages before the cutover have given the joiners is taken away again, the keys above all. Only while the single
-# sequencer produces: the members of a cluster need all of it.
+# Remove what the stages before the cutover installed on the joiners, above all the keys. Allowed only while the single
+# sequencer produces blocks, because cluster members need these files.
 - name: Remove keys and units from the joiners
   hosts: evnode_members
   strategy: ansible.builtin.linear

@@ -1,5 +1,5 @@
 ---
-# A play of its own, so that its warnings are printed before anything stops.
+# A separate play, so that its warnings are printed before anything stops.
 - name: Check the rollback
   hosts: evnode_members
   strategy: ansible.builtin.linear

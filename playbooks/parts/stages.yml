@@ -1,12 +1,12 @@
 ---
-# One play a stage. Each can be run again alone by its tag, and all of them are safe to repeat.
-# Every play names Ansible's default strategy, whatever ansible.cfg has: members wait for each other after every task.
+# One play per stage. Each is idempotent, and can run alone by its tag.
+# Every play sets the linear strategy, regardless of ansible.cfg, because members must wait for each other after every task.
 - name: Start stopped members while a host is down
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # it is what this play is about
+  ignore_unreachable: true # this play handles unreachable hosts
   tags: [cutover]
   tasks:
     - name: "Skip: no member has to start before the others"
@@ -49,7 +49,7 @@
   tasks:
     - name: "Skip: this run changes nothing"
       ansible.builtin.meta: end_play
-      when: not (discovery_chain | default({})).changes | default(false) # nobody has read the chain for its status alone
+      when: not (discovery_chain | default({})).changes | default(false) # status alone does not run discovery
     - name: Check the plan approval and acquire the run lock
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml
@@ -150,7 +150,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # a change of members leaves the old cluster here
+  ignore_unreachable: true # a membership change rolls back the old cluster here
   tags: [config]
   tasks:
     - name: Write or restore the configuration
@@ -208,7 +208,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # one that is lost meanwhile is counted, not dropped
+  ignore_unreachable: true # a member that is lost meanwhile is counted, not dropped
   tags: [cutover]
   tasks:
     - name: "Skip: all members are running, or there is no cluster yet"
@@ -238,7 +238,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   become: true
-  ignore_unreachable: true # a member that is lost while the chain stands still is counted, not dropped
+  ignore_unreachable: true # a member that is lost during the downtime is counted, not dropped
   tags: [cutover]
   tasks:
     - name: "Skip: the chain already runs as a cluster"

@@ -1,5 +1,5 @@
 ---
-# A stage in which the chain goes on as it is. Ansible says what failed, and on which host; this adds what it means.
+# Wraps a stage that does not affect block production. Ansible reports what failed on which host; this adds the consequence.
 - name: Run the stage
   any_errors_fatal: true
   ignore_unreachable: false

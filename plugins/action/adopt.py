@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Controller side of adopt: plans the move from what the host has read, and tells how it ended."""
+"""Controller side of adopt: plans the move from what the host has read, and reports the outcome."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ class ActionModule(ActionBase):
                 )
             run = datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ")
             module_args.update(plan={**plan.request, "run": run}, variables=plan.variables)
-            # In check mode the host refuses what it would refuse, and does nothing.
+            # In check mode the host runs its checks and changes nothing.
             answer = call(self, "adopt", module_args, variables)
             if self._task.check_mode:
                 return result

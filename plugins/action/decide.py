@@ -17,7 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.visible import visible_data
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 
-# Keys of a decision that are shown to people, so secrets in them are masked. Later tasks use the other keys.
+# Keys of a decision that are shown to the operator, so secrets in them are masked. Later tasks use the other keys.
 _SHOWN = {
     *(
         "expected",

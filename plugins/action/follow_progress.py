@@ -20,10 +20,10 @@ _INTERVAL, _SAY = 2.0, 30.0
 # A member within this many blocks of the newest one is at the tip, because the chain grows while it is polled.
 TIP = 2
 # Seconds without a new block after which a follower counts as stuck.
-_STALL = 300.0
+_STALL_TIMEOUT_S = 300.0
 # Seconds within which a follower has to get closer to the tip. If it is slower than the chain, it never arrives.
-_GAIN = 1800.0
-_MEMORY = 30.0
+_PROGRESS_TIMEOUT_S = 1800.0
+_RATE_WINDOW_S = 30.0
 # A healthy follower also gets some blocks from the DA layer first, but not for this long.
 _P2P_TIMEOUT_S = 60.0
 # With fewer new blocks in that time, the chain is too idle to show where they come from.
@@ -32,7 +32,7 @@ _MAX_COMPARED_BLOCKS = 5000
 _MAX_UNLINKED_BLOCKS = 5
 
 
-class Sight(t.NamedTuple):
+class PollResult(t.NamedTuple):
     """Result of one poll. ``height`` is None while the follower does not answer, and ``reason`` says why."""
 
     height: int | None
@@ -40,7 +40,7 @@ class Sight(t.NamedTuple):
     reason: str = ""
 
 
-class Follow:
+class SyncProgress:
     def __init__(self, name: str, target: int, now: float) -> None:
         """``target`` is the lowest height to reach, ``now`` the time of a monotonic clock in seconds."""
         self.name, self.target = name, target
@@ -55,19 +55,19 @@ class Follow:
     def reached(self) -> bool:
         return self.height is not None and self.height + TIP >= self.target
 
-    def look(self, sight: Sight, now: float) -> str:
+    def record_poll(self, polled: PollResult, now: float) -> str:
         """Record the result of a poll, and return the line to print."""
-        self._reason = sight.reason
+        self._reason = polled.reason
         # The newest header that the follower knows raises the target, because the chain grows meanwhile.
-        self.target = max(self.target, sight.head or 0)
-        if sight.height is None:
-            return f"{self.name}: no answer yet ({sight.reason or 'no reason given'})"
-        if self.height is None or sight.height > self.height:
+        self.target = max(self.target, polled.head or 0)
+        if polled.height is None:
+            return f"{self.name}: no answer yet ({polled.reason or 'no reason given'})"
+        if self.height is None or polled.height > self.height:
             self._grew = now
-        self.height = sight.height
-        self._compare(bool(sight.head), now)
-        self._seen.append((now, sight.height))
-        while len(self._seen) > 2 and now - self._seen[0][0] > _MEMORY:
+        self.height = polled.height
+        self._compare(bool(polled.head), now)
+        self._seen.append((now, polled.height))
+        while len(self._seen) > 2 and now - self._seen[0][0] > _RATE_WINDOW_S:
             self._seen.popleft()
         return self._line()
 
@@ -75,15 +75,15 @@ class Follow:
         """Record whether the follower gets closer to the tip, once it knows the newest header."""
         distance = self.target - (self.height or 0)
         begins = head_known and not self._head_known
-        if begins or now - self._compared >= _GAIN:
+        if begins or now - self._compared >= _PROGRESS_TIMEOUT_S:
             self._fell_behind = not begins and distance >= self._distance
             self._head_known, self._compared, self._distance = head_known or self._head_known, now, distance
 
     def stuck(self, now: float) -> str | None:
         """Return why the follower will not reach the tip, None while it may."""
         if self._fell_behind and not self.reached:
-            return f"{self.name} is no closer to the chain tip than {_GAIN:.0f} s ago: {self.state()}"
-        if now - self._grew < _STALL:
+            return f"{self.name} is no closer to the chain tip than {_PROGRESS_TIMEOUT_S:.0f} s ago: {self.state()}"
+        if now - self._grew < _STALL_TIMEOUT_S:
             return None
         return f"{self.name} has received no new block for {now - self._grew:.0f} s: {self.state()}"
 
@@ -128,7 +128,7 @@ class NewMemberChecks:
         self._source: str | None = None
         self._da_only_since: tuple[float, int] | None = None
 
-    def questions(self) -> dict[str, t.Any]:
+    def next_arguments(self) -> dict[str, t.Any]:
         """Return the arguments for the next poll. A fork ends where the follower began to sync, so compare there."""
         is_past_start = self._first_height is not None and self._height > self._first_height
         return {"block_source": True, "compare": 0 if is_past_start else _MAX_COMPARED_BLOCKS}
@@ -155,12 +155,12 @@ class NewMemberChecks:
         return "da" if self._source == "p2p_failed" or self._height - height >= _MIN_DA_BLOCKS else "unknown"
 
 
-def sight_of(answer: t.Mapping[str, t.Any]) -> Sight:
+def parse_poll(answer: t.Mapping[str, t.Any]) -> PollResult:
     status = answer.get("status")
     if answer.get("failed") or not isinstance(status, dict):
-        return Sight(None, None, str(answer.get("msg") or "no status was returned"))
+        return PollResult(None, None, str(answer.get("msg") or "no status was returned"))
     head = (status.get("p2p_head") or {}).get("height")
-    return Sight(status.get("height"), head, str((status.get("reasons") or {}).get("height", "")))
+    return PollResult(status.get("height"), head, str((status.get("reasons") or {}).get("height", "")))
 
 
 class ActionModule(ActionBase):
@@ -182,13 +182,13 @@ class ActionModule(ActionBase):
         )
         started = self._clock.monotonic()
         name = str(variables.get("inventory_hostname", "the follower"))
-        follow = Follow(name, args["target_height"], started)
+        follow = SyncProgress(name, args["target_height"], started)
         last_printed = started
         checks = NewMemberChecks() if args.get("new_member") else None
         target_heights = [args["target_height"]] if args["target_height"] else []
         while True:
-            answer = self._ask(args["unit"], target_heights, variables, **(checks.questions() if checks else {}))
-            line = follow.look(sight_of(answer), self._clock.monotonic())
+            answer = self._ask(args["unit"], target_heights, variables, **(checks.next_arguments() if checks else {}))
+            line = follow.record_poll(parse_poll(answer), self._clock.monotonic())
             now = self._clock.monotonic()
             if _live.on:
                 _live.write(self._display, line)
@@ -244,8 +244,8 @@ class ActionModule(ActionBase):
         return {"unlinked_blocks": digests}
 
     def _ask(self, unit: str, heights: list[int], task_vars: dict[str, t.Any], **more: t.Any) -> dict[str, t.Any]:
-        questions = {"unit": unit, "heights": heights, "ask_raft": False, **more}
-        return send(self, module_name="node_status_info", module_args=questions, task_vars=task_vars)
+        arguments = {"unit": unit, "heights": heights, "ask_raft": False, **more}
+        return send(self, module_name="node_status_info", module_args=arguments, task_vars=task_vars)
 
 
 def _da_only_message(name: str, unit: str, unlinked_heights: set[int]) -> str:

@@ -22,7 +22,7 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
-        # In AWX, account and host are those of a container. The AWX user and job tell whom to ask.
+        # In AWX, account and host are those of a container. The AWX user and job identify the run's owner.
         job = variables.get("awx_job_id")
         controller = {
             "id": identity(os.getppid()),
@@ -40,28 +40,28 @@ class ActionModule(ActionBase):
 
 def identity(pid: int, proc: Path = Path("/proc")) -> str:
     """Return a unique name for a process: host, boot id, process id and start time."""
-    return f"{socket.gethostname()} {_boot(proc)} {pid} {_started(pid, proc)}"
+    return f"{socket.gethostname()} {_boot_id(proc)} {pid} {_start_time(pid, proc)}"
 
 
 def gone(name: str, proc: Path = Path("/proc")) -> bool:
-    """Tell whether the named process ran on this controller since its last boot, and has ended.
+    """Return whether the named process ran on this controller since its last boot, and has ended.
 
     False for a process of another controller, whose state is unknown.
     """
     fields = name.split()
-    if len(fields) != 4 or fields[:2] != [socket.gethostname(), _boot(proc)] or not fields[2].isdigit():
+    if len(fields) != 4 or fields[:2] != [socket.gethostname(), _boot_id(proc)] or not fields[2].isdigit():
         return False
-    return _started(int(fields[2]), proc) != fields[3]
+    return _start_time(int(fields[2]), proc) != fields[3]
 
 
-def _boot(proc: Path) -> str:
+def _boot_id(proc: Path) -> str:
     try:
         return (proc / "sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
     except OSError:
         return "unknown"
 
 
-def _started(pid: int, proc: Path) -> str:
+def _start_time(pid: int, proc: Path) -> str:
     """Return the start time of a process in clock ticks since boot, ``none`` if it does not exist."""
     fields = stat_fields(str(proc / str(pid) / "stat"))
     return fields[19] if len(fields) > 19 and fields[0] not in "ZX" else "none"

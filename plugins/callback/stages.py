@@ -81,7 +81,7 @@ class CallbackModule(CallbackBase):
         _live.on = watched
         self._columns = self._display.columns if watched else 0
         self._pid, self._has_ended = os.getpid(), False
-        atexit.register(self._say_interrupted)
+        atexit.register(self._print_interrupted)
 
     def _print(self, text: str, color: str | None = None, indent: str = "") -> None:
         for line in visible(text).splitlines():
@@ -168,8 +168,8 @@ class CallbackModule(CallbackBase):
         if failures and self._stages.tells_of_chain and _HEALTH not in self._stages.health:
             self._print(f"To check the chain's status: {typed_command('status')}", C.COLOR_HIGHLIGHT)
 
-    def _say_interrupted(self) -> None:
-        """Print what goes on without a run that ended before its last task, after Ctrl+C for example."""
+    def _print_interrupted(self) -> None:
+        """Print what continues on the hosts after a run ended before its last task, after Ctrl+C for example."""
         if not self._has_ended and self._stages.tells_of_chain and os.getpid() == self._pid:
             self._print("The run was interrupted. A handover that has started finishes or aborts by itself.")
             self._print(f"To check the chain's status: {typed_command('status')}")

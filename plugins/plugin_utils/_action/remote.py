@@ -55,7 +55,7 @@ def quiet(action: ActionBase) -> Iterator[None]:
 
 
 def pipelining_problem(action: ActionBase) -> str:
-    """Return why Ansible would write a module's arguments to disks; empty where it does not."""
+    """Return why Ansible would write a module's arguments to disk, or an empty string."""
     if action._is_pipelining_enabled("new"):
         return ""
     connection = action._connection

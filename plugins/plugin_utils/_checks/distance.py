@@ -11,7 +11,7 @@ from itertools import permutations
 
 from .._model.members import quorum
 from .._model.verdicts import WARN, Verdict, rule
-from .._node_config.timings import SEND, TimingError, duration_ms, first_look_ms
+from .._node_config.timings import SEND, TimingError, duration_ms, first_poll_ms
 from .evidence import raft_timings
 
 if t.TYPE_CHECKING:
@@ -46,7 +46,7 @@ DISTANT_QUORUM = rule("distant-quorum", WARN)("""
 def distance(evidence: Evidence) -> Iterator[Verdict]:
     """Check for each member whether it could lead without the last block of a leader that has died."""
     try:
-        limit_ms = first_look_ms(duration_ms(raft_timings(evidence)[SEND]))
+        limit_ms = first_poll_ms(duration_ms(raft_timings(evidence)[SEND]))
     except TimingError:
         return  # the check ``network.mesh`` reports it
     names = [name for name in evidence.hosts if name in evidence.answering]

@@ -62,7 +62,7 @@ _FALSE = frozenset({"0", "f", "F", "false", "FALSE", "False"})
 
 
 class SettingError(HaError):
-    """A setting has a value that the node would not take."""
+    """A setting has a value that the node would reject."""
 
 
 class Setting(t.NamedTuple):
@@ -95,7 +95,7 @@ def file_settings(flags: Mapping[str, str]) -> dict[str, object]:
 
 
 def typed(key: str, text: str) -> object:
-    """Convert the text of a flag to the type of its key. Raises SettingError for a text that the node refuses."""
+    """Convert the text of a flag to the type of its key. Raises SettingError for text that the node rejects."""
     if key in BOOLEAN_FLAGS:
         return boolean(text, key)
     try:
@@ -111,7 +111,7 @@ def typed(key: str, text: str) -> object:
 
 
 def boolean(value: object, key: str) -> bool:
-    """Return a truth value as the node reads it; SettingError for any other text."""
+    """Parse a boolean as the node does. Raises SettingError for any other text."""
     if isinstance(value, bool):
         return value
     text = str(value)
@@ -161,7 +161,7 @@ def namespace_hex(name: str) -> str:
 
 
 def port_of(address: str, key: str) -> int:
-    """Return the port of ``host:port`` or of a TCP/UDP multiaddr; SettingError where there is none."""
+    """Return the port of ``host:port`` or of a TCP/UDP multiaddr; SettingError if there is none."""
     if not _ADDRESS.fullmatch(address):
         raise SettingError(f"{key} is not a valid address: {address!r}; correct it")
     if address.startswith("/"):

@@ -51,8 +51,8 @@ if t.TYPE_CHECKING:
 T = t.TypeVar("T")
 
 # Heartbeat and election timeout of the other members at the first start, so that the sequencer wins the election.
-PATIENT = f"{PATIENCE_S}s"
-# Settings that the node's program must support to be a member. ev-node silently ignores settings that it does not know.
+FIRST_ELECTION_TIMEOUT = f"{PATIENCE_S}s"
+# Settings that the node's binary must support to be a member. ev-node silently ignores settings that it does not know.
 RAFT_SETTINGS = frozenset(
     f"raft.{name}"
     for name in (
@@ -61,7 +61,7 @@ RAFT_SETTINGS = frozenset(
     )
 )  # fmt: skip
 # Settings that evnode_config_overrides cannot set because the collection does, with the remedy for each.
-_MADE = {
+_MANAGED_SETTINGS = {
     "db_path": "remove it: every member uses the same data directory as the sequencer",
     "node.aggregator": "remove it: the collection manages this setting",
     "raft.enable": "remove it: the collection manages this setting",
@@ -71,7 +71,7 @@ _MADE = {
     "signer.signer_path": "set signer_path in evnode_overrides",
 }
 NODE_ID = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*\Z")
-# Settings that the node refuses beside others on a command line, or that are no settings of the file.
+# Settings that the node refuses beside others on a command line, or that are not settings of the file.
 _FILE_ONLY = frozenset({"clear_cache", "node.catchup_timeout", "node.light"})
 
 
@@ -122,7 +122,7 @@ class ModeFiles(t.NamedTuple):
 
 
 def has_long_timeouts(request: Request) -> bool:
-    """Tell whether the lease of a running node, and not the round trip, sets how long followers wait for a leader."""
+    """Return whether the lease of a running node, and not the round trip, sets how long followers wait for a leader."""
     if request.kept_timings:
         return request.kept_timings.has_restart_delay
     heartbeat = _timings.timings(request.round_trip_ms, request.overrides)[_timings.HEARTBEAT]
@@ -130,7 +130,7 @@ def has_long_timeouts(request: Request) -> bool:
 
 
 def read_arguments(encoded: str) -> list[str]:
-    """Return every argument after the program, from the material of sequencer_info. Raises MemberConfigError."""
+    """Return every argument after the binary, from the material of sequencer_info. Raises MemberConfigError."""
     try:
         return [str(word) for word in json.loads(base64.b64decode(encoded, validate=True))]
     except (ValueError, TypeError) as exc:
@@ -220,10 +220,12 @@ def override_problems(overrides: Mapping[str, object]) -> dict[str, str]:
             remedies[key] = f"use full dotted keys, such as {key}.{next(iter(value), 'key')}"
         elif key != key.lower():
             remedies[key] = "write it in lower case"
-        elif key in _MADE:
-            remedies[key] = _MADE[key]
+        elif key in _MANAGED_SETTINGS:
+            remedies[key] = _MANAGED_SETTINGS[key]
         elif key.startswith("raft.") and key not in RAFT_SETTINGS:
-            remedies[key] = f"there is no such setting; valid keys are {', '.join(sorted(RAFT_SETTINGS - set(_MADE)))}"
+            remedies[key] = (
+                f"there is no such setting; valid keys are {', '.join(sorted(RAFT_SETTINGS - set(_MANAGED_SETTINGS)))}"
+            )
     return remedies
 
 
@@ -289,12 +291,12 @@ class _Builder:
     def _start(self, settings: Mapping[str, object]) -> list[str]:
         """Return the beginning of a command line with these settings, and with those of the operator's command line.
 
-        Flags win over evnode.yaml. So this member keeps its role also where another tool writes that file anew. Secrets
+        Flags win over evnode.yaml. So this member keeps its role even if another tool overwrites that file. Secrets
         and vaulted values stay in the file, because every account of the host can read a command line.
         """
         shown = {
             key: value
-            for key, value in {**self._flags_of_the_operator(), **settings}.items()
+            for key, value in {**self._operator_flags(), **settings}.items()
             if key not in {*_FILE_ONLY, *self.request.vaulted}
             and value is not None
             and not flags.holds_secret(key, value)
@@ -302,7 +304,7 @@ class _Builder:
         arguments = [f"--evnode.{key}={_as_flag(value)}" for key, value in shown.items()]
         return [self.line.subcommand or "start", "--home", str(self.request.profile["home"]), *arguments]
 
-    def _flags_of_the_operator(self) -> dict[str, object]:
+    def _operator_flags(self) -> dict[str, object]:
         return {key: self.settings[key].value for key in _effective.file_settings(self.line.flags)}
 
     def _application(self) -> list[str]:
@@ -336,7 +338,7 @@ class _Builder:
         return (head + _node_yaml.dump(_node_yaml.with_settings(self.document, settings))).encode("utf-8")
 
     def raft_state(self) -> RaftState:
-        max_rtt_ms = float(f"{max(self.request.round_trip_ms, _timings.NEAR_MS):g}")  # as rounded in the comment
+        max_rtt_ms = float(f"{max(self.request.round_trip_ms, _timings.MIN_RTT_MS):g}")  # as rounded in the comment
         return RaftState(self.request.stage == "final", max_rtt_ms, self.restart_delay_s() > 0)
 
     def restart_delay_s(self) -> int:
@@ -353,27 +355,27 @@ class _Builder:
 
     def follower_settings(self) -> dict[str, object]:
         return {
-            **self._of_this_host(),
+            **self._host_settings(),
             "node.aggregator": False,
             # ev-node accepts a catch-up timeout on a sequencer only.
             "node.catchup_timeout": "0s",
             "raft.enable": False,
             "db_path": member_path(self.request.profile["db_path"]),
-            "p2p.peers": self._peers([multiaddr(member, self.listen) for member in self._served_by()]),
+            "p2p.peers": self._peers([multiaddr(member, self.listen) for member in self._block_sources()]),
         }
 
     def single_settings(self) -> dict[str, object]:
         """Return the settings of a former joiner that becomes the single sequencer."""
         other_addresses = [multiaddr(member, self.listen) for member in self.members if member is not self.me]
         return {
-            **self._of_this_host(),
+            **self._host_settings(),
             "node.aggregator": True,
             "raft.enable": False,
             "db_path": self.request.profile["db_path"],
             "p2p.peers": self._peers(other_addresses),
         }
 
-    def _served_by(self) -> list[Member]:
+    def _block_sources(self) -> list[Member]:
         """Return the members that a full node fetches blocks from. In the first sync only the sequencer has them."""
         other_members = [member for member in self.members if member is not self.me]
         return (
@@ -387,7 +389,7 @@ class _Builder:
         if first and self.me.sequencer:
             timings = _timings.at_least(timings, _timings.FIRST_LEASE_MS, _timings.OF_LEADER)
         elif first:
-            timings.update(heartbeat_timeout=PATIENT, election_timeout=PATIENT)
+            timings.update(heartbeat_timeout=FIRST_ELECTION_TIMEOUT, election_timeout=FIRST_ELECTION_TIMEOUT)
         elif request.kept_timings:
             timings = dict(request.kept_timings.durations)
         else:
@@ -395,7 +397,7 @@ class _Builder:
         other_members = [member for member in self.members if member is not self.me]
         other_addresses = [multiaddr(member, self.listen) for member in other_members]
         return {
-            **self._of_this_host(),
+            **self._host_settings(),
             "node.aggregator": True,
             "raft.enable": True,
             "db_path": member_path(self.request.profile["db_path"]),
@@ -410,10 +412,12 @@ class _Builder:
             "raft.leader_lease_timeout": timings["leader_lease_timeout"],
             "raft.election_timeout": timings["election_timeout"],
             **{key: request.overrides.get(key, value) for key, value in RETENTION.items()},
-            "p2p.peers": self._serving(other_members) if first and self.me.sequencer else self._peers(other_addresses),
+            "p2p.peers": self._serving_joiner(other_members)
+            if first and self.me.sequencer
+            else self._peers(other_addresses),
         }
 
-    def _serving(self, joiners: Sequence[Member]) -> str:
+    def _serving_joiner(self, joiners: Sequence[Member]) -> str:
         """Return the address of the joiner that serves the last block to the first leader.
 
         It is the joiner with the highest node id, which runs as a full node for a little longer; the handover selects
@@ -422,7 +426,7 @@ class _Builder:
         """
         return multiaddr(max(joiners, key=lambda member: member.node_id), self.listen)
 
-    def _of_this_host(self) -> dict[str, object]:
+    def _host_settings(self) -> dict[str, object]:
         """Return the settings that hold an address or path of the sequencer's host, adapted to this member."""
         host_settings: dict[str, object] = {"p2p.listen_address": self._listen_address()}
         for key in LISTENERS:

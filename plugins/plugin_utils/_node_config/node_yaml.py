@@ -4,7 +4,7 @@
 
 """Read ``evnode.yaml`` as ev-node does, and write it so that ev-node reads back the same values.
 
-ev-node reads YAML 1.2 (``no`` is a text, ``1e3`` a number), ignores the case of keys, and takes a dotted key as a path.
+ev-node reads YAML 1.2 (``no`` is a string, ``1e3`` a number), ignores the case of keys, and splits keys at dots.
 It silently treats a file that it cannot parse, such as one with a duplicate key, as empty. PyYAML differs in all this.
 
 The node's account may write the file, and the controller parses it, so size, depth and number of values are limited.
@@ -26,9 +26,9 @@ if t.TYPE_CHECKING:
 
 
 # The node itself writes fewer than 100 settings, about 8 KiB with their comments, on four levels.
-LARGEST = 256 << 10
-_MOST_VALUES = 10_000
-_MOST_LEVELS = 32
+MAX_BYTES = 256 << 10
+_MAX_VALUES = 10_000
+_MAX_DEPTH = 32
 
 
 class NodeYamlError(HaError):
@@ -44,7 +44,7 @@ class NodeYamlLimitError(NodeYamlError):
 
 
 class _Loader(yaml.SafeLoader):
-    """The core schema of YAML 1.2, no key twice, and nothing that takes much more memory than its text."""
+    """The core schema of YAML 1.2, without duplicate keys, and with bounded memory use."""
 
     def __init__(self, text: str) -> None:
         super().__init__(text)
@@ -56,10 +56,10 @@ class _Loader(yaml.SafeLoader):
         if isinstance(event, yaml.AliasEvent):
             raise NodeYamlLimitError(f"it uses a YAML alias (line {line}); replace the alias with its value")
         self._values += 1
-        if self._values > _MOST_VALUES:
-            raise NodeYamlLimitError(f"it has more than {_MOST_VALUES} keys and values (line {line})")
-        if self._levels == _MOST_LEVELS:
-            raise NodeYamlLimitError(f"it is nested more than {_MOST_LEVELS} levels deep (line {line})")
+        if self._values > _MAX_VALUES:
+            raise NodeYamlLimitError(f"it has more than {_MAX_VALUES} keys and values (line {line})")
+        if self._levels == _MAX_DEPTH:
+            raise NodeYamlLimitError(f"it is nested more than {_MAX_DEPTH} levels deep (line {line})")
         self._levels += 1
         try:
             return super().compose_node(parent, index)
@@ -68,7 +68,7 @@ class _Loader(yaml.SafeLoader):
 
 
 class _Dumper(yaml.SafeDumper):
-    """Quotes every text that any YAML version could take for something else."""
+    """Quotes every string that any YAML version could read as another type."""
 
     def ignore_aliases(self, data: object) -> bool:
         return True
@@ -110,7 +110,7 @@ def _construct_int(loader: _Loader, node: yaml.ScalarNode) -> int | float:
     try:
         return int(text, 0)
     except ValueError:
-        # 08 is no octal number, so ev-node reads it as a float.
+        # 08 is not an octal number, so ev-node reads it as a float.
         return float(text)
 
 
@@ -130,7 +130,7 @@ _Dumper.add_representer(str, _represent_text)
 
 
 def _decode(data: bytes) -> str:
-    """Return the text of a file. A byte-order mark tells UTF-16 from UTF-8, for the node as well."""
+    """Return the text of a file. Like the node, detect UTF-16 by its byte-order mark."""
     wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     if not wide and b"\0" in data:
         raise NodeYamlError("it is UTF-16 without a byte-order mark, or not a text file; save it as UTF-8")
@@ -143,10 +143,10 @@ def _decode(data: bytes) -> str:
 def load(source: str | bytes) -> dict[str, object]:
     """Return the mapping in a file; an empty file is an empty mapping.
 
-    Raises NodeYamlError where the node would ignore the file, NodeYamlLimitError where only the collection refuses it.
+    Raises NodeYamlError if the node would ignore the file, NodeYamlLimitError if only the collection refuses it.
     """
-    if len(source) > LARGEST:
-        raise NodeYamlLimitError(f"it is larger than {LARGEST >> 10} KiB")
+    if len(source) > MAX_BYTES:
+        raise NodeYamlLimitError(f"it is larger than {MAX_BYTES >> 10} KiB")
     loader = _Loader(_decode(source) if isinstance(source, bytes) else source)
     try:
         # The node reads the first document only.
@@ -234,7 +234,7 @@ def _copy(value: object) -> object:
         return {str.__str__(str(key)): _copy(inner) for key, inner in value.items()}
     if isinstance(value, list):
         return [_copy(inner) for inner in value]
-    # Ansible hands over subclasses that remember where a value was written; YAML knows only the plain types.
+    # Ansible passes subclasses that remember where a value was written; YAML knows only the plain types.
     if isinstance(value, str):
         return str.__str__(value)
     if isinstance(value, (int, float)) and not isinstance(value, bool):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find what keeps a sequencer from being migrated, or what somebody should know about it."""
+"""Find the errors that prevent a sequencer's migration, and the warnings about it."""
 
 from __future__ import annotations
 
@@ -31,9 +31,9 @@ if t.TYPE_CHECKING:
 # counts from a boot time that clock corrections shift.
 _CLOCK_SLACK_S = 5.0
 # Report a missed block time if the measured block interval exceeds this multiple of it.
-_LATE = 1.25
+_MAX_INTERVAL_FACTOR = 1.25
 # Lowest LimitNOFILE= without a problem. The store keeps dozens of files open, and each client and peer needs a socket.
-_LEAST_OPEN_FILES = 4096
+_MIN_OPEN_FILES = 4096
 # Absolute path without glob characters. systemd expands a pattern on each host by itself, and ignores a relative path.
 _ONE_FILE = re.compile(r"/[^*?\[\\]*\Z")
 
@@ -43,37 +43,37 @@ def rule_of(problem: Problem) -> Rule:
     return RULES[str(problem["id"]).replace("_", "-")]
 
 
-def judge(reading: Reading, probed: Probed, proposer: str | None) -> None:
+def find_problems(reading: Reading, probed: Probed, proposer: str | None) -> None:
     """Add the sequencer's problems to ``reading``. ``probed``: the result of the probe.
 
     One cause gives one problem: a check is skipped if its input is missing for a reason that is already reported.
     """
-    if _home(reading) or _program(reading, probed) or _framework(reading, probed):
+    if _check_home(reading) or _check_running_binary(reading, probed) or _check_framework(reading, probed):
         return
-    _unit(reading, probed)
+    _check_unit(reading, probed)
     # The other checks use the unit's command line, which has to be that of a node.
     if reading.raw["properties"]["LoadState"] == "not-found" or not reading.is_node:
         return
     paths = probed.get("paths") or {}
-    _wrapper(reading)
-    _binary(reading, probed)
-    _environment_files(reading, paths)
+    _check_wrapper(reading)
+    _check_binary(reading, probed)
+    _check_environment_files(reading, paths)
     if _lacks_variables(reading, probed):
         reading.flags_known = False
         return
-    _text(reading)
+    _check_argument_text(reading)
     has_home = _has_home(reading, probed)
     if has_home:
-        _files(reading, probed)
+        _check_files(reading, probed)
     else:
         reading.yaml_known = False
-    _settings(reading, probed)
-    _chain(reading, probed.get("node") or {})
+    _check_settings(reading, probed)
+    _check_chain(reading, probed.get("node") or {})
     # A full node needs no signer, and ``not-aggregator`` is reported for it.
     is_full_node = reading.is_alone and reading.knows("node.aggregator") and not reading.is_on("node.aggregator")
     if has_home and not is_full_node:
-        _signer(reading, probed.get("signer") or {}, proposer, probed)
-    _open_secrets(reading, paths)
+        _check_signer(reading, probed.get("signer") or {}, proposer, probed)
+    _check_secret_permissions(reading, paths)
 
 
 UNIT_MISSING = rule("unit-missing", BLOCK)("""
@@ -96,8 +96,8 @@ EXEC_PREFIX = rule("exec-prefix", BLOCK)("""
     Remedy: remove the prefix, and set the account with User=""")
 FEW_OPEN_FILES = rule("few-open-files", WARN)(f"""
     The block store, each peer and each client use file descriptors, and members inherit the sequencer's limit.
-    Evidence: `LimitNOFILE=` of the unit is below {_LEAST_OPEN_FILES}.
-    Remedy: set LimitNOFILE= to {_LEAST_OPEN_FILES} or more. Members get the same limit""")
+    Evidence: `LimitNOFILE=` of the unit is below {_MIN_OPEN_FILES}.
+    Remedy: set LimitNOFILE= to {_MIN_OPEN_FILES} or more. Members get the same limit""")
 UNIT_FILE_WRITABLE = rule("unit-file-writable", BLOCK)("""
     The service account can write to a unit file, and can therefore make systemd run commands as root. Evidence: owners,
     groups, ACLs and modes of the unit files and all their parent directories.
@@ -118,7 +118,7 @@ UNIT_NOT_LOADED = rule("unit-not-loaded", BLOCK)("""
     Remedy: run systemctl daemon-reload""")
 
 
-def _unit(reading: Reading, probed: Probed) -> None:
+def _check_unit(reading: Reading, probed: Probed) -> None:
     raw, properties = reading.raw, reading.raw["properties"]
     unit, process, declared = raw["unit"], raw.get("process"), raw["unit_settings"]
     if properties["LoadState"] == "not-found":
@@ -128,16 +128,16 @@ def _unit(reading: Reading, probed: Probed) -> None:
         finding = f"{unit}.service is {properties['ActiveState']}"
         reading.add_problem(UNIT_INACTIVE, finding)
     if not reading.is_node:
-        program = " ".join([raw["binary"] or "nothing", *flags.mask_arguments(reading.arguments[:1])])
+        command = " ".join([raw["binary"] or "nothing", *flags.mask_arguments(reading.arguments[:1])])
         reading.add_problem(
             NOT_EVNODE,
-            f"{unit}.service runs {program}, which is not an ev-node start command and does not start a node",
+            f"{unit}.service runs {command}, which is not an ev-node start command and does not start a node",
         )
     if declared["commands"] > 1:
         reading.add_problem(SEVERAL_COMMANDS, f"{unit}.service has {declared['commands']} ExecStart= lines")
     if set(declared["flags"]) & {"privileged", "no-setuid", "ambient"}:
         reading.add_problem(EXEC_PREFIX, f"ExecStart= of {unit}.service has the prefix + or !, which overrides User=")
-    if properties["LimitNOFILE"] < _LEAST_OPEN_FILES:
+    if properties["LimitNOFILE"] < _MIN_OPEN_FILES:
         reading.add_problem(
             FEW_OPEN_FILES,
             f"{unit}.service is limited to {properties['LimitNOFILE']} open files, including sockets",
@@ -160,7 +160,7 @@ def _unit(reading: Reading, probed: Probed) -> None:
     if properties["NeedDaemonReload"] and not raw["managed"]:
         reading.add_problem(UNIT_NOT_LOADED, f"The files of {unit}.service have changed since systemd loaded them")
     if process:
-        _process(reading, process, probed)
+        _check_process(reading, process, probed)
 
 
 PATH_OUTSIDE_HOME = rule("path-outside-home", BLOCK)("""
@@ -174,7 +174,7 @@ PATH_OUTSIDE_HOME = rule("path-outside-home", BLOCK)("""
     node needs no restart""")
 
 
-def _home(reading: Reading) -> bool:
+def _check_home(reading: Reading) -> bool:
     """Return whether the home is refused as the service account chose it. The node's files are then unknown."""
     if not reading.raw["exposed_home"]:
         return False
@@ -183,15 +183,15 @@ def _home(reading: Reading) -> bool:
     return True
 
 
-OTHER_PROGRAM = rule("other-program", BLOCK)("""
+OTHER_BINARY = rule("other-program", BLOCK)("""
     The running binary is not the one in the unit. Either the unit was changed after the start, or the service account
     started a different binary. The sequencer's other settings are not checked. Evidence: the binary in the unit,
     compared with that of the process.
     Remedy: put the binary that the cluster should run in ExecStart=, and restart the sequencer""")
 
 
-def _program(reading: Reading, probed: Probed) -> bool:
-    """Return whether another program runs than the unit names."""
+def _check_running_binary(reading: Reading, probed: Probed) -> bool:
+    """Return whether the running binary differs from the one in the unit."""
     if not reading.runs_node:
         return False
     running, named = (reading.raw.get("process") or {}).get("exe") or "", reading.raw["binary"] or ""
@@ -199,7 +199,7 @@ def _program(reading: Reading, probed: Probed) -> bool:
     if not running or alike or probed.get("running_sha256") == probed.get("binary_sha256"):
         return False
     reading.add_problem(
-        OTHER_PROGRAM,
+        OTHER_BINARY,
         f"{reading.raw['unit']}.service is configured to run {named or 'nothing'}, but the running binary is {running}",
     )
     return True
@@ -215,12 +215,12 @@ STARTED_BY_SCRIPT = rule("started-by-script", BLOCK)("""
     sequencer""")
 
 
-def _wrapper(reading: Reading) -> None:
+def _check_wrapper(reading: Reading) -> None:
     """Check that the node can be started without the script or supervisor that the unit starts."""
     wrapper = reading.raw["wrapper"]
     if not wrapper:
         return
-    problem, command = wrapper["problem"] or reading.unnamed_program, wrapper["command"]
+    problem, command = wrapper["problem"] or reading.unconfirmed_binary, wrapper["command"]
     if not problem and wrapper["stays"] and not reading.logs_blocks():
         problem = (
             "hides the node's exit code. Its log is not in the journal either, so a clean stop cannot be verified",
@@ -243,7 +243,7 @@ EV_ABCI = rule("ev-abci", BLOCK)("""
     cannot use it""")
 
 
-def _framework(reading: Reading, probed: Probed) -> bool:
+def _check_framework(reading: Reading, probed: Probed) -> bool:
     """Return whether this is an ev-abci chain. It has none of the files that the other checks expect."""
     paths = probed.get("paths") or {}
     if not (paths.get("cometbft_key") or {}).get("present") or (probed.get("signer") or {}).get("present"):
@@ -285,7 +285,7 @@ def _arguments_differ(reading: Reading) -> bool:
 
 
 def _lacks_variables(reading: Reading, probed: Probed) -> bool:
-    """Tell whether the command line is unknown, because it needs an environment file that is missing or unreadable."""
+    """Return whether the command line is unknown, because it needs a missing or unreadable environment file."""
     paths = probed.get("paths") or {}
     is_unread = any(file["unread"] for file in reading.raw["unit_settings"]["exposed_files"]) or any(
         not optional and (paths.get(path) or {}).get("present") is False
@@ -294,7 +294,7 @@ def _lacks_variables(reading: Reading, probed: Probed) -> bool:
     return is_unread and (not reading.raw.get("process") or _arguments_differ(reading))
 
 
-def _process(reading: Reading, process: ProcessFacts, probed: Probed) -> None:
+def _check_process(reading: Reading, process: ProcessFacts, probed: Probed) -> None:
     raw, unit = reading.raw, reading.raw["unit"]
     running, installed = probed.get("running_sha256"), probed.get("binary_sha256")
     if installed and (process["exe_deleted"] or (running and running != installed)):
@@ -367,7 +367,7 @@ VERSION_UNTESTED = rule("version-untested", WARN)(f"""
     this collection, or try migration and rollback on a test chain first""")
 
 
-def _binary(reading: Reading, probed: Probed) -> None:
+def _check_binary(reading: Reading, probed: Probed) -> None:
     raw = reading.raw
     if probed.get("binary_sha256") is None:
         reading.add_problem(BINARY_MISSING, f"{raw['binary'] or 'The binary'} does not exist")
@@ -427,7 +427,7 @@ def _has_home(reading: Reading, probed: Probed) -> bool:
     return False
 
 
-def _files(reading: Reading, probed: Probed) -> None:
+def _check_files(reading: Reading, probed: Probed) -> None:
     raw = reading.raw
     source = raw["yaml"]
     # A running node has opened its signer. If none is at the default path, the node read the path from the file.
@@ -488,7 +488,7 @@ ENVIRONMENT_FILE_MISSING = rule("environment-file-missing", BLOCK)("""
     Remedy: restore the file, or make it optional by prefixing its path with '-' in the unit""")
 
 
-def _environment_files(reading: Reading, paths: Mapping[str, Access]) -> None:
+def _check_environment_files(reading: Reading, paths: Mapping[str, Access]) -> None:
     unit = reading.raw["unit"]
     for file in reading.raw["unit_settings"]["exposed_files"]:
         if file["unread"]:
@@ -518,7 +518,7 @@ BAD_FLAG = rule("bad-flag", BLOCK)("""
     Remedy: correct the command line in the unit""")
 
 
-def _text(reading: Reading) -> None:
+def _check_argument_text(reading: Reading) -> None:
     """Report arguments that cannot be written to a member's arguments file."""
     try:
         unit_writer.arguments_file(reading.arguments)
@@ -544,7 +544,7 @@ P2P_ON_LOOPBACK = rule("p2p-on-loopback", BLOCK)("""
     Remedy: set p2p.listen_address to 0.0.0.0 or the host's private address, and restart the sequencer""")
 
 
-def _settings(reading: Reading, probed: Probed) -> None:
+def _check_settings(reading: Reading, probed: Probed) -> None:
     for key in reading.line.duplicates:
         reading.add_problem(
             DUPLICATE_FLAG, f"{reading.line.spellings[key]} is given more than once, with different values"
@@ -584,11 +584,12 @@ CHAIN_STALLED = rule("chain-stalled", BLOCK)("""
     execution client""")
 BLOCK_TIME_MISSED = rule("block-time-missed", WARN)(f"""
     The sequencer produces blocks more slowly than configured, and a leader must also wait for a quorum. Evidence: the
-    median interval between the latest nine blocks is more than {_LATE} times the block time. Not checked in lazy mode.
+    median interval between the latest nine blocks is more than {_MAX_INTERVAL_FACTOR} times the block time.
+    Not checked in lazy mode.
     Remedy: find out what slows the sequencer down. A cluster leader does the same work, and also waits for a quorum""")
 
 
-def _chain(reading: Reading, node: NodeAnswer) -> None:
+def _check_chain(reading: Reading, node: NodeAnswer) -> None:
     if not reading.raw.get("process") or not reading.is_alone:
         return
     height, age, interval = node.get("height"), node.get("age_s"), node.get("interval_s")
@@ -603,7 +604,9 @@ def _chain(reading: Reading, node: NodeAnswer) -> None:
         reading.add_problem(
             CHAIN_STALLED, f"the latest block, {height}, {'has no timestamp' if age is None else f'is {age:.0f} s old'}"
         )
-    elif interval and block_time and interval > block_time * _LATE and not reading.is_on("node.lazy_mode"):
+    elif (
+        interval and block_time and interval > block_time * _MAX_INTERVAL_FACTOR and not reading.is_on("node.lazy_mode")
+    ):
         reading.add_problem(
             BLOCK_TIME_MISSED, f"Blocks are produced every {interval:g} s, but the block time is {block_time:g} s"
         )
@@ -634,7 +637,7 @@ JWT_FILE_UNREADABLE = rule("jwt-file-unreadable", BLOCK)("""
     Remedy: make the file readable by the service account""")
 
 
-def _signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: Probed) -> None:
+def _check_signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: Probed) -> None:
     kind = reading.value("signer.signer_type")
     if kind != "file" or not reading.knows("signer.signer_path"):
         return
@@ -673,7 +676,7 @@ SECRET_FILE_OPEN = rule("secret-file-open", WARN)("""
     Remedy: remove access for other users (chmod o=). Members get the file with mode 0600""")
 
 
-def _open_secrets(reading: Reading, paths: Mapping[str, Access]) -> None:
+def _check_secret_permissions(reading: Reading, paths: Mapping[str, Access]) -> None:
     secrets = {"signer": reading.signer_file, "passphrase_file": reading.passphrase_file, "jwt_file": reading.jwt_file}
     for secret, path in secrets.items():
         if (paths.get(secret) or {}).get("open"):

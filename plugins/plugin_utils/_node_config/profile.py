@@ -23,7 +23,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
 
 from . import effective as _effective
 from . import node_yaml as _node_yaml
-from .problems import BAD_FLAG, YAML_BROKEN, judge
+from .problems import BAD_FLAG, YAML_BROKEN, find_problems
 from .raft_state import read_state
 from .timings import HEARTBEAT, LEASE, NAMES, duration_ms, longest_lease_ms
 from .unfit import BAD_SETTING
@@ -35,11 +35,11 @@ if t.TYPE_CHECKING:
     from .._model.readings import Probed, ProbeRequest, Raw
     from .._model.verdicts import Rule
 
-# Time that a node gets to answer and to make a block, because preflight may run right after its start.
-_PATIENCE_S = 5.0
+# Time that a node gets to answer and to produce a block, because preflight may run right after its start.
+_STARTUP_TIMEOUT_S = 5.0
 _STALE_S, _STALE_BLOCKS = 10.0, 5
 # Longest block interval at which client ports are closed before a handover: clients are refused for some blocks.
-_QUICK_S = 5.0
+_MAX_INTAKE_INTERVAL_S = 5.0
 # Paths that the collection uses as root: the name in evnode_overrides, and the node's setting or flag.
 _PATHS = {
     "signer_path": "signer.signer_path",
@@ -74,7 +74,7 @@ class Reading:
             self.problems.append(problem)
 
     def knows(self, *keys: str) -> bool:
-        """Tell whether these settings are the node's, and not defaults that stand in for input that cannot be read."""
+        """Return whether these settings are the node's, and not defaults that stand in for unreadable input."""
         return self.flags_known and (self.yaml_known or all(key in self.line.flags for key in keys))
 
     def _settings(self) -> dict[str, _effective.Setting]:
@@ -124,8 +124,8 @@ class Reading:
         """The signer's key file, absolute; None for a signer that has no file."""
         if self.value("signer.signer_type") != "file":
             return None
-        folder = self._path("signer_path")
-        return os.path.join(folder.removesuffix("/signer.json"), "signer.json") if folder else None
+        directory = self._path("signer_path")
+        return os.path.join(directory.removesuffix("/signer.json"), "signer.json") if directory else None
 
     def request(self) -> ProbeRequest:
         process, account = self.raw.get("process") or {}, self.raw["account"]
@@ -142,7 +142,7 @@ class Reading:
             },
             "rpc_address": self.rpc_address if process else "",
             # A cluster member without a quorum never answers, so do not wait for it.
-            "patience_s": _PATIENCE_S if self.is_alone else 0,
+            "patience_s": _STARTUP_TIMEOUT_S if self.is_alone else 0,
             "stale_s": self.stale_s(),
             "is_member": self.raw["mode"] == "raft",
             # A joiner does the same work for each block, which takes long with an execution client.
@@ -159,14 +159,14 @@ class Reading:
         """Return the profile with secrets masked. ``probed`` is the result of the probe, None if there was none."""
         raw, properties, account = self.raw, self.raw["properties"], self.raw["account"]
         home, unit_settings, stop_us = raw["home"], raw["unit_settings"], properties["TimeoutStopUSec"]
-        asked, probed = probed is not None, {**raw["files"], **(probed or {})}
+        was_probed, probed = probed is not None, {**raw["files"], **(probed or {})}
         genesis = probed.get("genesis") or {}
         node = probed.get("node") or {}
         proposer = node.get("next_proposer") or genesis.get("proposer_address")
         signer = probed.get("signer") or {}
         state = read_state(raw.get("raft_state"), self._raft_yaml)
-        if asked:
-            judge(self, probed, proposer)
+        if was_probed:
+            find_problems(self, probed, proposer)
         return {
             "unit": raw["unit"],
             "active_state": properties["ActiveState"],
@@ -288,10 +288,10 @@ class Reading:
 
         systemd reads these files as root, and would follow a symbolic link that the account has created.
         """
-        unit_settings, folder = self.raw["unit_settings"], f"{CONFIG_DIR}/{self.raw['unit']}/environment"
+        unit_settings, directory = self.raw["unit_settings"], f"{CONFIG_DIR}/{self.raw['unit']}/environment"
         moved = {file["path"] for file in unit_settings["exposed_files"] if file["exposed_path"] != file["path"]}
         return [
-            ("-" if optional else "") + (f"{folder}/{path[1:].replace('/', '-')}" if path in moved else path)
+            ("-" if optional else "") + (f"{directory}/{path[1:].replace('/', '-')}" if path in moved else path)
             for optional, path in self.environment_files()
         ]
 
@@ -300,16 +300,19 @@ class Reading:
         if str(self.value("signer.signer_type")) != "kms":
             return None
 
-        def said(key: str) -> str:
+        def setting_text(key: str) -> str:
             setting = self.settings.get(f"signer.kms.{key}")
             return str(setting.value or "") if setting else ""
 
-        provider = said("provider")
+        provider = setting_text("provider")
         options = {
             "aws": {"key": "key_id", "region": "region", "profile": "profile"},
             "gcp": {"key": "key_name", "credentials_file": "credentials_file"},
         }.get(provider, {})
-        return {"provider": provider, **{option: said(f"{provider}.{name}") for option, name in options.items()}}
+        return {
+            "provider": provider,
+            **{option: setting_text(f"{provider}.{name}") for option, name in options.items()},
+        }
 
     def material(self) -> dict[str, object]:
         """Return the node's configuration with its secrets, for tasks with ``no_log`` only."""
@@ -321,8 +324,8 @@ class Reading:
                 f"the home of {self.raw['unit']}.service is unknown: its command line has no --home, and "
                 f"{self.raw['home_error']}. Run --tags preflight for the remedy"
             )
-        if self.unnamed_program:
-            finding, remedy = self.unnamed_program
+        if self.unconfirmed_binary:
+            finding, remedy = self.unconfirmed_binary
             raise HaError(f"{self.raw['unit']}.service {finding}; {remedy}")
         return {
             "working_directory": self.raw["working_directory"] if self._is_directory_exposed else None,
@@ -416,8 +419,8 @@ class Reading:
                 )
 
     @property
-    def unnamed_program(self) -> tuple[str, str] | None:
-        """Finding and remedy where only the running process names the program, which root installs on members."""
+    def unconfirmed_binary(self) -> tuple[str, str] | None:
+        """Finding and remedy if only the running process names the binary, which root installs on members."""
         wrapper, binary = self.raw["wrapper"], self.raw["binary"]
         if not wrapper or wrapper["binary_by_root"] or self.overrides.get("binary"):
             return None
@@ -450,7 +453,7 @@ class Reading:
         return max(_STALE_S, _STALE_BLOCKS * self._longest_interval_s)
 
     def logs_blocks(self) -> bool:
-        """Tell whether the node logs its blocks to the journal. If not, a handover has to start the node once more."""
+        """Return whether the node logs its blocks to the journal. If not, a handover has to start the node again."""
         level = self.settings.get("log.level")
         properties = self.raw["properties"]
         error = properties["StandardError"]
@@ -464,7 +467,7 @@ class Reading:
         which accepts transactions itself and keeps them while the node is stopped, and on a slow or lazy chain, where
         clients would be refused for too long.
         """
-        if self.execution or self._longest_interval_s > _QUICK_S:
+        if self.execution or self._longest_interval_s > _MAX_INTAKE_INTERVAL_S:
             return []
         node_ports = {port for port in self._ports().values() if port is not None}
         for key, default in (("prometheus_listen_addr", ":26660"), ("pprof_listen_addr", ":6060")):

@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
 class SecretFile(t.TypedDict, total=False):
     """A file that members get, as the module secret_files takes it.
 
-    ``signs``: whether only a node that makes blocks reads it.
+    ``signs``: whether only a node that produces blocks reads it.
     """
 
     path: str

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Raft timings from the largest round-trip time between two members."""
+"""Raft timings from the largest round-trip time (RTT) between two members."""
 
 from __future__ import annotations
 
@@ -22,28 +22,28 @@ NAMES = (HEARTBEAT, ELECTION, LEASE, SEND)
 OF_LEADER, OF_FOLLOWER = (HEARTBEAT, ELECTION, LEASE), (HEARTBEAT, ELECTION)
 """Timings that limit how long a leader continues without a quorum, and how soon a follower takes over."""
 
-NEAR_MS = 60.0
-"""Longest round trip for which the shortest time-outs that are chosen are long enough.
+MIN_RTT_MS = 60.0
+"""The largest RTT for which the minimum timeouts are long enough.
 
-It only keeps the time-outs of a cluster as they are. Members that far apart are not near: see ``first_look_ms``.
+It only keeps a cluster's timeouts stable. A safe failover needs a much lower RTT: see ``first_poll_ms``.
 """
-_FIRST_LOOK_MS = 50.0
+_MAX_POLL_INTERVAL_MS = 50.0
 _DEFAULTS_MS = {HEARTBEAT: 350.0, ELECTION: 1000.0, LEASE: 175.0, SEND: 200.0}
-_PATIENT_MS = {**_DEFAULTS_MS, HEARTBEAT: 700.0, LEASE: 350.0}
+_MIN_TIMINGS_MS = {**_DEFAULTS_MS, HEARTBEAT: 700.0, LEASE: 350.0}
 """Twice the heartbeat and the lease.
 
-A new leader steps down if no quorum answers within its lease, and its process ends. With 175 ms that happens where the
-only follower left has been restarted, and has to write what it lacks. Nobody waits for the longer heartbeat where the
-watch service runs.
+A new leader steps down if no quorum answers within its lease, and its process exits. With 175 ms that happens if the
+only follower left has been restarted, and has to write what it lacks. The longer heartbeat does not delay a failover
+if the watch service runs.
 """
-_LEASE_PART = 0.3
-"""Least lease, as a part of the heartbeat time-out.
+_MIN_LEASE_FRACTION = 0.3
+"""The minimum lease, as a fraction of the heartbeat timeout.
 
 A leader sends a heartbeat every tenth to fifth of it. A member that was away gets nothing else for up to 10 s, so with
-a shorter lease the leader would lose it, and end, where no other follower is left.
+a shorter lease the leader would lose it, and exit, if no other follower is left.
 """
 # hashicorp/raft refuses less than this for heartbeat, election and lease.
-_LEAST_MS = 5.0
+_RAFT_MIN_MS = 5.0
 
 
 FIRST_LEASE_MS = 1000.0 * LEASE_S
@@ -51,7 +51,7 @@ FIRST_LEASE_MS = 1000.0 * LEASE_S
 
 No other member can take over before the first block is in the Raft log, and with three members the quorum may depend on
 a single follower. A follower that stalls for a second must not end the leadership. The handover asks this member to
-stand for election, so its own timeouts do not delay the first block. The lease applies until the process ends. Until
+start an election, so its own timeouts do not delay the first block. The lease applies until the process ends. Until
 then no other member may have a shorter heartbeat, or there could be two leaders.
 """
 
@@ -80,8 +80,8 @@ def timings(rtt_max_ms: float, overrides: Mapping[str, object] | None = None) ->
     if isinstance(rtt_max_ms, bool) or not math.isfinite(float(rtt_max_ms)) or float(rtt_max_ms) < 0:
         raise TimingError(f"The maximum RTT must be a non-negative number of milliseconds, not '{rtt_max_ms}'")
     # A leader hears from a follower after a round trip and a fifth of the heartbeat. With a lease of fewer than four
-    # round trips it ends where one answer is late and another member is away.
-    lease = math.ceil(4 * float(rtt_max_ms)) if rtt_max_ms > NEAR_MS else 0
+    # RTTs it exits if one answer is late while another member is down.
+    lease = math.ceil(4 * float(rtt_max_ms)) if rtt_max_ms > MIN_RTT_MS else 0
     computed = {HEARTBEAT: 2 * lease, ELECTION: 4 * lease, LEASE: lease, SEND: math.ceil(3 * float(rtt_max_ms))}
     given = {
         name: duration_ms(str(overrides[f"raft.{name}"]))
@@ -89,33 +89,33 @@ def timings(rtt_max_ms: float, overrides: Mapping[str, object] | None = None) ->
         if overrides and overrides.get(f"raft.{name}") is not None
     }
 
-    def chosen(least: Mapping[str, float]) -> dict[str, float]:
-        return {**{name: max(float(computed[name]), least[name]) for name in NAMES}, **given}
+    def choose(minimums: Mapping[str, float]) -> dict[str, float]:
+        return {**{name: max(float(computed[name]), minimums[name]) for name in NAMES}, **given}
 
-    values = chosen(_PATIENT_MS)
+    values = choose(_MIN_TIMINGS_MS)
     if not values[LEASE] <= values[HEARTBEAT] <= values[ELECTION]:
-        values = chosen(_DEFAULTS_MS)  # the operator's own time-outs may be made for these
+        values = choose(_DEFAULTS_MS)  # the operator's own timeouts may assume ev-node's defaults
     if LEASE not in given:
-        values[LEASE] = max(values[LEASE], _LEASE_PART * values[HEARTBEAT])
+        values[LEASE] = max(values[LEASE], _MIN_LEASE_FRACTION * values[HEARTBEAT])
     check(values)
     return {name: go_duration(values[name]) for name in NAMES}
 
 
-def first_look_ms(send_timeout_ms: float) -> float:
-    """Return how long after its election a new leader looks whether it has every block of the old one.
+def first_poll_ms(send_timeout_ms: float) -> float:
+    """Return how long after its election a new leader checks whether it has every block of the old one.
 
-    ev-node looks at intervals of a quarter of ``send_timeout``, 50 ms at most, and compares with the commit index that
-    it knew as a follower. So it passes at the first look, even if the last block is not known as committed yet.
+    ev-node polls at intervals of a quarter of ``send_timeout``, 50 ms at most, and compares with the commit index that
+    it knew as a follower. So it passes at the first poll, even if the last block is not known as committed yet.
     """
-    return min(_FIRST_LOOK_MS, send_timeout_ms / 4)
+    return min(_MAX_POLL_INTERVAL_MS, send_timeout_ms / 4)
 
 
 def stable_rtt_ms(measured_ms: float, earlier_ms: float) -> float:
-    """Return the round trip for the timings of a running cluster: the earlier one, unless the new one differs much.
+    """Return the RTT for the timings of a running cluster: the earlier one, unless the new one clearly differs.
 
-    A busy host measures a longer round trip at times, and other timings restart every member.
+    A busy host sometimes measures a longer RTT, and changed timings restart every member.
     """
-    needed_ms = max(measured_ms, NEAR_MS)
+    needed_ms = max(measured_ms, MIN_RTT_MS)
     return earlier_ms if earlier_ms / 2 <= needed_ms <= earlier_ms * 1.25 else needed_ms
 
 
@@ -131,14 +131,14 @@ def beside_lease(durations: Mapping[str, str], lease_ms: float) -> dict[str, str
     Their own lease may be longer for it, but no longer than the heartbeat that they get afterwards.
     """
     longer = at_least(durations, lease_ms, OF_FOLLOWER)
-    lease = min(_LEASE_PART * duration_ms(longer[HEARTBEAT]), duration_ms(durations[HEARTBEAT]))
+    lease = min(_MIN_LEASE_FRACTION * duration_ms(longer[HEARTBEAT]), duration_ms(durations[HEARTBEAT]))
     return at_least(longer, lease, (LEASE,))
 
 
 def longest_lease_ms(heartbeat_ms: float, lease_ms: float, *, is_older: bool) -> float:
     """Return the longest leader lease with which a node may run, from the heartbeat and the lease in its file.
 
-    A node keeps the lease with which it was started. Where it ``is_older`` than its file, the heartbeat is the bound:
+    A node keeps the lease with which it was started. If it ``is_older`` than its file, the heartbeat is the bound:
     the collection writes none that is shorter than the lease of any running node.
     """
     return heartbeat_ms if is_older else lease_ms
@@ -147,8 +147,8 @@ def longest_lease_ms(heartbeat_ms: float, lease_ms: float, *, is_older: bool) ->
 def check(values: Mapping[str, float]) -> None:
     """Raise for timings (milliseconds) that ev-node or hashicorp/raft would refuse at start."""
     for name in (HEARTBEAT, ELECTION, LEASE):
-        if values[name] < _LEAST_MS:
-            raise TimingError(f"{name} must be at least {_LEAST_MS:g} ms, but it is {values[name]:g} ms")
+        if values[name] < _RAFT_MIN_MS:
+            raise TimingError(f"{name} must be at least {_RAFT_MIN_MS:g} ms, but it is {values[name]:g} ms")
     if values[SEND] <= 0:
         raise TimingError(f"{SEND} must be greater than zero, but it is {values[SEND]:g} ms")
     if values[LEASE] > values[HEARTBEAT]:

@@ -70,7 +70,7 @@ LIGHT_NODE = rule("light-node", BLOCK)("""
     Remedy: set node.light to false""")
 
 
-def _modes(settings: Settings) -> Iterator[Unfit]:
+def _check_modes(settings: Settings) -> Iterator[Unfit]:
     for key, issue, why in (
         ("node.promotable", PROMOTABLE, "the node refuses to start with both that setting and Raft"),
         ("node.based_sequencer", BASED_SEQUENCER, "a based sequencer needs no Raft cluster"),
@@ -85,7 +85,7 @@ CATCHUP_TIMEOUT = rule("catchup-timeout", BLOCK)("""
     Remedy: remove the setting, or set it to 0s in evnode_config_overrides""")
 
 
-def _catchup(settings: Settings) -> Iterator[Unfit]:
+def _check_catchup(settings: Settings) -> Iterator[Unfit]:
     wait = settings["node.catchup_timeout"].value
     if seconds(wait, "node.catchup_timeout") > 0:
         finding = f"node.catchup_timeout is {wait}. With Raft enabled, the node refuses to start unless it is 0"
@@ -98,7 +98,7 @@ LAZY_INTERVAL = rule("lazy-interval", BLOCK)("""
     Remedy: increase node.lazy_block_interval""")
 
 
-def _lazy(settings: Settings) -> Iterator[Unfit]:
+def _check_lazy_mode(settings: Settings) -> Iterator[Unfit]:
     interval, block = (seconds(settings[key].value, key) for key in ("node.lazy_block_interval", "node.block_time"))
     if is_on(settings, "node.lazy_mode") and interval <= block:
         yield Unfit(LAZY_INTERVAL, "node.lazy_block_interval must be longer than node.block_time", LAZY_INTERVAL.remedy)
@@ -115,7 +115,7 @@ NAMESPACE_MISSING = rule("namespace-missing", BLOCK)("""
     Remedy: set da.namespace to the namespace that holds the chain's blobs, and restart the sequencer""")
 
 
-def _da(settings: Settings) -> Iterator[Unfit]:
+def _check_da(settings: Settings) -> Iterator[Unfit]:
     if not str(settings["da.address"].value or "").strip():
         finding = "da.address is not set. With ev-node 1.1 or older, each member would use port 7980 on localhost"
         yield Unfit(DA_ADDRESS_MISSING, finding, DA_ADDRESS_MISSING.remedy)
@@ -124,4 +124,4 @@ def _da(settings: Settings) -> Iterator[Unfit]:
         yield Unfit(NAMESPACE_MISSING, finding, NAMESPACE_MISSING.remedy)
 
 
-_CHECKS = (_modes, _catchup, _lazy, _da)
+_CHECKS = (_check_modes, _check_catchup, _check_lazy_mode, _check_da)

@@ -1,5 +1,5 @@
 ---
-# The source's node stands still only while its own host makes a checkpoint on its disk, whoever is gone meanwhile.
+# The source node is stopped only while its host writes a local checkpoint, even if the controller or a joiner fails.
 - name: Check that the copy source has the chain
   ansible.builtin.assert:
     that:
@@ -23,7 +23,7 @@
       evnode.sequencer_ha.store_copy:
         state: key
       register: data_sync_key
-      changed_when: false # it is gone again when the copy has ended
+      changed_when: false # it is removed when the copy ends
       when: data_sync_takes
     - name: Start a temporary SSH server for the new members
       evnode.sequencer_ha.store_copy:
@@ -33,7 +33,7 @@
              | zip(data_sync_to | map(attribute='name') | map('extract', hostvars, ['data_sync_key', 'public_key']))) }}
         port: "{{ evnode_copy_port }}"
       register: data_sync_share
-      changed_when: false # it is gone again when the copy has ended
+      changed_when: false # it is removed when the copy ends
       when: data_sync_serves
     - name: Copy the live block store (no downtime)
       evnode.sequencer_ha.store_copy:

@@ -24,7 +24,7 @@
 - name: Start the node as a full node
   evnode.sequencer_ha.member:
     state: following
-  # In check mode the files of a fresh machine were predicted, not written.
+  # In check mode the files of a new host were predicted, not written.
   when: evnode_joins and not (ansible_check_mode and node_config_written is changed)
 
 - name: Wait for the new member to catch up

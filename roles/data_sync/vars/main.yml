@@ -12,7 +12,7 @@ data_sync_takes: "{{ inventory_hostname in data_sync_to | map(attribute='name') 
 data_sync_source: "{{ discovery_chain.seed_from }}"
 data_sync_serves: "{{ inventory_hostname == data_sync_source }}"
 data_sync_client: "{{ evnode_execution_client | default(omit, true) }}"
-data_sync_pause: "{{ 180 if evnode_execution_client else 60 }}" # a client that closes its database takes its time
+data_sync_pause: "{{ 180 if evnode_execution_client else 60 }}" # an execution client is slow to close its database
 data_sync_unlinked_heights: >-
   {{ discovery_chain.joining | map('extract', hostvars, ['data_sync_progress', 'unlinked_blocks']) | select('defined')
      | map('list') | flatten | map('int') | unique | list }}

@@ -1,6 +1,6 @@
 ---
-# Where the first fact of a run is made once for all, ansible-core 2.21 gives all hosts one dictionary of facts, and each has
-# the Python interpreter that was found last, on whatever host.
+# If a run_once task sets the first fact of a run, ansible-core 2.21 shares one fact dictionary among all hosts. Each then uses
+# the Python interpreter that was discovered last, on any host.
 - name: Start discovery on every host
   ansible.builtin.set_fact:
     discovery_began: true
@@ -12,7 +12,7 @@
     judge: "{{ evnode_is_sequencer and 'rollback' not in evnode_run_tags }}"
   timeout: 300
   register: discovery_self
-  ignore_errors: true # all members that cannot be read are named together
+  ignore_errors: true # one error lists all unreadable members
 
 - name: Determine the chain's state and the required steps
   evnode.sequencer_ha.decide:

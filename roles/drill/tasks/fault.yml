@@ -15,7 +15,7 @@
   evnode.sequencer_ha.member:
     state: failing
     fault: "{{ drill_kind }}"
-  when: inventory_hostname == drill_margin.leader # and not the next one, which leads before all hosts have been asked
+  when: inventory_hostname == drill_margin.leader # not its successor, which leads before all hosts have been read
   register: drill_fault
 
 - name: Check that the target was still the leader
@@ -37,7 +37,7 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: "{{ (drill_seconds | float / (evnode_node.block_time_s | default(1, true))) | int + 3 }}"
-  vars: # since the reading before the fault, by two clocks that may differ
+  vars: # since the reading before the fault; the two clocks may differ
     drill_seconds: "{{ now().timestamp() - verification_level.status.read_at + 10 }}"
   timeout: 300
   register: drill_after
@@ -59,7 +59,7 @@
     submission_timeout: "{{ drill_da.timeout_s }}"
   timeout: "{{ drill_da.timeout_s | int + 300 }}"
   register: drill_submission
-  # During an election any member can tell, because Raft carries the submitted height.
+  # During an election any member can report it, because Raft carries the submitted height.
   when: not ansible_check_mode and drill_da.timeout_s > 0 and (drill_after.status.leader or not drill_ended.faults[-1].leads)
 
 - name: Check that publishing has continued

@@ -29,13 +29,13 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.raft_bootstrap
     tasks_from: join.yml
-  # The leader is not restarted, but may still keep clients out.
+  # The leader is not restarted, but its client ports may still be closed.
   when: >-
     evnode_intake_ports | length > 0 if finalize_leads else
     discovery_self.sequencer.restart | length > 0
     or ((node_config_written is changed or node_config_written.restart_reason | length > 0) and not ansible_check_mode)
 
-# Last: if its node ended while the others still had long time-outs, it could be back before they have elected a leader.
+# Last: if its node exited while the others still had long timeouts, it could restart before they have elected a leader.
 - name: Write the leader's final configuration (no restart)
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config

@@ -6,7 +6,7 @@
     rpc_address: "{{ evnode_node.rpc_address if evnode_is_sequencer else omit }}"
   timeout: 300
   register: node_config_peer
-  # The sequencer's, too: what runs there may not be what its key file says.
+  # Also on the sequencer, whose running node may use another key than the one in its key file.
   when: not evnode_peer_ids[inventory_hostname] or evnode_is_sequencer and discovery_chain.state == 'single'
 
 - name: Check that no two members share a peer ID
@@ -23,4 +23,4 @@
          if node_config_silent else
          'A node key was copied. Remove ' ~ evnode_node.home ~ '/config/node_key.json on all but one member, and run again.' }}
   run_once: true
-  when: not ansible_check_mode # nothing has made the keys of fresh machines in check mode
+  when: not ansible_check_mode # check mode does not create the keys of new hosts

@@ -1,5 +1,5 @@
 ---
-# What the members of a cluster start with may have been replaced or removed by another tool, or be of an earlier version.
+# Another tool may have replaced or removed the members' units and files, or an earlier version may have written them.
 - name: Read the sequencer's own configuration
   ansible.builtin.import_tasks:
     file: live.yml

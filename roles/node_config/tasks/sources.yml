@@ -1,5 +1,5 @@
 ---
-# What the configuration of every member is made of, read once in a run.
+# The inputs of every member's configuration, read once per run.
 - name: Read the sequencer's own configuration
   ansible.builtin.include_tasks:
     file: live.yml

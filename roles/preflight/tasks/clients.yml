@@ -5,7 +5,7 @@
     tasks_from: live.yml
   when: preflight_client_has_password
 
-# Before the ports are opened, which happens for half a minute only.
+# Runs before the test ports are opened, because they stay open for only 30 s.
 - name: Read the execution clients
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.provision

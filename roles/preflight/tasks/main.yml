@@ -7,7 +7,7 @@
 - name: Inspect the hosts and the network
   ansible.builtin.include_tasks:
     file: read.yml
-  when: not discovery_self.unreachable | default(false) # it has been waited for already
+  when: not discovery_self.unreachable | default(false) # an earlier task has already waited for it
 
 - name: Evaluate the preflight checks
   evnode.sequencer_ha.decide:

@@ -15,7 +15,7 @@
     run_key: "{{ discovery_run_key }}"
     arguments: "{{ evnode_live.arguments if preflight_client_has_password else omit }}"
     ports: "{{ preflight_raft_ports + preflight_node_ports }}"
-    # Never a port that a live node needs: it might be starting again at this very moment.
+    # Never a port that a live node needs: the node might be restarting right now.
     open_ports: >-
       {{ [] if discovery_chain.state != 'single' else
          preflight_raft_ports | reject('in', (evnode_node.ports | default({})).values() | list) | list

@@ -1,8 +1,8 @@
 ---
-# What members reach each other at.
+# The ports on which members connect to each other.
 preflight_raft_ports: "{{ [evnode_cluster.port, evnode_cluster.handover_port] }}"
 preflight_node_ports: "{{ [evnode_node.ports.p2p] | select | list if evnode_node.ports is defined else [] }}"
-# A profile shows no account and no password in a URL.
+# A profile masks the user name and the password in a URL.
 preflight_client_has_password: "{{ '<hidden>@' in evnode_execution_rpc }}"
 # A joiner that follows the chain already has its copy of the block store.
 preflight_copying: >-

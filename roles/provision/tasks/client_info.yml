@@ -1,5 +1,5 @@
 ---
-# Preflight reads without the contents of files, and has a verdict for what cannot be read.
+# Preflight does not read file contents, and has a check for an unreadable client.
 - name: Read the execution client of the sequencer
   evnode.sequencer_ha.member_client:
     state: read

@@ -5,7 +5,7 @@
   register: provision_account
   when: evnode_joins
 
-# First: it refuses a program that only the running process names.
+# First, because it refuses a binary that only the running process names.
 - name: Read the secret variables of the sequencer's unit
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config

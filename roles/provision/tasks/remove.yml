@@ -46,6 +46,6 @@
       ({{ evnode_node.environment_files | select('in', evnode_node.member_environment_files) | map('regex_replace', '^-', '')
           | join(', ') | default('none', true) }}).
       Remove them manually if nothing else needs them.
-  vars: # a host that failed, or could not be reached, is no more in the play
+  vars: # a host that failed, or was unreachable, is no longer in the play
     provision_left: "{{ groups['evnode_joiners'] | reject('in', ansible_play_hosts) | list }}"
   run_once: true

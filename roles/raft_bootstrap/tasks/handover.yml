@@ -16,4 +16,4 @@
     intake_ports: "{{ evnode_intake_ports }}"
     health: "{{ evnode_block_timeout }}"
   register: raft_bootstrap_handover
-  ignore_errors: true # the results are judged together, the sequencer's first
+  ignore_errors: true # the results are evaluated together, the sequencer's first

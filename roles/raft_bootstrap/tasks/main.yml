@@ -20,7 +20,7 @@
   ansible.builtin.debug:
     msg: "{{ raft_bootstrap_outcome.summary }}"
   run_once: true
-  when: raft_bootstrap_outcome.verdict == 'healthy' # a failure is told below, with what follows from it
+  when: raft_bootstrap_outcome.verdict == 'healthy' # a failure is reported below, with its consequence
 
 - name: Recover from a failed cutover
   ansible.builtin.include_tasks:

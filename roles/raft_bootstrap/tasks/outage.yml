@@ -1,13 +1,13 @@
 ---
 # Fewer than a quorum run, or a host is off. Members that are stopped start first and together: one alone could not lead,
-# and the chain has to go on whatever this run refuses later.
+# and block production must resume even if this run later refuses to continue.
 - name: Acquire the run lock on the reachable members
   evnode.sequencer_ha.run_lock:
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
     take_over: "{{ evnode_take_over }}"
 
-# Twice: what the hosts have recorded has to be older than the logs that are compared with it.
+# Read twice, because the hosts' records must be older than the Raft logs that are compared with them.
 - name: Read the watch service's records
   evnode.sequencer_ha.outage_info:
     unit: "{{ evnode_unit }}"

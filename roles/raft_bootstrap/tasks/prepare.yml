@@ -1,5 +1,5 @@
 ---
-# Everything here is done while the chain goes on.
+# These tasks do not interrupt block production.
 - name: Check that Ansible has a fork for each member
   ansible.builtin.assert:
     that:

@@ -1,2 +1,2 @@
 ---
-secrets_state: present # or absent, for what is there to sign blocks and for nothing else
+secrets_state: present # absent removes only the files that are needed to sign blocks

@@ -14,7 +14,7 @@
     signer: true
   timeout: 300
   register: secrets_opened
-  when: evnode_joins and evnode_node.signer.type == 'file' and not ansible_check_mode # nothing has copied it there then
+  when: evnode_joins and evnode_node.signer.type == 'file' and not ansible_check_mode # check mode has not copied the key
 - name: Check that the signing key was decrypted
   ansible.builtin.assert:
     that:

@@ -1,5 +1,5 @@
 ---
-# The contents stay in the controller's memory: registered, masked, never a fact, never written.
+# The contents stay in the controller's memory. They are registered and masked, but never set as a fact or written to disk.
 - name: Read signer, passphrase, JWT, genesis and environment files
   evnode.sequencer_ha.secret_files:
     state: read

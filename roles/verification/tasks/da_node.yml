@@ -1,5 +1,5 @@
 ---
-# A node that starts while its DA node hangs makes no block for minutes. Everything that restarts one asks first.
+# A node that starts while its DA node hangs produces no block for minutes, so every restart checks this first.
 - name: Query the DA node
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"

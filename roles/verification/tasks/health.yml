@@ -15,7 +15,7 @@
   register: verification_health
   ignore_errors: true # a host that cannot be read is a finding
   ignore_unreachable: true
-  when: not (discovery_self | default({})).unreachable | default(false) # it has been waited for already
+  when: not (discovery_self | default({})).unreachable | default(false) # an earlier task has already waited for it
 
 - name: Read the member's configuration
   ansible.builtin.include_role:

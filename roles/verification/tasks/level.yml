@@ -1,5 +1,5 @@
 ---
-# How far each member is, for decisions about who is level: everything in the first reading is older than the second.
+# Read each member's position twice, to decide which are in sync. The whole first reading is older than the second.
 - name: Read the members' heights
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"

@@ -12,7 +12,7 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import follow_progress
-from ansible_collections.evnode.sequencer_ha.plugins.action.follow_progress import Follow, Sight, sight_of
+from ansible_collections.evnode.sequencer_ha.plugins.action.follow_progress import PollResult, SyncProgress, parse_poll
 from tests.unit.plugins.conftest import FakeClock
 
 
@@ -94,74 +94,79 @@ def test_waits_for_the_target_block_and_compares_its_hash(monkeypatch: pytest.Mo
     assert refused["failed"] and "is on a fork: its block 100 has hash h100 instead of" in refused["msg"]
 
 
-def follow(**more: t.Any) -> Follow:
-    return Follow("node-3", **{"target": 5000, "now": 0.0, **more})
+def follow(**more: t.Any) -> SyncProgress:
+    return SyncProgress("node-3", **{"target": 5000, "now": 0.0, **more})
 
 
 def test_progress_line_has_height_rate_and_time_left() -> None:
     progress = follow()
-    assert progress.look(Sight(400, None), 0.0) == "node-3: 400/5000 (8 %)"
-    assert progress.look(Sight(1200, None), 1.0) == "node-3: 1200/5000 (24 %), 800 blocks/s, 5 s left"
+    assert progress.record_poll(PollResult(400, None), 0.0) == "node-3: 400/5000 (8 %)"
+    assert progress.record_poll(PollResult(1200, None), 1.0) == "node-3: 1200/5000 (24 %), 800 blocks/s, 5 s left"
     progress = follow()
-    progress.look(Sight(10, None), 0.0)
-    assert progress.look(Sight(15, None), 10.0) == "node-3: 15/5000 (0 %), 0.5 blocks/s, 9970 s left"
-    progress.look(Sight(15, None), 41.0)
-    assert progress.look(Sight(15, None), 50.0) == "node-3: 15/5000 (0 %), 0.0 blocks/s, time left unknown"
+    progress.record_poll(PollResult(10, None), 0.0)
+    assert progress.record_poll(PollResult(15, None), 10.0) == "node-3: 15/5000 (0 %), 0.5 blocks/s, 9970 s left"
+    progress.record_poll(PollResult(15, None), 41.0)
+    assert progress.record_poll(PollResult(15, None), 50.0) == "node-3: 15/5000 (0 %), 0.0 blocks/s, time left unknown"
 
 
 def test_target_follows_the_latest_header_and_never_decreases() -> None:
     progress = follow()
     for height, newest, reached in ((4997, None, False), (4998, None, True), (5000, 5400, False), (5399, 300, True)):
-        progress.look(Sight(height, newest), 0.0)
+        progress.record_poll(PollResult(height, newest), 0.0)
         assert progress.reached is reached, "a lag of two blocks counts as being there"
     assert progress.target == 5400
 
 
 def test_rate_is_averaged_over_the_last_30_seconds() -> None:
     progress = follow(target=100_000)
-    progress.look(Sight(0, None), 0.0)
+    progress.record_poll(PollResult(0, None), 0.0)
     for second in range(1, 61):
-        progress.look(Sight(second * 100 if second <= 30 else 3000 + (second - 30) * 10, None), float(second))
+        progress.record_poll(
+            PollResult(second * 100 if second <= 30 else 3000 + (second - 30) * 10, None), float(second)
+        )
     assert progress.rate() == pytest.approx(10)
 
 
 def test_follower_without_new_blocks_times_out() -> None:
     progress = follow()
-    assert progress.look(Sight(None, None, "connection refused"), 1.0) == "node-3: no answer yet (connection refused)"
+    assert (
+        progress.record_poll(PollResult(None, None, "connection refused"), 1.0)
+        == "node-3: no answer yet (connection refused)"
+    )
     assert progress.stuck(299.0) is None
     assert (
         progress.stuck(301.0) == "node-3 has received no new block for 301 s: it does not respond (connection refused)"
     )
-    progress.look(Sight(1, None), 50.0)  # every new block restarts the timeout
+    progress.record_poll(PollResult(1, None), 50.0)  # every new block restarts the timeout
     assert progress.stuck(349.0) is None
-    progress.look(Sight(1, None), 349.0)
+    progress.record_poll(PollResult(1, None), 349.0)
     assert progress.stuck(351.0) == "node-3 has received no new block for 301 s: height 1 of 5000"
 
 
 def test_follower_is_waited_for_while_it_gains_on_the_chain() -> None:
     progress, height = follow(target=10), 0
-    progress.look(Sight(0, None), 0.0)
+    progress.record_poll(PollResult(0, None), 0.0)
     for second in range(0, 200_000, 60):
         height += 120
-        progress.look(Sight(height, 1_000_000 + second), float(second))
+        progress.record_poll(PollResult(height, 1_000_000 + second), float(second))
         assert progress.stuck(float(second)) is None
-    progress.look(Sight(height, 1_200_000), 200_000.0)
+    progress.record_poll(PollResult(height, 1_200_000), 200_000.0)
     for second in range(200_060, 205_000, 60):  # as slow as the chain
         height += 60
-        progress.look(Sight(height, 1_000_000 + second), float(second))
+        progress.record_poll(PollResult(height, 1_000_000 + second), float(second))
     assert str(progress.stuck(205_000.0)).startswith("node-3 is no closer to the chain tip than 1800 s ago: height ")
 
 
 @pytest.mark.parametrize(
-    ("answer", "sight"),
+    ("answer", "polled"),
     [
-        ({"status": {"height": 7, "p2p_head": {"height": 9}, "reasons": {}}}, Sight(7, 9)),
-        ({"status": {"height": 7, "p2p_head": None}}, Sight(7, None)),
-        ({"status": {"height": None, "reasons": {"height": "refused"}}}, Sight(None, None, "refused")),
-        ({"failed": True, "msg": "no python"}, Sight(None, None, "no python")),
-        ({"unreachable": True, "msg": "timed out"}, Sight(None, None, "timed out")),
-        ({}, Sight(None, None, "no status was returned")),
+        ({"status": {"height": 7, "p2p_head": {"height": 9}, "reasons": {}}}, PollResult(7, 9)),
+        ({"status": {"height": 7, "p2p_head": None}}, PollResult(7, None)),
+        ({"status": {"height": None, "reasons": {"height": "refused"}}}, PollResult(None, None, "refused")),
+        ({"failed": True, "msg": "no python"}, PollResult(None, None, "no python")),
+        ({"unreachable": True, "msg": "timed out"}, PollResult(None, None, "timed out")),
+        ({}, PollResult(None, None, "no status was returned")),
     ],
 )
-def test_module_result_is_parsed(answer: dict[str, t.Any], sight: Sight) -> None:
-    assert sight_of(answer) == sight
+def test_module_result_is_parsed(answer: dict[str, t.Any], polled: PollResult) -> None:
+    assert parse_poll(answer) == polled

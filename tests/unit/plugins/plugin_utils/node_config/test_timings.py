@@ -17,7 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.t
     TimingError,
     check,
     duration_ms,
-    first_look_ms,
+    first_poll_ms,
     go_duration,
     stable_rtt_ms,
     timings,
@@ -63,7 +63,7 @@ def test_every_rtt_yields_valid_timings():
 @pytest.mark.parametrize(("send_timeout", "delay_ms"), [(200, 50), (360, 50), (100, 25)])
 def test_new_leader_checks_its_state_after_at_most_50_ms(send_timeout, delay_ms):
     """A longer send_timeout does not make it wait longer for the last block."""
-    assert first_look_ms(send_timeout) == delay_ms
+    assert first_poll_ms(send_timeout) == delay_ms
 
 
 def test_timings_of_the_operator_are_used_unchanged():
