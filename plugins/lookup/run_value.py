@@ -17,8 +17,10 @@ options:
     description:
       - V(action) is the on-demand action among the tags, or an empty string.
       - V(has_config_inputs) is whether the run has read everything from which the members' configuration is built.
+      - V(jwt_rotation_order) and V(passphrase_rotation_hosts) are the hosts that still need the new secret.
       - V(max_rtt_ms) is the maximum RTT between members. If the run has not measured it, it is the recorded one, or 0.
       - V(peer_ids) is the peer ID of each member, or an empty string if it is not known yet.
+      - V(secret_warnings) has a warning for each secret that differs between members.
     type: list
     elements: str
     required: true
@@ -42,8 +44,8 @@ import typing as t
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.run_values import VALUES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.run_values import VALUES
 
 
 class LookupModule(LookupBase):

@@ -8,6 +8,6 @@
 - name: Rotate the JWT secret one member at a time, the leader last
   ansible.builtin.include_tasks:
     file: jwt_member.yml
-  loop: "{{ rotate_order }}"
+  loop: "{{ rotate_restarted }}"
   loop_control:
     loop_var: rotate_member

@@ -9,10 +9,11 @@ from __future__ import annotations
 import typing as t
 
 from .._model.rtt import max_rtt_ms
-from .request import ACTIONS
+from .._settings.request import ACTIONS
+from . import rotation
 
 if t.TYPE_CHECKING:
-    from .inventory import Inventory
+    from .._settings.inventory import Inventory
 
 
 def requested_action(inventory: Inventory) -> str:
@@ -54,4 +55,7 @@ VALUES: t.Mapping[str, t.Callable[[Inventory], object]] = {
     "has_config_inputs": has_config_inputs,
     "max_rtt_ms": cluster_rtt_ms,
     "peer_ids": peer_ids,
+    "jwt_rotation_order": rotation.jwt_rotation_order,
+    "passphrase_rotation_hosts": rotation.passphrase_rotation_hosts,
+    "secret_warnings": rotation.secret_warnings,
 }
