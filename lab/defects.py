@@ -61,7 +61,7 @@ CONCERNED: dict[str, list[str]] = {
     **{
         f"plugins/module_utils/{name}.py": [f"{_UNIT}/module_utils/{test}.py" for test in tests.split()]
         for name, tests in {
-            "_member/apart": "member/test_seal",
+            "_member/isolated_node": "member/test_seal",
             "_member/seal": "member/test_raft_dir member/test_seal",
             "_member/fence": "member/test_fence",
             "_member/store": "member/test_store member/test_raft_dir member/test_member_unit",

@@ -14,9 +14,9 @@
   reason: The start of the node follows the commit only, and no other event reaches this line in that phase.
 - defect: "_members._is_of_an_older: 0 -> 1"
   reason: A host in Raft mode without a number reports cluster 1.
-- defect: "raft_store._root: 0 -> 1"
+- defect: "raft_store._read_meta: 0 -> 1"
   reason: These are replaced by those of the first valid page.
-- defect: "raft_store._root: best[0] < 0 -> (best[0] <= 0)"
+- defect: "raft_store._read_meta: best[0] < 0 -> (best[0] <= 0)"
   reason: The newer one of two pages never has the transaction 0.
 - defect: "as_account._answer: 20 -> 21"
   reason: The size of a buffer.
@@ -38,9 +38,9 @@
   reason: Data classes are frozen so that nobody changes them by mistake, and nobody does.
 - defect: "runtime._spawn: self._tasks.add(task) -> pass"
   reason: The event loop cancels the tasks that are left when it ends.
-- defect: "raft_store._leaves: 1 -> 2"
+- defect: "raft_store._walk_leaves: 1 -> 2"
   reason: A tree may be half as deep, which is still deeper than any log, or more is read than is used.
-- defect: "raft_store.changes: 0 -> 1"
+- defect: "raft_store.last_transaction: 0 -> 1"
   reason: The number is compared with another one of the same function only.
 - defect: "open_files._read_mounts: self._read.add(namespace) -> pass"
   reason: The same table is read again.

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import message
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import encode_message
 
 from .node import Bench, ConformanceError, Json, Node
 
@@ -179,7 +179,7 @@ def same_header(members: Sequence[Node], height: int) -> bool:
 def ask_for_vote(target: Node, candidate: Node) -> None:
     """Send one RequestVote from ``candidate`` to ``target`` as soon as ``target`` is listening."""
     address = candidate.raft_addr
-    request = message(
+    request = encode_message(
         1,
         {
             "ID": candidate.name,

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import ask, stand_for_election
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import query_member, trigger_election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import newest_block
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 
@@ -147,7 +147,7 @@ def test_leader_with_one_follower_survives_its_stall_only_within_the_lease(bench
     first.start()
     first.wait_log(EXISTING_STATE)
     follower.wait_log(EXISTING_STATE)
-    stand_for_election(first.raft_addr, timeout=5.0)
+    trigger_election(first.raft_addr, timeout=5.0)
     first.wait_log(LEADING)
     follower.signal(signal.SIGSTOP)
     time.sleep(0.6)
@@ -163,13 +163,13 @@ def test_first_leader_without_a_block_in_its_raft_log_restarts_and_produces_it(b
     """This is why a handover may restart it immediately: no node can have a block that is not in its log."""
     members, head = leaderless_cluster(bench)
     first = members[0]
-    stand_for_election(first.raft_addr, timeout=5.0)
+    trigger_election(first.raft_addr, timeout=5.0)
     first.wait_log(LEADING)
     first.kill()
     assert newest_block(TrustedPath(f"{first.raft_dir}/raft-log.db")) == 0, "it waits for a block time first"
     first.start()
     first.wait_log(EXISTING_STATE)
-    stand_for_election(first.raft_addr, timeout=5.0)
+    trigger_election(first.raft_addr, timeout=5.0)
     for member in members:
         member.wait_height(head.height + 2)
     assert same_header(members, head.height + 1) and first.parent_hash(head.height + 1) == head.hash
@@ -178,16 +178,18 @@ def test_first_leader_without_a_block_in_its_raft_log_restarts_and_produces_it(b
 def test_another_member_takes_over_on_request_after_the_first_leader_produced_a_block(bench: Bench) -> None:
     members, head = leaderless_cluster(bench)
     first, *others = members
-    stand_for_election(first.raft_addr, timeout=5.0)
+    trigger_election(first.raft_addr, timeout=5.0)
     for member in others:
         member.wait_height(head.height + 1)
     # The block itself arrives over P2P, possibly before its Raft log entry.
-    index = ask(first.raft_addr, timeout=5.0).last_index
-    first.wait("its Raft log on all", lambda: min(ask(it.raft_addr, timeout=5.0).last_index for it in others) >= index)
+    index = query_member(first.raft_addr, timeout=5.0).last_index
+    first.wait(
+        "its Raft log on all", lambda: min(query_member(it.raft_addr, timeout=5.0).last_index for it in others) >= index
+    )
     first.kill()
     assert newest_block(TrustedPath(f"{first.raft_dir}/raft-log.db")) > head.height
-    successor = max(others, key=lambda member: ask(member.raft_addr, timeout=5.0).last_index)
-    stand_for_election(successor.raft_addr, timeout=5.0)
+    successor = max(others, key=lambda member: query_member(member.raft_addr, timeout=5.0).last_index)
+    trigger_election(successor.raft_addr, timeout=5.0)
     tip = max(member.height() for member in others)
     for member in others:
         member.wait_height(tip + 2)

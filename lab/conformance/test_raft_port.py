@@ -10,12 +10,12 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import (
     RaftMember,
     RaftProbeError,
-    ask,
+    encode_message,
     has_leader,
     has_no_leader,
-    message,
-    stand_again,
-    stand_for_election,
+    query_member,
+    retrigger_election,
+    trigger_election,
 )
 
 from .cluster import (
@@ -50,7 +50,7 @@ def test_probe_returns_id_term_and_last_index_without_side_effects(bench: Bench)
     member.start()
     wait_bootstrapped(member)
     expected = RaftMember("node-1", member.raft_addr, term=1, last_index=1)
-    assert [ask(member.raft_addr) for _each in range(3)] == [expected] * 3
+    assert [query_member(member.raft_addr) for _each in range(3)] == [expected] * 3
     assert member.stop() == 0
 
 
@@ -60,7 +60,7 @@ def test_probe_is_safe_before_bootstrap(bench: Bench) -> None:
 
     def answer() -> RaftMember | None:
         try:
-            return ask(member.raft_addr, asker="node-2", asker_address="127.0.0.1:1")
+            return query_member(member.raft_addr, asker="node-2", asker_address="127.0.0.1:1")
         except RaftProbeError:
             return None
 
@@ -69,12 +69,12 @@ def test_probe_is_safe_before_bootstrap(bench: Bench) -> None:
 
 
 def test_election_request_before_bootstrap_breaks_a_member(bench: Bench) -> None:
-    """This is why ``stand_for_election`` checks the membership first."""
+    """This is why ``trigger_election`` checks the membership first."""
     member = three_patient_members(bench)[0]
     # If this process does not get the CPU in time, the node wins the race.
     for _attempt in range(10):
         member.start()
-        send_early(member, message(TIMEOUT_NOW, {}))
+        send_early(member, encode_message(TIMEOUT_NOW, {}))
         member.wait("it is a member, or lost", lambda: member.log_has(BOOTSTRAPPED) or not member.alive, running=False)
         if not member.log_has(BOOTSTRAPPED):
             break
@@ -84,19 +84,19 @@ def test_election_request_before_bootstrap_breaks_a_member(bench: Bench) -> None
     member.start()
     assert member.wait_exit() == 1, "it does not heal by a restart"
     with pytest.raises(RaftProbeError):
-        stand_for_election(member.raft_addr)
+        trigger_election(member.raft_addr)
 
 
 def test_probe_identifies_the_leader_without_side_effects(bench: Bench) -> None:
     members, _head = running_cluster(bench)
     leader, follower, other = members
-    before = ask(follower.raft_addr).term
+    before = query_member(follower.raft_addr).term
     assert has_leader(follower.raft_addr, leader.name, leader.raft_addr)
     assert not has_leader(follower.raft_addr, other.name, other.raft_addr)
     assert not has_leader(leader.raft_addr, other.name, other.raft_addr)
     assert not any(has_no_leader(member.raft_addr, other.name) for member in members)
     leader.wait_height(leader.height() + 2)
-    assert ask(follower.raft_addr).term == before
+    assert query_member(follower.raft_addr).term == before
 
 
 def test_member_without_a_leader_reports_none(bench: Bench) -> None:
@@ -106,7 +106,7 @@ def test_member_without_a_leader_reports_none(bench: Bench) -> None:
     wait_bootstrapped(members[0])
     assert all(has_leader(members[0].raft_addr, other.name, other.raft_addr) for other in members[1:])
     assert has_no_leader(members[0].raft_addr, members[0].name)
-    assert ask(members[0].raft_addr).term == 1
+    assert query_member(members[0].raft_addr).term == 1
 
 
 def test_candidate_restarts_its_election_on_request(bench: Bench) -> None:
@@ -116,16 +116,16 @@ def test_candidate_restarts_its_election_on_request(bench: Bench) -> None:
     member.start()
     wait_bootstrapped(member)
     for _time in range(2):
-        stand_for_election(member.raft_addr)
-        assert ask(member.raft_addr).term == 2
-    stand_again(member.raft_addr, 3)
-    assert ask(member.raft_addr).term == 4
+        trigger_election(member.raft_addr)
+        assert query_member(member.raft_addr).term == 2
+    retrigger_election(member.raft_addr, 3)
+    assert query_member(member.raft_addr).term == 4
 
 
 def test_leader_ignores_a_request_to_restart_the_election(bench: Bench) -> None:
     members, _head = running_cluster(bench)
     leader = members[0]
-    before = ask(leader.raft_addr).term
-    stand_again(leader.raft_addr, before + 1)
+    before = query_member(leader.raft_addr).term
+    retrigger_election(leader.raft_addr, before + 1)
     leader.wait_height(leader.height() + 2)
-    assert ask(leader.raft_addr).term == before
+    assert query_member(leader.raft_addr).term == before

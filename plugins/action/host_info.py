@@ -11,7 +11,7 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import at_member, profile_of
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of, rewrite_for_member
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import execute
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 
@@ -28,7 +28,7 @@ class ActionModule(ActionBase):
             module_args["profile"] = profile_of(name, module_args["profile"], members)
             if module_args.get("arguments"):
                 words = json.loads(base64.b64decode(module_args["arguments"]))
-                own_words = json.dumps([at_member(word, name, members) for word in words])
+                own_words = json.dumps([rewrite_for_member(word, name, members) for word in words])
                 module_args["arguments"] = base64.b64encode(own_words.encode()).decode()
         before = time.time()
         result.update(execute(self, module_args=module_args, task_vars=task_vars))

@@ -10,7 +10,7 @@ from ansible.plugins.action import ActionBase
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import addresses_of
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import mask_environment
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import for_host
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import execute
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
@@ -36,7 +36,7 @@ class ActionModule(ActionBase):
             "run": chain["run"],
             # Added here and not in the task, because everything that prints a task's arguments would print these
             # secrets.
-            "environment": list(for_host(variables, *addresses_of(name, chain["cluster"]["members"]))),
+            "environment": list(rewrite_for_host(variables, *addresses_of(name, chain["cluster"]["members"]))),
         }
         if self._task.args.get("state") == "installed":
             default_args.update(_from_original(inventory, name))
@@ -56,6 +56,6 @@ def _from_original(inventory: Inventory, name: str) -> dict[str, t.Any]:
         original = sources.original_of(inventory)
     except HaError:
         return options  # the check of the configuration has reported it
-    options["environment"] = list(for_host(original.environment, original.address, inventory.addresses[name]))
+    options["environment"] = list(rewrite_for_host(original.environment, original.address, inventory.addresses[name]))
     options["profile"] = {**inventory.chain["sequencer"], "environment": mask_environment(original.environment)}
     return options

@@ -10,7 +10,7 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import at_member, profile_of
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of, rewrite_for_member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import execution_url
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
@@ -39,7 +39,9 @@ class ActionModule(ActionBase):
         (member,) = (member for member in members if member["name"] == name)
         node = {
             **{key: str(profile.get(key) or "") for key in _NODE},
-            "eth_url": at_member(execution_url(arguments) or str(execution.get("eth_url") or ""), name, members),
+            "eth_url": rewrite_for_member(
+                execution_url(arguments) or str(execution.get("eth_url") or ""), name, members
+            ),
             "engine_url": execution.get("engine_url") or "",
             "address": member["address"],
         }

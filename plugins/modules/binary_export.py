@@ -99,7 +99,7 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._operations.binary_export import export_directory, export_file, install, remove_exports
-from ..module_utils._system import own_libraries
+from ..module_utils._system import bundled_libraries
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account
 
@@ -133,7 +133,7 @@ def main() -> None:
         export = export_file(path, service_account(binary), binary["sha256"], unit=unit, reader_uid=reader_uid)
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
-    libraries = own_libraries.folder_of(path)
+    libraries = bundled_libraries.library_dir(path)
     module.exit_json(changed=False, libraries=libraries if os.path.lexists(libraries) else None, **export._asdict())
 
 

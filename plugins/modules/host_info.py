@@ -111,13 +111,13 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.host import Wanted, collect
+from ..module_utils._facts.host import HostQuery, collect
 from ..module_utils._facts.kernel import can_destroy_sockets
 from ..module_utils._facts.port import close, listen
 from ..module_utils._node.flags import execution_url
-from ..module_utils._node.kms import Key, access
+from ..module_utils._node.kms import Key, check_access
 from ..module_utils._node.rpc import NodeClient, RpcError
-from ..module_utils._node.signer import Signer, prove
+from ..module_utils._node.signer import Signer, verify_passphrase
 from ..module_utils._system.errors import HaError, python_problem
 from ..module_utils._system.procfs import listening_sockets
 from ..module_utils._system.service_account import service_account
@@ -144,7 +144,7 @@ def _unused_port() -> int:
         return int(probe.getsockname()[1])
 
 
-def _wanted(params: dict[str, t.Any]) -> Wanted:
+def _wanted(params: dict[str, t.Any]) -> HostQuery:
     node = params["profile"]
     profile_values = {name: node.get(name) for name in ("home", "db_path", "binary", "user", "group", "jwt_file")}
     client = (node.get("execution") or {}).get("eth_url")
@@ -157,7 +157,7 @@ def _wanted(params: dict[str, t.Any]) -> Wanted:
     role = params["role"] if node.get("home") else None
     values = {**param_values, **profile_values, "execution_rpc": client, "environment_files": files}
     # None of these is one of the trusted paths.
-    return Wanted(**values, role=role, node=node)  # type: ignore[unchecked-path]
+    return HostQuery(**values, role=role, node=node)  # type: ignore[unchecked-path]
 
 
 def _prove(node: dict[str, t.Any]) -> dict[str, str | None]:
@@ -171,7 +171,7 @@ def _prove(node: dict[str, t.Any]) -> dict[str, str | None]:
             node["proposer_address"],
             service_account(node),
         )
-        return {"signer_address": prove(signer), "signer_problem": None}
+        return {"signer_address": verify_passphrase(signer), "signer_problem": None}
     except HaError as exc:
         return {"signer_address": None, "signer_problem": exc.message}
 
@@ -220,7 +220,7 @@ def main() -> None:
         if module.params["signer"]:
             host.update(_prove(node))
         if (node.get("signer") or {}).get("kms"):
-            host["kms"] = access(Key(**node["signer"]["kms"]), node["user"])
+            host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
         host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]
         ports = list(dict.fromkeys([*module.params["open_ports"], *host["copy_ports"]]))
         host["opened"] = [] if module.check_mode else _open(module.params["address"], ports)

@@ -181,8 +181,8 @@ import json
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.port import hanging
-from ..module_utils._facts.status import Questions, watch
+from ..module_utils._facts.port import find_unresponsive
+from ..module_utils._facts.status import StatusQuery, wait_for_blocks
 from ..module_utils._node.block_log import block_source
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.files import read_bytes
@@ -221,7 +221,7 @@ def main() -> None:
         last = receipt.get("n")
         handover_heights = [last, last + 1] if last and newest and not module.params["health"] else []
         connection = {name: module.params[name] for name in ("rpc_address", "raft_address", "execution_rpc", "timeout")}
-        questions = Questions(
+        questions = StatusQuery(
             unit=unit,
             heights=[*heights, *handover_heights],
             newest=newest,
@@ -234,8 +234,8 @@ def main() -> None:
             overrides=module.params["overrides"],
             **connection,
         )
-        silent = hanging(module.params["endpoints"])
-        earlier, status = watch(questions, module.params["grow_by"], module.params["grow_timeout"])
+        silent = find_unresponsive(module.params["endpoints"])
+        earlier, status = wait_for_blocks(questions, module.params["grow_by"], module.params["grow_timeout"])
         if unit and module.params["block_source"]:
             status["block_source"] = block_source(unit)
     except HaError as exc:

@@ -126,8 +126,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._facts.port import (
     connect,
     endpoint_targets,
+    find_used_ports,
     request,
-    taken,
     targets,
 )
 from ..module_utils._facts.rtt import measure
@@ -163,7 +163,7 @@ def main() -> None:
         ports = connect(targets(peers, params["ports"]), timeout=2.0, as_root=os.geteuid() == 0)
         for answer in ports:
             answer["rehearsal"] = module.check_mode
-        ports += taken(max(1, params["port"] - 1)) if params["ports"] else []
+        ports += find_used_ports(max(1, params["port"] - 1)) if params["ports"] else []
         ports += request(endpoint_targets(params["endpoints"]), timeout=2.0, reply_s=5.0)
         options = {name: params[name] for name in ("count", "interval", "timeout")}
         rtt = measure(targets(peers, [params["port"]]), **options)

@@ -83,10 +83,10 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._handover.settings import busy
-from ..module_utils._member.half_copy import clean_up
+from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
 from ..module_utils._system.errors import HaError
-from ..module_utils._system.lock import release, runs_controller, take
+from ..module_utils._system.lock import acquire, is_local_controller, release
 from ..module_utils._system.paths import (
     CONFIG_DIR,
     RUNTIME_DIR,
@@ -124,7 +124,7 @@ def main() -> None:
         "user": str(controller.get("user") or "somebody"),
         "host": str(controller.get("host") or "somewhere"),
     }
-    answer = {"changed": False, "runs_controller": runs_controller(this_run["controller"])}
+    answer = {"changed": False, "runs_controller": is_local_controller(this_run["controller"])}
     if module.check_mode:
         module.exit_json(**answer)
     try:
@@ -132,7 +132,7 @@ def main() -> None:
             if os.path.exists(path):  # release() would create the directory
                 release(path, this_run)
             module.exit_json(**answer)
-        taken = take(path, this_run, over=params["take_over"])
+        taken = acquire(path, this_run, over=params["take_over"])
         if taken.mine:
             clean_up(join(STATE_DIR, params["unit"]), params["unit"])
         trouble = _moved(params["unit"], params["mode"]) if taken.mine and params["mode"] else ""

@@ -181,16 +181,16 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._member.secret_files import (
-    LARGEST,
+    MAX_FILE_BYTES,
     Change,
     Secret,
     decode,
-    octal,
+    parse_mode,
     put,
-    take_away,
-    take_away_unfinished,
+    remove,
+    remove_leftovers,
 )
-from ..module_utils._member.store import provide
+from ..module_utils._member.store import ensure_member_path
 from ..module_utils._system import selinux
 from ..module_utils._system.as_account import (
     account,
@@ -246,12 +246,12 @@ def main() -> None:
         service = service_account(module.params, may_be_missing=check)
         secrets = [_secret(request, check=check) for request in requested]
         if module.params["store"] and not check:
-            provide(module.params["store"], service)
+            ensure_member_path(module.params["store"], service)
         for request, secret_at in zip(requested, secrets):
             path = request["path"]
             rights = rights_for(path, service)
             owned = secret_at if rights.uid == os.geteuid() else functools.partial(secret_at, owner=rights)
-            work = put if adding else take_away if request["signs"] else take_away_unfinished
+            work = put if adding else remove if request["signs"] else remove_leftovers
             done = Change(*with_account(rights, path, functools.partial(_apply, work, owned, check)))
             if adding and request["environment_file"] and selinux.is_enabled():
                 relabel = functools.partial(selinux.ensure_label, path, selinux.READ, check=check)
@@ -278,7 +278,7 @@ def _read(module: AnsibleModule) -> list[dict[str, t.Any]]:
         module.fail_json(msg=exc.message)
     for path in module.params["paths"]:
         try:
-            content = read_file(rights_for(path, service), path, max_bytes=LARGEST)
+            content = read_file(rights_for(path, service), path, max_bytes=MAX_FILE_BYTES)
         except HaError as exc:
             unread.append(exc.message)
             continue
@@ -299,8 +299,8 @@ def _secret(request: dict[str, t.Any], *, check: bool) -> t.Callable[..., Secret
         Secret,
         content=decode(request["content"]),
         owner=account(request["owner"], request["group"], may_be_missing=check),
-        mode=octal(request["mode"]),
-        parents_mode=None if request["parents_mode"] is None else octal(request["parents_mode"]),
+        mode=parse_mode(request["mode"]),
+        parents_mode=None if request["parents_mode"] is None else parse_mode(request["parents_mode"]),
         if_held=request["if_held"],
         keep_time=request["keep_time"],
     )

@@ -97,7 +97,7 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._member import half_copy, pause
+from ..module_utils._member import incomplete_copy, pause
 from ..module_utils._member.member import Client
 from ..module_utils._store_copy import checkpoint, transfer
 from ..module_utils._system import systemd
@@ -120,7 +120,7 @@ def _step(params: dict[str, t.Any]) -> dict[str, t.Any]:
     if state == "key":
         return {"public_key": transfer.make_key(key)}
     if state in ("served", "closed"):
-        half_copy.clean_up(state_dir, unit)
+        incomplete_copy.clean_up(state_dir, unit)
         if pause.is_paused(unit):
             pause.resume(unit, client=client)
         if state == "closed":
@@ -136,7 +136,7 @@ def _step(params: dict[str, t.Any]) -> dict[str, t.Any]:
         ]
         return {"sources": {store.unit: source._asdict() for store, source in zip(stores, served)}}
     if state == "checkpoint":
-        return {"seconds": checkpoint.take(stores, limit, client=client, folder=transfer.folder_of(unit))}
+        return {"seconds": checkpoint.take(stores, limit, client=client, directory=transfer.server_directory(unit))}
     if client:
         systemd.stop(client.service)
     is_last = state == "completed"

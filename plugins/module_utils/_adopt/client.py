@@ -55,7 +55,7 @@ def check(plan: ClientPlan, directory: TrustedPath, *, run: Runner) -> tuple[Ori
             f"{exposed.remedy}"
         )
     # A client that runs as root in its container creates root's files next to those of the directory's owner.
-    problem = tree.unsuitable_entry(data, [os.lstat(data).st_uid, old.uid])
+    problem = tree.find_unsuitable_entry(data, [os.lstat(data).st_uid, old.uid])
     if problem:
         raise AdoptError(
             f"The execution client's data directory {data} cannot be adopted, because it contains {problem}"

@@ -51,7 +51,7 @@ def into_unit(client: OldClient, *, run: Runner, clock: Clock = SYSTEM_CLOCK) ->
             adopt_home.move_to_unit(home)
         if home.before != home.after:
             adopt_home.close_old_path(home, f"moved to {home.after}, the data of {client.service}")
-        tree.hand_over(home.after, client.uid, client.gid, former=[home.uid, client.old.uid])
+        tree.chown_tree(home.after, client.uid, client.gid, former=[home.uid, client.old.uid])
         old_process.await_ports(client.old, clock=clock)
     start_client(Client(client.unit, client.url), run=run, clock=clock)
 
@@ -84,7 +84,7 @@ def _restore_data_directory(client: OldClient, run_id: str, run: Runner) -> None
     if systemd.active_state(client.service, run=run) not in _STOPPED:
         systemd.stop(client.service, timeout=STOP_TIMEOUT_S, run=run)
     is_moved = home.before != home.after and adopt_home.place(home) == adopt_home.AFTER
-    tree.hand_over(
+    tree.chown_tree(
         home.after if is_moved else home.before,
         home.uid,
         home.gid,

@@ -19,10 +19,10 @@ from .._facts import origin as _origin
 from .._facts.client_unit import data_dir, kind_of
 from .._facts.wrapper import node_variables
 from .._node import flags
-from .._system import own_libraries
+from .._system import bundled_libraries
 from .._system.errors import HaError
 from .._system.paths import STATE_DIR
-from .._system.procfs import ESTABLISHED, LISTEN, PROC, having_open, tcp_sockets
+from .._system.procfs import ESTABLISHED, LISTEN, PROC, find_socket_holders, tcp_sockets
 from .._system.trusted_path import join
 from .._system.wait import boot_clock
 from .home import can_leave
@@ -123,7 +123,7 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
         "dependents": dependents(described, run=run),
         "data": data,
         "data_on_host": on_host,
-        "needs_libraries": own_libraries.loader_of(client.process.pid) != "",
+        "needs_libraries": bundled_libraries.loader_of(client.process.pid) != "",
         "has_own_disk": not can_leave(on_host, os.path.dirname(STATE_DIR)),
         "network": network,
         "helpers": helpers,
@@ -152,7 +152,7 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
     sockets = {sock.inode: sock for sock in tcp_sockets(join(PROC, str(pid)))}
     own = [
         sockets[inode]
-        for owner, inode in having_open(sockets)
+        for owner, inode in find_socket_holders(sockets)
         if _origin.read_cgroup(join(PROC, str(owner), "cgroup")).container_id == helper.container.id
     ]
     ports = {sock.port for sock in own if sock.state == LISTEN}
@@ -199,7 +199,7 @@ def _process_of(container: Mapping[str, t.Any], run: Runner) -> Origin:
     """Return the client among the processes that listen in a container's network."""
     main_pid = int(container["State"]["Pid"])
     inodes = {sock.inode for sock in tcp_sockets(join(PROC, str(main_pid))) if sock.state == LISTEN}
-    for pid, _inode in having_open(inodes):
+    for pid, _inode in find_socket_holders(inodes):
         origin = _origin.read(pid, run=run)
         if origin and origin.container and origin.container.id == container["Id"] and kind_of(origin.program):
             return origin

@@ -42,7 +42,7 @@ def require_own_data(origin: Origin, path: str) -> OwnData:
     account = rights_of(origin.process.pid)
     capabilities = int(procfs.status(origin.process.pid).get("CapEff") or "0", 16)
     if account.uid != 0 or not capabilities & _CAP_DAC_OVERRIDE:
-        for entry in tree.entries(path):
+        for entry in tree.walk(path):
             if not _has_access(account, entry.status):
                 raise AdoptError(
                     f"{path} cannot be adopted: {entry.path} is owned by {user_name(entry.status.st_uid)}, and the "

@@ -18,7 +18,7 @@ import typing as t
 
 from .._system import files
 from .._system.procfs import PROC
-from .._system.tree import parent
+from .._system.tree import open_parent
 from .._system.trusted_path import join
 from .record import AdoptError
 
@@ -51,7 +51,7 @@ def _is_home(status: os.stat_result, home: Home) -> bool:
 
 def move_to_unit(home: Home) -> None:
     """Move the home to the unit's path."""
-    with parent(home.before) as (source, name), parent(home.after) as (target, new_name):
+    with open_parent(home.before) as (source, name), open_parent(home.after) as (target, new_name):
         _rename(source, name, target, new_name, home)
         files.fsync_dir(join(PROC, "self", "fd", str(target)))
 
@@ -62,13 +62,13 @@ def close_old_path(home: Home, reason: str) -> None:
     No process can use it as a home or create a new one there, and container engines refuse to start a container that
     mounts it. With a regular file they would start it, and that container could never mount the home again.
     """
-    with parent(home.before) as (directory, name), contextlib.suppress(FileExistsError):
+    with open_parent(home.before) as (directory, name), contextlib.suppress(FileExistsError):
         os.symlink(reason, name, dir_fd=directory)
 
 
 def move_back(home: Home, run: str) -> None:
     """Move the home back. The link at its old path is removed, and anything else there is renamed."""
-    with parent(home.before) as (target, old_name), parent(home.after) as (source, unit_name):
+    with open_parent(home.before) as (target, old_name), open_parent(home.after) as (source, unit_name):
         with contextlib.suppress(FileNotFoundError):
             if stat.S_ISLNK(os.stat(old_name, dir_fd=target, follow_symlinks=False).st_mode):
                 os.unlink(old_name, dir_fd=target)
@@ -84,7 +84,7 @@ def rename_problem(before: str, after: str) -> str:
     first_new = after
     while not os.path.isdir(os.path.dirname(first_new)):
         first_new = os.path.dirname(first_new)
-    with parent(before) as (source, name), parent(first_new) as (target, new_name):
+    with open_parent(before) as (source, name), open_parent(first_new) as (target, new_name):
         if not _is_free(target, new_name):
             return f"{after} already exists. Move it away, or set another home in evnode_overrides"
         home = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=source)
@@ -103,7 +103,7 @@ def rename_problem(before: str, after: str) -> str:
 
 def can_leave(path: str, directory: str) -> bool:
     """Return whether rename(2) can move ``path`` into ``directory``: same file system, and not a mount point."""
-    with parent(path) as (source, name), parent(directory) as (directory_parent, last):
+    with open_parent(path) as (source, name), open_parent(directory) as (directory_parent, last):
         places = set()
         for base, inner in ((source, name), (source, "."), (directory_parent, last)):
             fd = os.open(inner, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=base)

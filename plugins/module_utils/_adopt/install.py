@@ -19,13 +19,13 @@ import typing as t
 
 from .._facts.origin import read as read_origin
 from .._facts.wrapper import node_variables
-from .._system import disk, files, open_files, own_libraries, program_root, systemd, trust
+from .._system import bundled_libraries, disk, files, image_root, open_files, systemd, trust
 from .._system.accounts import create_account
 from .._system.as_account import Account, account
 from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError, printable
 from .._system.paths import UNITS
-from .._system.procfs import PROC, below, children_of
+from .._system.procfs import PROC, children_of, walk_process_tree
 from .._system.trusted_path import TrustedPath, join, parent, require_trusted
 from .._system.unit_writer import environment_file
 from . import home as adopt_home
@@ -78,7 +78,7 @@ class ProcessPlan:
 def written_paths(plan: ProcessPlan) -> list[str]:
     """Return everything that is written for the unit, except its binary."""
     unit = join(UNITS, f"{plan.unit}.service")
-    root = [plan.root, program_root.unfinished(require_trusted(plan.root))] if plan.root else []
+    root = [plan.root, image_root.staging_path(require_trusted(plan.root))] if plan.root else []
     return [*plan.files.values(), *_new_directories(plan), *filter(None, [plan.environment_file]), *root, unit]
 
 
@@ -122,13 +122,13 @@ def loses_mount(origin: Origin, plan: ProcessPlan) -> bool:
 
 def verify_exclusive_use(pid: int, directory: str, subject: str) -> None:
     """Verify that a process has files open in a directory, and that only it and its children do."""
-    processes = open_files.holders([directory]) if os.path.realpath(directory) == directory else []
+    processes = open_files.find_holders([directory]) if os.path.realpath(directory) == directory else []
     if pid not in processes:
         raise AdoptError(
             f"Cannot confirm that {subject} keeps its data in {directory}: it has no database open there. Check the "
             "data directory in its command line, and run the playbook again"
         )
-    others = sorted({*processes} - {*below(pid, children_of())})
+    others = sorted({*processes} - {*walk_process_tree(pid, children_of())})
     if others:
         raise AdoptError(
             f"{directory} is used not only by {subject} but also by process {', '.join(map(str, others))}, possibly in "
@@ -215,7 +215,7 @@ def _old_process(origin: Origin, plan: ProcessPlan) -> OldProcess:
 def check_binary(plan: ProcessPlan, record_dir: TrustedPath) -> None:
     """Raise AdoptError if the binary is too large, or would replace a file that no earlier move installed."""
     if plan.root:
-        program_root.measure(plan.pid, rights_of(plan.pid), _excluded_mounts(plan), plan.root)
+        image_root.require_space(plan.pid, rights_of(plan.pid), _excluded_mounts(plan), plan.root)
         return
     refuse_size(f"/proc/{plan.pid}/exe", plan.program)
     if not os.path.lexists(plan.program) or load(record_dir):
@@ -232,31 +232,31 @@ def _is_copy(binary: str, pid: int) -> bool:
     checksum = files.sha256_file(require_trusted(binary))
     if checksum == files.sha256_file(join(PROC, str(pid), "exe")):
         return True
-    with contextlib.suppress(own_libraries.LibrariesError), _open_running_binary(pid) as content:
-        return checksum == hashlib.sha256(own_libraries.relocated(content, binary)).hexdigest()
+    with contextlib.suppress(bundled_libraries.LibrariesError), _open_running_binary(pid) as content:
+        return checksum == hashlib.sha256(bundled_libraries.relocate(content, binary)).hexdigest()
     return False
 
 
 @contextlib.contextmanager
 def _open_running_binary(pid: int) -> Iterator[mmap.mmap]:
     """Map the binary that a process runs into memory."""
-    with files.open_plain(join(PROC, str(pid), "exe")) as binary:
+    with files.open_regular(join(PROC, str(pid), "exe")) as binary:
         yield mmap.mmap(binary.fileno(), 0, access=mmap.ACCESS_READ)
 
 
 def refuse_size(running: str, binary: str) -> None:
     """Raise AdoptError if the binary is too large. Its account could have made it a sparse file of any size."""
     size, free = os.stat(running).st_size, disk.free_bytes(binary) or 0
-    if size > min(files.LARGEST_PROGRAM, free):
+    if size > min(files.MAX_BINARY_BYTES, free):
         raise AdoptError(
-            f"The running binary has {size >> 20} MiB, but at most {min(files.LARGEST_PROGRAM, free) >> 20} MiB can "
+            f"The running binary has {size >> 20} MiB, but at most {min(files.MAX_BINARY_BYTES, free) >> 20} MiB can "
             f"be installed in {os.path.dirname(binary)}"
         )
 
 
 def _excluded_mounts(plan: ProcessPlan) -> list[str]:
     """Return the mounts to exclude from the copy of the image: data volumes, which a sidecar does not have."""
-    return program_root.mount_points(plan.pid) if plan.home else []
+    return image_root.mount_points(plan.pid) if plan.home else []
 
 
 def install_binary(plan: ProcessPlan, version_argument: str, *, run: Runner) -> None:
@@ -271,14 +271,14 @@ def install_binary(plan: ProcessPlan, version_argument: str, *, run: Runner) -> 
         if not plan.root:
             _ensure_binary_runs(plan, content, version_argument)
     if plan.root and version_argument:
-        program_root.call(plan.root, [plan.program[len(plan.root) :], version_argument], plan.user, run=run)
+        image_root.run_in_root(plan.root, [plan.program[len(plan.root) :], version_argument], plan.user, run=run)
 
 
 def _copy_image(plan: ProcessPlan) -> None:
     """Copy the files of the image that the binary needs."""
     rights, owner = rights_of(plan.pid), account(plan.user, plan.user)
     root = require_trusted(plan.root)
-    program_root.copy(plan.pid, rights, _excluded_mounts(plan), root, owner.gid, host_names=plan.host_names)
+    image_root.copy(plan.pid, rights, _excluded_mounts(plan), root, owner.gid, host_names=plan.host_names)
     # If the binary is in a volume, the image may have a link in its path.
     if os.path.realpath(plan.program) != plan.program:
         raise AdoptError(f"The path {plan.program} contains a symbolic link. Use another image")
@@ -287,9 +287,9 @@ def _copy_image(plan: ProcessPlan) -> None:
 def _ensure_binary_runs(plan: ProcessPlan, content: mmap.mmap, version_argument: str) -> None:
     """Verify that the installed binary runs on this host. If it does not, add the libraries from its image."""
     problem = _execution_error(plan, version_argument)
-    if problem and own_libraries.loader_of(plan.pid):
-        with contextlib.suppress(own_libraries.LibrariesError):
-            own_libraries.install(plan.pid, rights_of(plan.pid), content, require_trusted(plan.program))
+    if problem and bundled_libraries.loader_of(plan.pid):
+        with contextlib.suppress(bundled_libraries.LibrariesError):
+            bundled_libraries.install(plan.pid, rights_of(plan.pid), content, require_trusted(plan.program))
             problem = _execution_error(plan, version_argument)
     if problem:
         raise AdoptError(

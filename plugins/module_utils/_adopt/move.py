@@ -21,11 +21,11 @@ from .._node.rpc import NodeClient, RpcError
 from .._system import files, systemd, tree, unit_writer
 from .._system.as_account import Account
 from .._system.errors import HaError
+from .._system.image_root import root_of
 from .._system.journal import append
 from .._system.packed import pack
 from .._system.paths import STATE_DIR, UNITS
 from .._system.process import run as _run
-from .._system.program_root import root_of
 from .._system.trusted_path import TrustedPath, from_unit, join
 from .._system.unit_writer import Command
 from .._system.wait import SYSTEM_CLOCK, wait_until
@@ -72,7 +72,7 @@ def record(record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run) -
     """Write the move to disk. Once the record is saved, this run or the next one will finish it."""
     service = mover_unit(adoption.unit)
     # The previous move may still be removing its unit, and starting that unit would then have no effect.
-    systemd.end(service, run=run)
+    systemd.stop_and_reset(service, run=run)
     files.make_dirs(record_dir, mode=0o700)
     files.write_atomic(join(record_dir, _ZIPAPP), pack("_adopt.move"), mode=0o600)
     files.write_atomic(join(UNITS, service), _unit_text(record_dir, adoption).encode(), mode=0o644)
@@ -221,7 +221,7 @@ class Move:
         adoption, home = self.adoption, self.adoption.home
         adopt_home.close_old_path(home, f"moved to {home.after}, the home of {adoption.service}")
         for path in self._data_directories():
-            tree.hand_over(path, adoption.uid, adoption.gid, former=[home.uid])
+            tree.chown_tree(path, adoption.uid, adoption.gid, former=[home.uid])
         old_process.await_ports(adoption.old, clock=self.clock)
         if adoption.client:
             client_move.into_unit(adoption.client, run=self.run, clock=self.clock)
@@ -329,12 +329,12 @@ class Move:
         # A process of root continues with the unit's account, and so does the home.
         owner = (home.uid, home.gid) if old.uid != adoption.uid else (adoption.uid, adoption.gid)
         for path in self._data_directories():
-            tree.hand_over(path, *owner, former=[home.uid, adoption.uid], keeps_unsuitable=True)
+            tree.chown_tree(path, *owner, former=[home.uid, adoption.uid], keeps_unsuitable=True)
         adopt_home.move_back(home, adoption.run)
 
     def _refuse_unsuitable(self) -> None:
         for path in self._data_directories():
-            problem = tree.unsuitable_entry(path)
+            problem = tree.find_unsuitable_entry(path)
             if problem:
                 raise AdoptError(f"{path} cannot be adopted, because it contains {problem}")
 
@@ -366,7 +366,7 @@ class Move:
         """Raise AdoptError with the node's last log lines if systemd keeps restarting it."""
         service = self.adoption.service
         if int(systemd.show(service, ["NRestarts"], run=self.run).get("NRestarts") or 0) >= _MAX_RESTARTS:
-            raise AdoptError(f"The node keeps exiting in {service}: {systemd.words_at_end(service, run=self.run)}")
+            raise AdoptError(f"The node keeps exiting in {service}: {systemd.last_exit_summary(service, run=self.run)}")
 
     def _wait_for_new_block(self, node: NodeClient, timeout: float, check: Callable[[], None] = lambda: None) -> float:
         """Wait until a node has produced a block after the stop, and return the downtime in seconds.

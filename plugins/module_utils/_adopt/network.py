@@ -12,7 +12,7 @@ import typing as t
 
 from .._facts.origin import port_bindings
 from .._system.json_text import parse_json
-from .._system.procfs import LISTEN, PROC, below, children_of, listening_at, tcp_sockets
+from .._system.procfs import LISTEN, PROC, children_of, listening_sockets_of, tcp_sockets, walk_process_tree
 from .._system.systemd import show
 from .._system.trusted_path import TrustedPath, join
 from .record import AdoptError
@@ -32,12 +32,12 @@ _ENGINE_ADDRESS = "127.0.0.11"
 
 def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPath = PROC) -> dict[str, t.Any]:
     """Return the facts with which ``plugin_utils/_adopt/network`` translates container addresses to host addresses."""
-    listeners = {sock.port: sock.ip.is_loopback for sock in listening_at(pid, proc)}
+    listeners = {sock.port: sock.ip.is_loopback for sock in listening_sockets_of(pid, proc)}
     # Child processes move together with their parent.
     own_ports = {
         sock.port
-        for child in below(pid, children_of(proc))
-        for sock in listening_at(child, proc)
+        for child in walk_process_tree(pid, children_of(proc))
+        for sock in listening_sockets_of(child, proc)
         if sock.ip.is_loopback
     }
     engine_ports = {port.host_port for port in container.published_ports}

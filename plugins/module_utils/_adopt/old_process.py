@@ -276,7 +276,7 @@ def start(old: OldProcess, store: str, command: Sequence[str], *, unit: str, run
     elif old.container:
         _run_engine(old, ["start", old.container], run)
     elif not holders([store]) and systemd.active_state(unit, run=run) not in ("active", "activating"):
-        systemd.launch(systemd.Transient(unit, command, 0, {"RuntimeMaxSec": "infinity"}), run=run)
+        systemd.launch(systemd.TransientUnit(unit, command, 0, {"RuntimeMaxSec": "infinity"}), run=run)
 
 
 def exec_binary(old: OldProcess) -> t.NoReturn:

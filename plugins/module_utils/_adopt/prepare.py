@@ -15,9 +15,9 @@ import os
 import time
 import typing as t
 
-from .._facts.port import Target, connect, hanging
+from .._facts.port import Target, connect, find_unresponsive
 from .._node.rpc import RpcError
-from .._node.signer import Signer, prove
+from .._node.signer import Signer, verify_passphrase
 from .._system import tree, trust
 from .._system.as_account import account, write_file
 from .._system.as_user import temporary_home
@@ -160,7 +160,7 @@ def _verify_key(origin: Origin, plan: Plan, run: Runner) -> None:
         paths = {name: os.path.join(directory, name) for name in ("signer.json", "passphrase")}
         for name, content in _signer_files(origin, plan, run).items():
             write_file(owner, paths[name], content, mode=0o600)
-        prove(Signer(plan.program, paths["signer.json"], paths["passphrase"], plan.user))
+        verify_passphrase(Signer(plan.program, paths["signer.json"], paths["passphrase"], plan.user))
 
 
 def _verify_block_production(old: OldProcess, interval: float, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
@@ -211,7 +211,7 @@ def _verify_da_node(plan: Plan) -> None:
     """Verify that the DA node does not hang. A node that starts while it does produces no block for minutes."""
     host, port = plan.da_node or ("", 0)
     endpoints = [{"name": "DA", "address": host, "port": port}] if host else []
-    if problem := hanging(endpoints, timeout=_CONNECT_TIMEOUT_S, reply_s=_CONNECT_TIMEOUT_S):
+    if problem := find_unresponsive(endpoints, timeout=_CONNECT_TIMEOUT_S, reply_s=_CONNECT_TIMEOUT_S):
         raise AdoptError(problem)
 
 
@@ -237,6 +237,6 @@ def _verify_ownership(plan: Plan, old: OldProcess) -> None:
                 f"{path} is owned by {trust.user_name(owner)}, but the node runs as {trust.user_name(old.uid)}. "
                 "Change the owner to the node's account with chown -R; the node can keep running"
             )
-        problem = tree.unsuitable_entry(path)
+        problem = tree.find_unsuitable_entry(path)
         if problem:
             raise AdoptError(f"{path} cannot be adopted, because it contains {problem}")

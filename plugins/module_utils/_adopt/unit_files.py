@@ -16,7 +16,7 @@ import sys
 import typing as t
 
 from .._system import files
-from .._system.program_root import root_of
+from .._system.image_root import root_of
 from .._system.trusted_path import TrustedPath, UntrustedPathError, join, require_trusted
 from .record import RECORD, RETURNED, AdoptError, load
 
@@ -62,7 +62,7 @@ def remove(paths: Sequence[str]) -> None:
         except UntrustedPathError as exc:
             sys.stderr.write(f"{directory}/{name} was not removed. {exc}\n")  # a rollback has to finish anyway
             continue
-        files.remove_unfinished(path)
+        files.remove_temp_files(path)
         if os.path.isdir(path) and not os.path.islink(path):
             files.remove_tree(path)
         else:

@@ -22,10 +22,10 @@ import time
 import typing as t
 
 from .._facts import client_unit
-from .._facts.status import Questions, collect
-from .._member import half_copy, pause
-from .._member.apart import recorded_data_in_home
-from .._member.store import location
+from .._facts.status import StatusQuery, collect
+from .._member import incomplete_copy, pause
+from .._member.isolated_node import recorded_data_in_home
+from .._member.store import locate
 from .._node import version
 from .._store_copy import archive, checkpoint, transfer
 from .._system import disk
@@ -82,7 +82,7 @@ def copy_live(backup: Backup, *, check: bool = False) -> None:
     stores = backup.stores()
     _refuse_data_outside_the_store(backup)
     size = sum(_size(store) for store in stores)
-    backup_files.require_space({backup.directory: size - (disk.real_bytes(backup.partial) or 0)})
+    backup_files.require_space({backup.directory: size - (disk.allocated_bytes(backup.partial) or 0)})
     if check:
         return
     make_dirs(require_trusted(backup.directory), mode=0o700)
@@ -102,7 +102,7 @@ def add_checkpoint(backup: Backup) -> float:
     stores, state_dir = backup.stores(), join(STATE_DIR, backup.unit)
     with _exclusive(backup):
         _require_own(backup)
-        half_copy.clean_up(state_dir, backup.unit)
+        incomplete_copy.clean_up(state_dir, backup.unit)
         if pause.is_paused(backup.unit):
             pause.resume(backup.unit, client=backup.client)
         block = _newest_block(backup)
@@ -110,11 +110,11 @@ def add_checkpoint(backup: Backup) -> float:
             for store in stores:
                 transfer.write_cleanup(store, state_dir)
             limit = _MAX_STOP_WITH_CLIENT_S if backup.client else _MAX_STOP_S
-            seconds = checkpoint.take(stores, limit, client=backup.client, folder=backup.work_dir)
+            seconds = checkpoint.take(stores, limit, client=backup.client, directory=backup.work_dir)
             for store, name in zip(stores, DATA):
                 copy_store(store, join(backup.partial, name), backup.timeout, changed=True)
         finally:
-            half_copy.clean_up(state_dir, backup.unit)
+            incomplete_copy.clean_up(state_dir, backup.unit)
         write_atomic(join(backup.work_dir, "block.json"), json.dumps(block).encode(), mode=0o600)
     return seconds
 
@@ -166,7 +166,7 @@ def _copy_into(target: int, store: Directory, timeout: float, changed: bool) -> 
     os.fchdir(target)
     environment = {"PATH": os.environ["PATH"], "SSH_ORIGINAL_COMMAND": "changed" if changed else "everything"}
     with tempfile.TemporaryFile(dir=".") as log:
-        argv = ["/bin/sh", "-c", transfer.script(store)]
+        argv = ["/bin/sh", "-c", transfer.render_send_script(store)]
         with subprocess.Popen(argv, cwd="/", env=environment, stdout=subprocess.PIPE, stderr=log) as tar:
             try:
                 stream = archive.Stream(t.cast("t.IO[bytes]", tar.stdout).fileno(), timeout)
@@ -181,11 +181,11 @@ def _copy_into(target: int, store: Directory, timeout: float, changed: bool) -> 
 
 
 def _size(store: Directory) -> int:
-    return as_account(store.account, lambda: disk.real_bytes(store.path)) or 0
+    return as_account(store.account, lambda: disk.allocated_bytes(store.path)) or 0
 
 
 def _newest_block(backup: Backup) -> dict[str, t.Any]:
-    status = collect(Questions(unit=backup.unit, only_the_node=True))
+    status = collect(StatusQuery(unit=backup.unit, only_the_node=True))
     if status["leader"] is not False or not status["head_hash"]:
         raise BackupError(
             f"{backup.unit}.service has become the leader or does not respond, so it was not stopped. Run again"
@@ -194,7 +194,7 @@ def _newest_block(backup: Backup) -> dict[str, t.Any]:
 
 
 def _refuse_data_outside_the_store(backup: Backup) -> None:
-    store = location(str(backup.profile["db_path"]))
+    store = locate(str(backup.profile["db_path"]))
     for name in recorded_data_in_home(join(STATE_DIR, backup.unit)):
         path = os.path.join(backup.profile["home"], name)
         if not f"{path}/".startswith(f"{store}/"):

@@ -82,4 +82,4 @@ def _names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
 
 
 def _checksum(backup: TrustedPath, name: str) -> str:
-    return sha256_file(join(backup, *name.split("/")), most=_MAX_FILE_SIZE)
+    return sha256_file(join(backup, *name.split("/")), max_bytes=_MAX_FILE_SIZE)

@@ -44,7 +44,7 @@ def record(directory: TrustedPath, access: t.Mapping[str, t.Any]) -> None:
 
 def read_metrics(directory: TrustedPath) -> dict[str, int]:
     """Return the metrics of the latest probe, none if it is outdated. The node's account can write anything there."""
-    result = parse_json(read_bytes(join(directory, _RESULT), most=_MAX_RESULT_BYTES) or b"{}")
+    result = parse_json(read_bytes(join(directory, _RESULT), max_bytes=_MAX_RESULT_BYTES) or b"{}")
     if abs(time.time() - float(result.get("time", 0))) > MAX_AGE_S or result["result"] == da_client.UNCHECKED:
         return {}
     metrics = {"da_can_publish": int(result["result"] == da_client.OK)}
@@ -55,7 +55,7 @@ def read_metrics(directory: TrustedPath) -> dict[str, int]:
 
 def read_version(directory: TrustedPath) -> str:
     """Return the version of the service that wrote the latest result."""
-    return printable(parse_json(read_bytes(join(directory, _RESULT), most=_MAX_RESULT_BYTES) or b"{}")["version"])
+    return printable(parse_json(read_bytes(join(directory, _RESULT), max_bytes=_MAX_RESULT_BYTES) or b"{}")["version"])
 
 
 def main(arguments: t.Sequence[str]) -> int:

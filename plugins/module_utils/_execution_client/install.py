@@ -15,17 +15,17 @@ import json
 import os
 import typing as t
 
-from .._facts.host import owners
-from .._member.half_copy import unfinished
+from .._facts.host import find_listeners
+from .._member.incomplete_copy import list_directories
 from .._member.member import Client
-from .._member.new_member import program_refusal
+from .._member.new_member import binary_refusal
 from .._member.pause import is_outdated, start_client
 from .._member.secret_files import Change, Secret, put
-from .._node.client_flags import flags_of
+from .._node.client_flags import parse_flags
 from .._node.execution import ExecutionClient, ExecutionError
-from .._node.own_address import with_address
+from .._node.host_address import replace_address
 from .._system import as_account as _rights
-from .._system import paths, program_root, selinux, systemd, unit_writer
+from .._system import image_root, paths, selinux, systemd, unit_writer
 from .._system.accounts import create_account
 from .._system.as_account import Account, Refusal, account, with_account
 from .._system.as_user import Outcome, temporary_home
@@ -34,7 +34,7 @@ from .._system.errors import HaError, printable
 from .._system.files import (
     make_dirs,
     needs_write,
-    open_plain,
+    open_regular,
     read_bytes,
     remove_empty_dir,
     remove_files,
@@ -45,7 +45,7 @@ from .._system.files import (
 )
 from .._system.json_text import parse_json
 from .._system.process import run as _run
-from .._system.procfs import listening_at, listening_sockets
+from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.trusted_path import TrustedPath, join, require_trusted, with_suffix
 from .source import SETTINGS, Helper, Source, exposed_to_root, with_client_rights_for
 
@@ -124,7 +124,7 @@ def record_of(target: Target) -> Record | None:
     content = read_bytes(target.record_path)
     record = Record(**parse_json(content)) if content else None
     unit = target.unit_path(record.unit) if record else None
-    return None if unit and os.path.lexists(unit) and not paths.written_by_us(unit) else record
+    return None if unit and os.path.lexists(unit) and not paths.is_managed_unit(unit) else record
 
 
 def is_needed(source: Source, target: Target, *, run: Runner = _run) -> bool:
@@ -146,7 +146,7 @@ def is_responding(target: Target) -> bool:
 def missing_binaries(source: Source) -> list[str]:
     """Return which of ``source.copied`` this host does not have yet."""
     binary = [] if source.root or _has_binary(source) else [source.program]
-    trees = [root + program_root.ARCHIVE for root, tree in source.trees.items() if program_root.identity(root) != tree]
+    trees = [root + image_root.ARCHIVE for root, tree in source.trees.items() if image_root.fingerprint(root) != tree]
     return [*binary, *trees]
 
 
@@ -202,7 +202,7 @@ def _binary_refusal(source: Source, record: Record | None) -> Refusal | None:
         return None
     if os.path.lexists(source.program):
         return _path_conflict(source.program, "a different binary")
-    return program_refusal(source.program)
+    return binary_refusal(source.program)
 
 
 def _port_conflicts(source: Source, run: Runner) -> Iterator[Refusal]:
@@ -212,8 +212,8 @@ def _port_conflicts(source: Source, run: Runner) -> Iterator[Refusal]:
         return
     units = [source.unit, *(helper.unit for helper in source.helpers)]
     own_pids = [systemd.show(f"{unit}.service", ["MainPID"], run=run).get("MainPID") or "0" for unit in units]
-    own_ports = {sock.port for pid in own_pids for sock in listening_at(pid)}
-    listeners = owners(sockets)
+    own_ports = {sock.port for pid in own_pids for sock in listening_sockets_of(pid)}
+    listeners = find_listeners(sockets)
     for port in sorted(sockets.keys() - own_ports):
         yield Refusal(
             f"port {port} free, at which the sequencer's execution client listens",
@@ -316,7 +316,7 @@ def install(
         changes += selinux.label_binaries(root, check=check)
     if check:
         return changes + ([] if is_active else [f"start {client.service}"])
-    if any(f"{path}/".startswith(f"{source.directories[0]}/") for path in unfinished(target.state)):
+    if any(f"{path}/".startswith(f"{source.directories[0]}/") for path in list_directories(target.state)):
         return changes  # the sync stage resumes the copy of its data, and starts it
     if not is_active:
         _verify_binary_runs(source, run_as)
@@ -338,7 +338,7 @@ def install(
 
 def unit_text(source: Source, target: Target) -> str:
     """Return the text of the client's unit on this host."""
-    arguments = [with_address(word, source.address, target.address) for word in source.arguments]
+    arguments = [replace_address(word, source.address, target.address) for word in source.arguments]
     return unit_writer.unit(
         {
             "Unit": [
@@ -361,7 +361,7 @@ def unit_text(source: Source, target: Target) -> str:
                 ("RestartSec", "2"),
                 ("TimeoutStopSec", "10min"),  # a client that is killed may lose blocks
                 ("NoNewPrivileges", "yes"),
-                *program_root.settings(source.root, source.directories, sorted(_directories_of_files(source))),
+                *image_root.unit_settings(source.root, source.directories, sorted(_directories_of_files(source))),
             ],
             "Install": [("WantedBy", "multi-user.target")],
         },
@@ -385,7 +385,7 @@ def _directories_of_files(source: Source) -> set[str]:
 def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
     """Write the files of the client, its variables and its unit; return the paths that changed."""
     owner = _owner(source)
-    changed = [root for root, tree in source.trees.items() if program_root.identity(root) != tree]
+    changed = [root for root, tree in source.trees.items() if image_root.fingerprint(root) != tree]
     for root in () if check else changed:
         _unpack(require_trusted(root), source.trees[root], owner.gid)
     for file in source.files:
@@ -406,7 +406,7 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
         )
         if Change(*with_client_rights_for(file.path, owner, functools.partial(_put, secret_at, check))).changed:
             changed.append(file.path)
-    variables = [with_address(variable, source.address, target.address) for variable in source.environment]
+    variables = [replace_address(variable, source.address, target.address) for variable in source.environment]
     environment = unit_writer.environment_file(unit_writer.variables_from(variables))
     written = [
         (target.environment_path, environment, 0o600),
@@ -415,7 +415,7 @@ def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
     for helper in source.helpers:
         written.append((target.unit_path(helper.unit), _helper_text(helper, source, target), 0o644))
         if helper.environment_file:
-            variables = [with_address(variable, source.address, target.address) for variable in helper.environment]
+            variables = [replace_address(variable, source.address, target.address) for variable in helper.environment]
             environment = unit_writer.environment_file(unit_writer.variables_from(variables))
             written.append((require_trusted(helper.environment_file), environment, 0o600))
     for path, text, mode in written:
@@ -432,17 +432,17 @@ def _put(secret_at: t.Callable[[TrustedPath], Secret], check: bool, path: Truste
 
 def _helper_text(helper: Helper, source: Source, target: Target) -> str:
     """Return a sidecar's unit for this host, where no container needs to connect to it."""
-    lines = with_address(helper.text, source.address, target.address).splitlines(keepends=True)
+    lines = replace_address(helper.text, source.address, target.address).splitlines(keepends=True)
     return "".join(line for line in lines if not line.startswith(_ALLOWED) or line.strip() == f"{_ALLOWED}localhost")
 
 
 def _unpack(root: TrustedPath, tree: str, gid: int) -> None:
     """Unpack a root directory from its copied archive."""
-    archive = with_suffix(root, program_root.ARCHIVE)
-    with open_plain(archive) as content:
-        program_root.unpack(content.fileno(), root, gid)
+    archive = with_suffix(root, image_root.ARCHIVE)
+    with open_regular(archive) as content:
+        image_root.unpack(content.fileno(), root, gid)
     remove_files([archive])
-    if program_root.identity(root) != tree:
+    if image_root.fingerprint(root) != tree:
         raise ClientError(f"The files unpacked in {root} differ from those on the sequencer. Run the playbook again.")
 
 
@@ -451,7 +451,7 @@ def _run_client(source: Source, arguments: Sequence[str], run_as: UserRunner, ti
     if source.root:
         binary = source.program[len(source.root) :]
         try:
-            program_root.call(
+            image_root.run_in_root(
                 source.root, [binary, *arguments], source.user, writable=source.directories, limit=timeout, run=_run
             )
         except HaError as exc:
@@ -479,7 +479,7 @@ def _initialize(source: Source, run_as: UserRunner) -> list[str]:
         return []
     # With an incomplete database geth would sync mainnet, so rename it into place only when it is complete.
     _rights.empty_dir(owner, new)
-    options = [word for flag in flags_of(source.arguments) if flag.name in _STATE_FLAGS for word in flag.arguments]
+    options = [word for flag in parse_flags(source.arguments) if flag.name in _STATE_FLAGS for word in flag.arguments]
     result = _run_client(source, ["init", "--datadir", new, *options, source.genesis_file], run_as, _INIT_TIMEOUT_S)
     if result.rc != 0:
         reason = printable(result.stderr.strip().rpartition("\n")[2])
@@ -551,7 +551,7 @@ def remove(target: Target, *, check: bool = False, run: Runner = _run) -> list[s
     for path in record.directories:
         _rights.empty_dir(owner, path)
     for root in map(require_trusted, filter(None, (record.root, *record.roots))):
-        for path in (root, program_root.unfinished(root)):
+        for path in (root, image_root.staging_path(root)):
             remove_tree(path, ignore_errors=True)
     # Remove contents before their directory. A directory that now has other files is kept.
     for created in sorted(present, key=len, reverse=True):

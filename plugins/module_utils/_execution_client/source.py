@@ -21,16 +21,16 @@ import typing as t
 from urllib.parse import urlsplit
 
 from .._facts import client_unit, discovery, origin
-from .._facts.host import owners
-from .._member.secret_files import LARGEST
-from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, Flag, flags_of
+from .._facts.host import find_listeners
+from .._member.secret_files import MAX_FILE_BYTES
+from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, Flag, parse_flags
 from .._node.execution import ExecutionClient, make_jwt
-from .._node.own_address import holds_address
-from .._system import program_root, systemd, unit_file
+from .._node.host_address import contains_address
+from .._system import image_root, systemd, unit_file
 from .._system.as_account import Account, is_system_dir, read_file, with_account
 from .._system.errors import HaError, printable
-from .._system.files import open_plain, read_bytes
-from .._system.procfs import listening_at, listening_sockets
+from .._system.files import open_regular, read_bytes
+from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.trust import CODE_LOADING, exposure
 from .._system.trusted_path import TrustedPath, from_unit
 
@@ -121,7 +121,7 @@ class Source(t.NamedTuple):
     def copied(self) -> dict[str, str]:
         """The binaries and directory trees that are copied unchanged, by their destination on a new member."""
         binary = {} if self.root else {self.program: self.program}
-        return {**binary, **{root + program_root.ARCHIVE: root for root in self.trees}}
+        return {**binary, **{root + image_root.ARCHIVE: root for root in self.trees}}
 
     def as_json(self) -> dict[str, t.Any]:
         """Serialize it for another host."""
@@ -143,7 +143,7 @@ def read(
     unit = unit or _client_of(_unit_serving(engine_url, host), host)
     raw, root = client_unit.read_unit(unit, host=host)
     try:
-        client = client_unit.described(unit, raw)
+        client = client_unit.describe(unit, raw)
     except client_unit.UnknownClientError as exc:
         if is_named:
             raise
@@ -154,7 +154,7 @@ def read(
         ) from exc
     account = discovery.rights_of(raw["account"])
     _require_root_configured(unit, raw, account)
-    flags = [flag for flag in flags_of(raw["arguments"]) if not _is_identity(flag)]
+    flags = [flag for flag in parse_flags(raw["arguments"]) if not _is_identity(flag)]
     environment = _environment(unit, raw, account)
     addresses = [entry.partition("/")[0] for entry in discovery.interface_addresses(run=host.run)]
     _refuse_own_addresses(
@@ -199,7 +199,7 @@ def read(
         genesis_hash=rpc.block(0)["hash"],
         chain_id=rpc.chain_id(),
         ports=sorted(
-            {sock.port for sock in listening_at((raw["process"] or {}).get("pid") or 0, host.proc)}
+            {sock.port for sock in listening_sockets_of((raw["process"] or {}).get("pid") or 0, host.proc)}
             | {port for helper in helpers for port in helper.ports}
         ),
         jwt="" if contents else make_jwt((_read_as_client(jwt_file, account) or b"").decode("ascii", "replace")),
@@ -216,14 +216,14 @@ def _tree_identity(root: str) -> str:
         raise SourceError(
             f"An account other than root can change {root}: {exposed.reason}. To fix it: {exposed.remedy}"
         )
-    return program_root.identity(root)
+    return image_root.fingerprint(root)
 
 
 def _client_of(unit: str, host: discovery.Host) -> str:
     """Return the client's unit if ``unit`` is one of its sidecars, otherwise ``unit``."""
     properties = systemd.show(f"{unit}.service", ["RootDirectory", "PartOf"], run=host.run)
     client = str(properties.get("PartOf") or "").removesuffix(".service")
-    return client if client and properties.get("RootDirectory") == program_root.root_of(unit) else unit
+    return client if client and properties.get("RootDirectory") == image_root.root_of(unit) else unit
 
 
 def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[Helper]:
@@ -234,7 +234,7 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
         properties = systemd.show(
             service, ["RootDirectory", "FragmentPath", "EnvironmentFiles", "MainPID"], run=host.run
         )
-        root, path = program_root.root_of(unit), properties.get("FragmentPath") or ""
+        root, path = image_root.root_of(unit), properties.get("FragmentPath") or ""
         if properties.get("RootDirectory") != root:
             continue
         exposed = exposure(path, None)
@@ -252,7 +252,7 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
             environment=[f"{name}={value}" for name, value in variables.items()],
             root=root,
             tree=_tree_identity(root),
-            ports=sorted({sock.port for sock in listening_at(properties.get("MainPID") or 0, host.proc)}),
+            ports=sorted({sock.port for sock in listening_sockets_of(properties.get("MainPID") or 0, host.proc)}),
         )
 
 
@@ -272,7 +272,7 @@ def _unit_serving(engine_url: str, host: discovery.Host) -> str:
     """Return the unit of the process that listens at the Engine API."""
     port = urlsplit(engine_url).port or 8551
     sockets = listening_sockets(host.proc)
-    name, _bracket, pid = owners({port: sockets.get(port, set())}, host.proc).get(str(port), "").rpartition("[")
+    name, _bracket, pid = find_listeners({port: sockets.get(port, set())}, host.proc).get(str(port), "").rpartition("[")
     process = origin.read(int(pid.rstrip("]")), run=host.run, proc=host.proc) if pid else None
     if process is None:
         raise SourceError(
@@ -315,7 +315,7 @@ def _require_root_configured(unit: str, raw: t.Mapping[str, t.Any], account: Acc
 
 
 def _is_elf(path: TrustedPath) -> bool:
-    with open_plain(path) as handle:
+    with open_regular(path) as handle:
         return handle.read(4) == b"\x7fELF"
 
 
@@ -344,7 +344,7 @@ def _refuse_own_addresses(unit: str, texts: Sequence[str], addresses: Sequence[s
         if ipaddress.ip_address(address).is_loopback:
             continue
         for text in texts:
-            if not holds_address(text, address):
+            if not contains_address(text, address):
                 continue
             if address != member_address or f"@{address}" in text or f"@[{address}]" in text:
                 raise SourceError(
@@ -411,13 +411,15 @@ def _is_owned_directory(path: str, account: Account) -> bool:
 
 def _read_environment_file(path: str, account: Account) -> dict[str, str]:
     """Return the variables of an ``EnvironmentFile=``, which systemd reads as root."""
-    content = with_client_rights_for(path, account, lambda trusted_path: read_bytes(trusted_path, most=LARGEST))
+    content = with_client_rights_for(
+        path, account, lambda trusted_path: read_bytes(trusted_path, max_bytes=MAX_FILE_BYTES)
+    )
     return unit_file.parse_environment_file((content or b"").decode("utf-8", "replace"))
 
 
 def _read_as_client(path: str, account: Account) -> bytes | None:
     """Read a file that the command line names, as the client: ``adopt`` takes the command line from a container."""
-    return read_file(account, path, max_bytes=LARGEST)
+    return read_file(account, path, max_bytes=MAX_FILE_BYTES)
 
 
 def _own_settings(

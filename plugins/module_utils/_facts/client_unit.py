@@ -30,7 +30,7 @@ class UnknownClientError(ClientUnitError):
     """The unit runs another program."""
 
 
-class Kind(t.NamedTuple):
+class ClientKind(t.NamedTuple):
     """A client program: the folder of its databases below the data directory, and the files of one host only."""
 
     word: str
@@ -41,16 +41,16 @@ class Kind(t.NamedTuple):
 # go-ethereum keeps its chain in <datadir>/geth, beside the operator's keystore; reth keeps databases in <datadir>
 # itself (db, static_files, rocksdb). Secrets, locks and sockets of both are among store_copy.NEVER_COPIED.
 _KINDS = (
-    Kind(
+    ClientKind(
         "reth",
         "",
         ("logs", "pprof", "reth.toml", "invalid_block_hooks", "exex", "blobstore", "txpool-transactions-backup.rlp"),
     ),
-    Kind("geth", "geth", ("nodekey", "nodes", "transactions.rlp", "blobpool")),
+    ClientKind("geth", "geth", ("nodekey", "nodes", "transactions.rlp", "blobpool")),
 )
 
 # The flag of geth for the disk space that has to stay free: it names no directory.
-_NO_PLACE = "datadir.minfreedisk"
+_MIN_FREE_DISK_FLAG = "datadir.minfreedisk"
 
 
 class ClientUnit(t.NamedTuple):
@@ -70,9 +70,11 @@ class ClientUnit(t.NamedTuple):
 def read(unit: str, *, host: Host | None = None) -> ClientUnit:
     """Return the client of a unit, to copy its data; ClientUnitError if these are not all in one known directory."""
     raw, _root = read_unit(unit, host=host)
-    client = described(unit, raw)
+    client = describe(unit, raw)
     flags = sorted({word.partition("=")[0] for word in raw["arguments"]})
-    elsewhere = [flag for flag in flags if flag.lstrip("-").startswith("datadir.") and flag.lstrip("-") != _NO_PLACE]
+    elsewhere = [
+        flag for flag in flags if flag.lstrip("-").startswith("datadir.") and flag.lstrip("-") != _MIN_FREE_DISK_FLAG
+    ]
     if elsewhere:
         raise ClientUnitError(
             f"{unit}.service uses {', '.join(elsewhere)}, so a copy of {client.data_dir} could miss part of its data. "
@@ -90,14 +92,14 @@ def read_unit(unit: str, *, host: Host | None = None) -> tuple[dict[str, t.Any],
     return raw, root
 
 
-def described(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
+def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
     """Return the client from what ``discovery.read`` returned for its unit; ClientUnitError if that runs none."""
     if raw["properties"].get("LoadState") != "loaded":
         raise ClientUnitError(
             f"evnode_execution_service names {unit}.service, but there is no such unit. Correct that setting, or "
             "install the execution client as that unit"
         )
-    kind = _kind(unit, raw["binary"])
+    kind = _require_kind(unit, raw["binary"])
     folder = data_dir(raw["arguments"])
     if folder != data_dir(raw["arguments_by_root"]):
         files = ", ".join(file["path"] for file in raw["unit_settings"]["exposed_files"])
@@ -121,7 +123,7 @@ def described(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
         folder,
         root,
         list(kind.host_files),
-        as_account(discovery.rights_of(account), lambda: disk.real_bytes(root)) or 0,
+        as_account(discovery.rights_of(account), lambda: disk.allocated_bytes(root)) or 0,
     )
 
 
@@ -143,12 +145,12 @@ def resolve_path(unit: str, raw: t.Mapping[str, t.Any], flag: str, value: str) -
     )
 
 
-def kind_of(program: str) -> Kind | None:
+def kind_of(program: str) -> ClientKind | None:
     """Return which client a program is, by its name."""
     return next((kind for kind in _KINDS if kind.word in os.path.basename(program)), None)
 
 
-def _kind(unit: str, program: str) -> Kind:
+def _require_kind(unit: str, program: str) -> ClientKind:
     kind, name = kind_of(program), os.path.basename(program)
     if kind:
         return kind

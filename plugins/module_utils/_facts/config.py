@@ -26,7 +26,7 @@ from .._system.paths import (
     variables_path,
 )
 from .._system.procfs import is_replaced
-from .._system.systemd import everything
+from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, join
 from . import discovery, wrapper
 
@@ -51,18 +51,18 @@ def read(
     ``setting_types``: also run the binary's ``--help``, as the service account, to list its settings.
     """
     host = host or discovery.Host()
-    properties = everything(f"{unit}.service", run=host.run)
-    mode = _mode.seen(config_dir, unit, exists=properties["LoadState"] != "not-found", state_dir=state_dir)
-    account = discovery._account(properties)
+    properties = all_properties(f"{unit}.service", run=host.run)
+    mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found", state_dir=state_dir)
+    account = discovery._read_account(properties)
     rights = discovery.rights_of(account)
     mode_variables = join(config_dir, unit, "current", "args.env")
     variable_files = [file for file in properties["EnvironmentFiles"] if file[0] != mode_variables]
-    command = discovery._command({**properties, "EnvironmentFiles": variable_files}, account)
+    command = discovery._read_command({**properties, "EnvironmentFiles": variable_files}, account)
     binary = command["argv"][0] if command["argv"] else ""
     unit_paths = [path for path in (properties["FragmentPath"], *properties["DropInPaths"]) if path]
-    texts = [_unit_text(path, rights) for path in unit_paths]
+    texts = [_read_unit_text(path, rights) for path in unit_paths]
     operator_line = _exec_start("\n".join(text for text in texts if not text.startswith(MARK)))
-    raft = _mode_files(join(config_dir, unit, "raft"))
+    raft = _read_mode_files(join(config_dir, unit, "raft"))
     single_dir = join(state_dir, unit, "original") if mode == _mode.LOST else join(config_dir, unit, "single")
     restart = ""
     if mode == "raft" and not _mode.missing_files(config_dir, unit, "raft"):
@@ -71,7 +71,7 @@ def read(
         restart = (
             "its binary was replaced" if is_outdated else _mode.restart_reason(config_dir, unit, "raft", run=host.run)
         )
-    wrapper_variables = unit_file.parse_environment_file(_text(variables_path(unit, config_dir)) or "")
+    wrapper_variables = unit_file.parse_environment_file(_read_text(variables_path(unit, config_dir)) or "")
     # A start script may ignore --help, and start a second sequencer.
     runs_help = setting_types and bool(binary) and not wrapper.is_script(binary, rights)
     return {
@@ -82,38 +82,40 @@ def read(
         or bool(texts and texts[0].startswith(MARK)),
         "process": f"{properties['MainPID']}@{properties.get('ExecMainStartTimestampMonotonic')}",
         "restart": restart,
-        "original": _text(join(state_dir, unit, ORIGINAL_CONFIG)),
-        "applied": _text(join(state_dir, unit, APPLIED_CONFIG)),
+        "original": _read_text(join(state_dir, unit, ORIGINAL_CONFIG)),
+        "applied": _read_text(join(state_dir, unit, APPLIED_CONFIG)),
         "raft": raft,
-        "single": _mode_files(single_dir),
-        "foreign_yaml": _foreign_yaml(raft["arguments"], join(config_dir, unit, "current", "evnode.yaml"), rights)
+        "single": _read_mode_files(single_dir),
+        "foreign_yaml": _read_foreign_yaml(raft["arguments"], join(config_dir, unit, "current", "evnode.yaml"), rights)
         if raft and mode == "raft"
         else None,
-        "unit_arguments": _arguments(operator_line, binary, command["environment"]),
+        "unit_arguments": _parse_arguments(operator_line, binary, command["environment"]),
         "added_arguments": [
             word
             for text in texts
             if text.startswith(MARK)
-            for word in _arguments(_exec_start(text), binary, command["environment"]) or []
+            for word in _parse_arguments(_exec_start(text), binary, command["environment"]) or []
         ],
         "argument_variables": re.findall(r"\$\{?(\w+)", operator_line),
         "environment": [*properties["Environment"], *(f"{name}={value}" for name, value in wrapper_variables.items())],
         "variables": {name: value for name, value in command["environment"].items() if name not in ("HOME", "USER")},
-        "setting_types": discovery._settings({**account, "binary": binary}, host.run_as) if runs_help else None,
+        "setting_types": discovery._read_setting_types({**account, "binary": binary}, host.run_as)
+        if runs_help
+        else None,
     }
 
 
-def _text(path: TrustedPath) -> str | None:
+def _read_text(path: TrustedPath) -> str | None:
     content = read_bytes(path)
     return None if content is None else content.decode("utf-8", "replace")
 
 
-def _unit_text(path: str, account: Account) -> str:
-    return with_rights_for(path, account, _text) or ""
+def _read_unit_text(path: str, account: Account) -> str:
+    return with_rights_for(path, account, _read_text) or ""
 
 
-def _mode_files(directory: TrustedPath) -> dict[str, str] | None:
-    arguments = _text(join(directory, "args.env"))
+def _read_mode_files(directory: TrustedPath) -> dict[str, str] | None:
+    arguments = _read_text(join(directory, "args.env"))
     if arguments is None:
         return None
     return {
@@ -122,7 +124,7 @@ def _mode_files(directory: TrustedPath) -> dict[str, str] | None:
     }
 
 
-def _foreign_yaml(arguments_file: str, link_target: str, account: Account) -> dict[str, str] | None:
+def _read_foreign_yaml(arguments_file: str, link_target: str, account: Account) -> dict[str, str] | None:
     """Return the file that has replaced the link to the mode's evnode.yaml, as ``sed -i`` or a template task does."""
     try:
         path = f"{flags.parse(unit_file.read_arguments_file(arguments_file)).home}/config/evnode.yaml"
@@ -136,10 +138,10 @@ def _foreign_yaml(arguments_file: str, link_target: str, account: Account) -> di
 
 def _exec_start(text: str) -> str:
     # From the text, because the collection's drop-in hides this command from systemd.
-    return next(iter(unit_file.listed(unit_file.service_settings(text), "ExecStart")), "")
+    return next(iter(unit_file.list_values(unit_file.service_settings(text), "ExecStart")), "")
 
 
-def _arguments(line: str, binary: str, variables: Mapping[str, str]) -> Sequence[str] | None:
+def _parse_arguments(line: str, binary: str, variables: Mapping[str, str]) -> Sequence[str] | None:
     """Return the arguments in an ``ExecStart=``; None if it starts a script, or has specifiers or escapes."""
     words = unit_file.split_variable(line)
     if not words or words[0].lstrip("-+!") != binary or "%" in line or "\\" in line:

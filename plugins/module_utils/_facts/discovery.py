@@ -53,13 +53,13 @@ from .._system.paths import (
     RETURNS_LATE,
     STATE_DIR,
     UNITS,
+    is_managed_unit,
     variables_path,
-    written_by_us,
 )
 from .._system.process import run as _run
-from .._system.procfs import PROC, credentials, executable, listening_at, stat_fields
+from .._system.procfs import PROC, credentials, executable, listening_sockets_of, stat_fields
 from .._system.service_account import service_account, with_groups
-from .._system.systemd import everything
+from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, from_unit, join, parent
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import default_home, wrapper
@@ -74,14 +74,14 @@ if t.TYPE_CHECKING:
 # "      --evnode.node.block_time duration   time between two blocks"; a switch has no type.
 _SETTING = re.compile(r"^\s*--evnode\.([a-z0-9_.]+)(?: ([a-z0-9]+)(?=\s\s|$))?", re.MULTILINE)
 _AFTER = re.compile(r"^After=(.*)$", re.MULTILINE)
-_FREE_TYPES = ("unconfined_service_t", "unconfined_t", "initrc_t")
+_UNCONFINED_TYPES = ("unconfined_service_t", "unconfined_t", "initrc_t")
 # The median of their intervals is compared with the block time; one long gap of a restart does not change it.
 _RECENT_BLOCKS = 8
 # The metadata key under which ev-node records the last block that it has pruned.
 _PRUNED_HEIGHT_KEY = "lst-prnd-b"
 
 # Longest environment file of the service account that root parses. Real ones hold a few variables.
-_LARGEST_ENVIRONMENT = 64 << 10
+_MAX_ENVIRONMENT_BYTES = 64 << 10
 
 # The systemd properties that the profile uses.
 _PROPERTIES = (
@@ -108,26 +108,26 @@ def read(
     """Return everything that can be read without the node's settings (see ``probe`` for the rest)."""
     host = host or Host()
     service = f"{unit}.service"
-    properties = everything(service, run=host.run)
+    properties = all_properties(service, run=host.run)
     fragment, *drop_ins = map(from_unit, [properties["FragmentPath"], *properties["DropInPaths"]])
-    unit_text = "\n".join(map(_text, [fragment, *drop_ins]))
+    unit_text = "\n".join(map(_read_text, [fragment, *drop_ins]))
     # Look for the file itself: systemd may not have been reloaded since it was written or removed.
     managed_drop_in = join(host.etc_systemd, f"{service}.d", DROP_IN)
     # On a joiner another tool may have replaced the unit, but not the drop-in that repeats it.
     repeats_unit = os.path.exists(os.path.join(os.path.dirname(managed_drop_in), FIRST_DROP_IN))
-    provisioned = repeats_unit or (fragment != "" and written_by_us(fragment))
+    provisioned = repeats_unit or (fragment != "" and is_managed_unit(fragment))
     managed_unit = os.path.exists(managed_drop_in) or provisioned
-    account = _account(properties, overrides)
+    account = _read_account(properties, overrides)
 
     # Environment files that the collection adds to a member's unit. A joiner gets its own, so they are not reported.
     variables = variables_path(unit, config_dir)
     managed_files = (variables, os.path.join(_mode.link_path(config_dir, unit), "args.env"))
-    mode = _mode.seen(config_dir, unit, exists=properties["LoadState"] != "not-found")
-    command = _command(properties, account)
+    mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found")
+    command = _read_command(properties, account)
     argv, by_root = list(command["argv"]), list(command["argv_by_root"])
     yaml_source: str | None = None
     if mode == _mode.LOST or (managed_unit and mode in _mode.MODES):
-        folder = _original_folder(config_dir, unit, mode)
+        folder = _original_directory(config_dir, unit, mode)
         saved = read_bytes(join(folder, "args.env"))
         if saved is not None:
             argv = [argv[0] if argv else "", *unit_file.read_arguments_file(saved.decode("utf-8", "replace"))]
@@ -138,7 +138,12 @@ def read(
     node_pid = wrapper.node_process(properties["MainPID"], host.proc) if properties["MainPID"] else None
     node = None
     main_pid = properties["MainPID"]
-    if argv and node_pid and not managed_unit and not _starts_itself(argv, node_pid, main_pid, account, host.proc):
+    if (
+        argv
+        and node_pid
+        and not managed_unit
+        and not _starts_node_directly(argv, node_pid, main_pid, account, host.proc)
+    ):
         node = wrapper.read(
             node_pid,
             properties["MainPID"],
@@ -154,25 +159,25 @@ def read(
         working_directory = node.working_directory
     binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
     arguments = argv[1:]
-    process = _process(node_pid or properties["MainPID"], host)
+    process = _read_process(node_pid or properties["MainPID"], host)
     line, exposed_home, home_error = _node_flags.parse(arguments), None, None
     home = overrides.get("home") or _home_flag(arguments, working_directory)
     if home and not overrides.get("home"):
         is_anchored = not node or node.directory_by_root or os.path.isabs(line.home or "")
         is_trusted = is_anchored and home == _home_flag(by_root[1:], working_directory)
-        if not is_trusted and not _below(home, account["home"]):
+        if not is_trusted and not _is_below(home, account["home"]):
             exposed_home, home = home, ""
     elif not home and managed_unit:
         # The original command line has no --home. Keep the home that the cluster was made with.
         home = default_home.from_member_arguments(config_dir, unit) or ""
-    if not line.home and node and (_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
+    if not line.home and node and (_read_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
         # Also with an override: in the mode single the unit starts this command line without the script.
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:
         is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(node_pid or line.flags)
         chosen_by_root = not node or node.binary is not None or "binary" in overrides
-        home, home_error = _default_home(
-            binary if is_node else "", chosen_by_root, command, _account(properties), process, host
+        home, home_error = _find_default_home(
+            binary if is_node else "", chosen_by_root, command, _read_account(properties), process, host
         )
     yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
     return {
@@ -181,7 +186,7 @@ def read(
         "unit_settings": {
             "environment": [
                 *properties["Environment"],
-                *(f"{name}={value}" for name, value in unit_file.parse_environment_file(_text(variables)).items()),
+                *(f"{name}={value}" for name, value in unit_file.parse_environment_file(_read_text(variables)).items()),
                 *(f"{name}={value}" for name, value in (node.variables if node else {}).items()),
             ],
             "environment_files": [
@@ -194,7 +199,7 @@ def read(
             "flags": command["flags"],
             "exec_start": argv if node else command["argv"],
             "commands": command["commands"],
-            "start_s": _start_s(properties.get("ExecStartPre") or []),
+            "start_s": _pre_start_duration_s(properties.get("ExecStartPre") or []),
             "db_path": (node.variables if node else {}).get("DB_PATH", command["environment"].get("DB_PATH")),
             "db_path_by_root": command["environment_by_root"].get("DB_PATH"),
             "exposed_files": command["exposed_files"],
@@ -205,7 +210,7 @@ def read(
                 if exposure
             ],
         },
-        "wrapper": _wrapper(node, command["argv"], properties, unit_text) if node else None,
+        "wrapper": _describe_wrapper(node, command["argv"], properties, unit_text) if node else None,
         "runs_node": node_pid is not None,
         "working_directory": working_directory,
         "account": account,
@@ -219,15 +224,15 @@ def read(
         "home": home,
         "home_error": home_error,
         "exposed_home": exposed_home,
-        "files": _files_of(
+        "files": _read_file_facts(
             binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
         ),
-        "yaml": _yaml(yaml_source or yaml_path, yaml_path, account),
-        "raft_yaml": _as_member(config_dir, unit) if mode == "raft" else None,
-        "raft_state": _text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == "raft" else None,
+        "yaml": _read_yaml(yaml_source or yaml_path, yaml_path, account),
+        "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == "raft" else None,
+        "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == "raft" else None,
         # Up to commit cc0d223 a run wrote them on the first sequencer when it went back.
         "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
-        "restart": _restart(config_dir, unit, host.run) if mode == "raft" else "",
+        "restart": _restart_reason(config_dir, unit, host.run) if mode == "raft" else "",
         # A cluster without this file was created before clusters had numbers, and counts as number 1.
         "cluster": _mode.cluster_number(unit) or int(mode == "raft"),
         # A machine that has taken the place of a lost one was in none.
@@ -245,8 +250,8 @@ def interface_addresses(*, run: Runner = _run) -> list[str]:
 
 def start_arguments(unit: str, *, run: Runner = _run) -> list[str]:
     """Return the arguments with which systemd starts the node in its current mode. They may contain secrets."""
-    properties = everything(f"{unit}.service", run=run)
-    return list(_command(properties, _account(properties))["argv"][1:])
+    properties = all_properties(f"{unit}.service", run=run)
+    return list(_read_command(properties, _read_account(properties))["argv"][1:])
 
 
 def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str, t.Any]:
@@ -258,25 +263,27 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str
     """
     account = rights_of(request)
     run = (host or Host()).run_as
-    settings = _settings(request, run) if request.get("settings") else None
+    settings = _read_setting_types(request, run) if request.get("settings") else None
     return {
         "binary_settings": settings,
         "binary_version": version.read(request["binary"], request["user"], account, run) if settings else None,
-        "signer": _signer(request.get("signer_file"), account),
-        "paths": {name: _access(path, account) for name, path in (request.get("paths") or {}).items() if path},
-        "node": _ask(request),
+        "signer": _read_signer(request.get("signer_file"), account),
+        "paths": {name: _check_access(path, account) for name, path in (request.get("paths") or {}).items() if path},
+        "node": _query_node(request),
     }
 
 
-def _files_of(binary: str, home: str, running: TrustedPath | None, account: Account) -> dict[str, t.Any]:
+def _read_file_facts(binary: str, home: str, running: TrustedPath | None, account: Account) -> dict[str, t.Any]:
     """Return facts about a node's program, genesis and key; ``running`` is the path of its process's executable."""
     named = with_rights_for(binary, account, _sha256) if binary else None
     return {
         "binary_sha256": named,
         "running_sha256": _running_sha256(running, binary, named),
         "binary_executable": as_account(account, lambda: os.access(binary, os.X_OK)) if binary else None,
-        "genesis": _genesis(_content(os.path.join(home, "config", "genesis.json"), account)) if home else None,
-        "peer_id": _peer_id(os.path.join(home, "config", "node_key.json"), account) if home else None,
+        "genesis": _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), account))
+        if home
+        else None,
+        "peer_id": _read_peer_id(os.path.join(home, "config", "node_key.json"), account) if home else None,
     }
 
 
@@ -301,12 +308,12 @@ def fingerprints(
 ) -> dict[str, str]:
     """Return what has to be the same on all members: checksums of program and genesis, proposer, and signer."""
     rights = service_account({"unit": unit, "user": user, "group": group})
-    genesis = _genesis(_content(os.path.join(home, "config", "genesis.json"), rights)) or {}
+    genesis = _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), rights)) or {}
     values = {
         "binary": with_rights_for(binary, rights, _sha256),
         "genesis": genesis.get("sha256"),
         "proposer": genesis.get("proposer_address"),
-        "signer": (_signer(signer_file, rights) or {}).get("address"),
+        "signer": (_read_signer(signer_file, rights) or {}).get("address"),
     }
     return {name: str(value or "unread") for name, value in values.items()}
 
@@ -318,7 +325,7 @@ def rights_of(account: Mapping[str, t.Any]) -> Account:
     return Account(account["uid"], account["gid"], tuple(account.get("groups") or ()))
 
 
-def _access(path: str, account: Account) -> dict[str, bool]:
+def _check_access(path: str, account: Account) -> dict[str, bool]:
     """Tell whether a file exists, whether the account can read it, and whether any other account can (``open``)."""
 
     def opens(reader: Account) -> bool:
@@ -329,7 +336,7 @@ def _access(path: str, account: Account) -> dict[str, bool]:
     return {"present": present, "readable": opens(account), "open": os.geteuid() == 0 and opens(NOBODY)}
 
 
-def _peer_id(path: str, account: Account) -> str | None:
+def _read_peer_id(path: str, account: Account) -> str | None:
     """Return the peer ID of a node key; None if the account cannot read a valid one."""
     try:
         return with_account(account, path, peer_id_in)
@@ -337,7 +344,7 @@ def _peer_id(path: str, account: Account) -> str | None:
         return None
 
 
-def _content(path: str, account: Account) -> bytes | None:
+def _read_content(path: str, account: Account) -> bytes | None:
     """Return the content of a file as the node's account reads it; None if it cannot."""
     try:
         return read_file(account, path)
@@ -345,7 +352,7 @@ def _content(path: str, account: Account) -> bytes | None:
         return None
 
 
-def _original_folder(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPath:
+def _original_directory(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPath:
     """Return the directory of the configuration from before the cluster, or of a joiner's own."""
     if mode == _mode.LOST:
         return join(STATE_DIR, unit, "original")
@@ -353,24 +360,24 @@ def _original_folder(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPa
     return single if os.path.exists(os.path.join(single, "args.env")) else join(config_dir, unit, mode)
 
 
-def _restart(config_dir: TrustedPath, unit: str, run: Runner) -> str:
+def _restart_reason(config_dir: TrustedPath, unit: str, run: Runner) -> str:
     """Return why a member needs a restart; empty if files are missing without which it could not start again."""
     return (
         "" if _mode.missing_files(config_dir, unit, "raft") else _mode.restart_reason(config_dir, unit, "raft", run=run)
     )
 
 
-def _as_member(config_dir: TrustedPath, unit: str) -> str | None:
+def _read_raft_yaml(config_dir: TrustedPath, unit: str) -> str | None:
     """Return the evnode.yaml with which this host runs as a member of its cluster, in base64."""
     content = read_bytes(join(config_dir, unit, "raft", "evnode.yaml"))
     return None if content is None else base64.b64encode(content).decode()
 
 
-def _text(path: TrustedPath) -> str:
+def _read_text(path: TrustedPath) -> str:
     return (read_bytes(path) or b"").decode("utf-8", "replace") if path else ""
 
 
-def _account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> dict[str, t.Any]:
+def _read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> dict[str, t.Any]:
     """Return the account of a unit with all of its groups; numbers are null where it does not exist."""
     named = overrides or {}
     user, group = named.get("user") or properties["User"] or "root", named.get("group") or properties["Group"]
@@ -396,7 +403,7 @@ def _group_name(gid: int) -> str:
         return str(gid)
 
 
-def _command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[str, t.Any]:
+def _read_command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return the command line with which the unit starts the node, and the values that it is built from.
 
     In ``argv_by_root`` and ``environment_by_root``, a random text replaces each variable that the account can set. So a
@@ -412,7 +419,7 @@ def _command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[st
             content = with_rights_for(path, rights, read_bytes)
         else:
             try:
-                content = read_file(rights, path, max_bytes=_LARGEST_ENVIRONMENT)
+                content = read_file(rights, path, max_bytes=_MAX_ENVIRONMENT_BYTES)
             except HaError as exc:
                 unread = exc.message
             exposed_files.append({"path": path, "unread": unread, **exposure._asdict()})
@@ -479,7 +486,7 @@ def _root_commands(unit: Mapping[str, t.Any], unit_text: str) -> dict[str, str]:
     }
 
 
-def _starts_itself(
+def _starts_node_directly(
     argv: Sequence[str], node_pid: int, main_pid: int, account: Mapping[str, t.Any], proc: TrustedPath
 ) -> bool:
     """Tell whether a unit's command is the node's own, even if its program has changed since the start."""
@@ -491,7 +498,7 @@ def _starts_itself(
     return names_node or os.path.basename(running) == os.path.basename(program)
 
 
-def _wrapper(
+def _describe_wrapper(
     node: wrapper.Node, argv: Sequence[str], properties: Mapping[str, t.Any], unit_text: str
 ) -> dict[str, t.Any]:
     """Return the facts about the command that starts the node; ``stays`` if it runs as long as the node."""
@@ -513,7 +520,7 @@ def _wrapper(
     }
 
 
-def _start_s(commands: Sequence[Sequence[t.Any]]) -> float:
+def _pre_start_duration_s(commands: Sequence[Sequence[t.Any]]) -> float:
     """Return the seconds that the operator's commands before the node took at its last start.
 
     This collection's own command delays only a start that nobody plans. systemd has microseconds.
@@ -522,7 +529,7 @@ def _start_s(commands: Sequence[Sequence[t.Any]]) -> float:
     return float(round(sum(end - begin for begin, end in spans if end > begin) / 1e6, 3))
 
 
-def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
+def _read_process(pid: int, host: Host) -> dict[str, t.Any] | None:
     if pid <= 0:
         return None
     base = join(host.proc, str(pid))
@@ -532,18 +539,18 @@ def _process(pid: int, host: Host) -> dict[str, t.Any] | None:
     exe, owner = executable(pid, host.proc), credentials(pid, host.proc)
     return {
         "pid": pid,
-        "open_ports": sorted({sock.port for sock in listening_at(pid, host.proc) if not sock.ip.is_loopback}),
+        "open_ports": sorted({sock.port for sock in listening_sockets_of(pid, host.proc) if not sock.ip.is_loopback}),
         "argv": [word.decode("utf-8", "surrogateescape") for word in raw[:-1].split(b"\0")],
         "exe": exe.reported_path,
         "exe_deleted": exe.is_deleted,
         "uid": owner.uid if owner else None,
-        "db_path": _variable(pid, "DB_PATH", host),
-        "confined": _confined(join(base, "attr", "current")),
-        "started": _started(base),
+        "db_path": _read_variable(pid, "DB_PATH", host),
+        "confined": _read_confinement(join(base, "attr", "current")),
+        "started": _read_start_time(base),
     }
 
 
-def _confined(path: TrustedPath) -> str | None:
+def _read_confinement(path: TrustedPath) -> str | None:
     """Return the AppArmor profile or SELinux context that confines a process; None if it is unconfined."""
     try:
         label = (read_bytes(path) or b"").decode("utf-8", "replace").strip("\0\n ")
@@ -552,14 +559,14 @@ def _confined(path: TrustedPath) -> str | None:
         return None
     is_unconfined = not label or label == "unconfined" or label.endswith("(complain)")
     # The types that systemd gives to services without a policy of their own.
-    return None if is_unconfined or any(f":{name}:" in label for name in _FREE_TYPES) else label
+    return None if is_unconfined or any(f":{name}:" in label for name in _UNCONFINED_TYPES) else label
 
 
-def _started(base: TrustedPath) -> float | None:
+def _read_start_time(base: TrustedPath) -> float | None:
     """Return when a process started, in seconds since the epoch (proc(5): ticks since boot, after the name)."""
     try:
         ticks = int(stat_fields(f"{base}/stat")[19])
-        boot = next(line for line in _text(join(parent(base), "stat")).splitlines() if line[:6] == "btime ")
+        boot = next(line for line in _read_text(join(parent(base), "stat")).splitlines() if line[:6] == "btime ")
         return int(boot.split()[1]) + ticks / os.sysconf("SC_CLK_TCK")
     except (IndexError, ValueError, StopIteration):
         return None
@@ -576,13 +583,13 @@ def _unit_home(properties: Mapping[str, t.Any], command: Mapping[str, t.Any]) ->
     return str(command["environment"]["HOME"]) if is_set else ""
 
 
-def _variable(pid: int, name: str, host: Host) -> str | None:
+def _read_variable(pid: int, name: str, host: Host) -> str | None:
     """Return an environment variable of a process."""
-    items = _text(join(host.proc, str(pid), "environ")).split("\0")
+    items = _read_text(join(host.proc, str(pid), "environ")).split("\0")
     return next((item.partition("=")[2] for item in items if item.startswith(f"{name}=")), None)
 
 
-def _default_home(
+def _find_default_home(
     binary: str,
     chosen_by_root: bool,
     command: Mapping[str, t.Any],
@@ -608,7 +615,7 @@ def _default_home(
         and user_home == command["environment_by_root"]["HOME"]
         and trust.exposure(binary, rights_of(account)) is None
     )
-    if not is_trusted and not _below(home, account["home"]):
+    if not is_trusted and not _is_below(home, account["home"]):
         return "", (
             f"the default {home} is outside the home of {account['user']}, who can choose it by changing the binary or "
             "HOME"
@@ -616,27 +623,27 @@ def _default_home(
     return home, None
 
 
-def _yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) -> dict[str, t.Any]:
+def _read_yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) -> dict[str, t.Any]:
     facts: dict[str, t.Any] = {"path": live_path, "content_path": content_path, "present": False}
     if not content_path:
         return facts
     rights = rights_of(account)
     # The node reads the live file. A saved one is for root, who has written it.
     reader = rights if content_path == live_path else rights_for(content_path, rights)
-    access = _access(content_path, reader)
+    access = _check_access(content_path, reader)
     if not access["present"]:
         return facts
     return {
         **facts,
         "present": True,
-        "content": base64.b64encode(_content(content_path, reader) or b"").decode(),
+        "content": base64.b64encode(_read_content(content_path, reader) or b"").decode(),
         "changed": with_rights_for(content_path, rights, os.path.getmtime),
         "readable": access["readable"],
         "by_root": trust.exposure(content_path, rights) is None,
     }
 
 
-def _below(path: str, folder: str | None) -> bool:
+def _is_below(path: str, folder: str | None) -> bool:
     """Tell whether a path is in the account's home of the user database; a system directory does not count as one."""
     return bool(folder) and not is_system_dir(str(folder)) and f"{path}/".startswith(f"{folder}/")
 
@@ -657,7 +664,7 @@ def _sha256(path: TrustedPath | None) -> str | None:
     return sha256_file(path)
 
 
-def _told(request: Mapping[str, t.Any], arguments: list[str], run: UserRunner) -> Outcome | None:
+def _run_binary(request: Mapping[str, t.Any], arguments: list[str], run: UserRunner) -> Outcome | None:
     """Run the node's program as the service account; None if the account is unknown or cannot run the program.
 
     It runs as root only if the service does, because the account may have chosen or replaced the program.
@@ -672,18 +679,18 @@ def _told(request: Mapping[str, t.Any], arguments: list[str], run: UserRunner) -
         return None
 
 
-def _settings(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] | None:
+def _read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] | None:
     """Return the type of each ``--evnode`` setting that the program's help lists; None if it lists none."""
-    done = _told(request, ["start", "--help"], run)
+    done = _run_binary(request, ["start", "--help"], run)
     if done is None or done.rc != 0:
         return None
     return {key: kind or "bool" for key, kind in _SETTING.findall(done.stdout + done.stderr)} or None
 
 
-def _genesis(data: bytes | None) -> dict[str, t.Any] | None:
+def _parse_genesis(data: bytes | None) -> dict[str, t.Any] | None:
     if data is None:
         return None
-    parsed = _json_object(data)
+    parsed = _parse_json_object(data)
     da_start_height = parsed.get("da_start_height", 0) if parsed else None
     return {
         "sha256": hashlib.sha256(data).hexdigest(),
@@ -693,18 +700,18 @@ def _genesis(data: bytes | None) -> dict[str, t.Any] | None:
     }
 
 
-def _signer(path: str | None, account: Account) -> dict[str, t.Any] | None:
+def _read_signer(path: str | None, account: Account) -> dict[str, t.Any] | None:
     """Return the address of a signer file; the public key in it is clear text, so no passphrase is needed."""
     if not path:
         return None
-    data = _content(path, account)
+    data = _read_content(path, account)
     try:
         return {"present": True, "address": address_of(data, path)}
     except HaError:
         return {"present": data is not None, "address": None}
 
 
-def _json_object(data: bytes) -> dict[str, t.Any]:
+def _parse_json_object(data: bytes) -> dict[str, t.Any]:
     try:
         parsed = parse_json(data)
     except ValueError:
@@ -712,7 +719,7 @@ def _json_object(data: bytes) -> dict[str, t.Any]:
     return parsed if isinstance(parsed, dict) else {}
 
 
-def _ask(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:
+def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:
     """Return the running node's state as its RPC reports it; null values and a ``reason`` if it does not answer.
 
     ``patience_s`` is the time to wait for an answer, and for a block that is younger than ``stale_s`` seconds: after
@@ -766,15 +773,15 @@ def _ask(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str,
         # Members are read in every stage, without patience, and their interval is not used.
         oldest = max(reply["height"] - (_RECENT_BLOCKS if patience else 0), (facts["pruned_height"] or 0) + 1)
         blocks = [client.block(height) for height in range(oldest, reply["height"] + 1)]
-        facts["interval_s"] = _interval(blocks)
+        facts["interval_s"] = _median_interval(blocks)
         facts["block_bytes"] = sum(len(tx) for block in blocks for tx in block["txs"]) // max(len(blocks), 1)
-        facts["work_s"] = block_log.work_s(request["unit"], client) if request.get("unit") else None
+        facts["work_s"] = block_log.median_production_s(request["unit"], client) if request.get("unit") else None
     except RpcError as exc:
         facts["reason"] = exc.message
     return facts
 
 
-def _interval(blocks: Sequence[Mapping[str, t.Any]]) -> float | None:
+def _median_interval(blocks: Sequence[Mapping[str, t.Any]]) -> float | None:
     """Return the median time between the newest blocks, in seconds; None if the chain has too few blocks."""
     if len(blocks) <= _RECENT_BLOCKS:
         return None

@@ -21,20 +21,20 @@ import types
 import typing as t
 
 from .._member import new_member
-from .._member.half_copy import unfinished
+from .._member.incomplete_copy import list_directories
 from .._member.mode import MODES
 from .._member.seal import record_path, sealed_state
-from .._member.store import location
-from .._node.execution import facts
+from .._member.store import locate
+from .._node.execution import read_facts
 from .._node.peer_id import peer_id_in
 from .._node.rpc import bare_hex
 from .._system import as_account, disk, open_files, tools
 from .._system.errors import HaError
 from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
-from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, written_by_us
+from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, is_managed_unit
 from .._system.process import run as _run
-from .._system.procfs import PROC, having_open, listening_sockets, status
+from .._system.procfs import PROC, find_socket_holders, listening_sockets, status
 from .._system.selinux import missing_rules
 from .._system.service_account import service_account
 from .._system.systemd import show
@@ -57,7 +57,7 @@ _MAX_CLOCK_ERROR_US = 16_000_000
 _REBOOT_REQUIRED = "/run/reboot-required"
 # Units of Debian and Ubuntu, of Fedora and RHEL, of openSUSE. apt-daily-upgrade.timer is left out, because without
 # unattended-upgrades it upgrades nothing.
-_UPGRADES = (
+_AUTO_UPGRADE_UNITS = (
     "unattended-upgrades.service",
     "dnf-automatic.timer",
     "dnf-automatic-install.timer",
@@ -66,7 +66,7 @@ _UPGRADES = (
 )
 
 
-class Wanted(t.NamedTuple):
+class HostQuery(t.NamedTuple):
     """The parts of the host to inspect. A part whose field is None is left out."""
 
     address: str | None = None
@@ -90,7 +90,7 @@ class Wanted(t.NamedTuple):
     node: Mapping[str, t.Any] = types.MappingProxyType({})
 
 
-def collect(request: Wanted, *, run: Runner = _run, proc: TrustedPath = PROC) -> dict[str, t.Any]:
+def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC) -> dict[str, t.Any]:
     """Return the facts of this host; a fact that cannot be read is None."""
     identity = {"unit": request.unit, "user": request.user, "group": request.group}
     account = service_account(identity, may_be_missing=True, run=run)
@@ -120,24 +120,24 @@ def collect(request: Wanted, *, run: Runner = _run, proc: TrustedPath = PROC) ->
         "root": os.geteuid() == 0,
         "systemd_version": systemd_version(run),
         "listening": listening,
-        "listeners": owners({port: sockets[port] for port in request.ports if port in sockets}, proc),
+        "listeners": find_listeners({port: sockets[port] for port in request.ports if port in sockets}, proc),
         "free_bytes": disk.free_bytes(request.db_path) if request.db_path else None,
         "raft_free_bytes": (
             disk.free_bytes_if_separate(request.raft_dir, request.db_path)
             if request.raft_dir and request.db_path
             else None
         ),
-        "fstypes": {path: disk.file_system(path, run) for path in on_disk},
+        "fstypes": {path: disk.file_system_type(path, run) for path in on_disk},
         "free_inodes": disk.free_inodes(request.db_path) if request.db_path else None,
-        "read_only": [path for path in _written(request) if disk.mounted_with(path, os.ST_RDONLY)],
-        "no_exec": disk.mounted_with(request.binary, os.ST_NOEXEC) if request.binary else None,
+        "read_only": [path for path in _paths_to_write(request) if disk.is_mounted_with(path, os.ST_RDONLY)],
+        "no_exec": disk.is_mounted_with(request.binary, os.ST_NOEXEC) if request.binary else None,
         "reboot_pending": os.path.exists(_REBOOT_REQUIRED),
-        "clock": {"synchronized": clock_synchronized()},
+        "clock": {"synchronized": is_clock_synchronized()},
         "architecture": platform.machine(),
         "sync_ms": look_into(request.raft_dir, disk.slowest_sync_ms),
-        "selinux": selinux(),
+        "selinux": is_selinux_enforcing(),
         "selinux_missing_rules": missing_rules(request.binary, request.node.get("member_environment_files") or ()),
-        "upgrades": upgrades(run),
+        "upgrades": find_auto_upgrades(run),
         "tools": installed,
         "distribution_family": tools.distribution_family(),
         "kernel": {
@@ -145,45 +145,45 @@ def collect(request: Wanted, *, run: Runner = _run, proc: TrustedPath = PROC) ->
         },
         "hostname": socket.gethostname(),
     }
-    host.update(_unit(request, run))
-    host["memory"] = memory(proc, host["unit_pid"])
+    host.update(_read_unit(request, run))
+    host["memory"] = read_memory(proc, host["unit_pid"])
     host.update(
-        look_into(request.home, lambda home: _home(home, request.db_path and location(request.db_path)))
+        look_into(request.home, lambda home: _read_home(home, request.db_path and locate(request.db_path)))
         or dict.fromkeys(_HOME)
     )
     host["binary_sha256"] = read(request.binary, _checksum) if request.binary else None
-    host["raft_dir_entries"] = look_into(request.raft_dir, _entries)
+    host["raft_dir_entries"] = look_into(request.raft_dir, _list_directory)
     if request.role:
         node, raft_dir = request.node, str(request.raft_dir)
         has_program = host["binary_sha256"] is not None and host["binary_sha256"] == node.get("binary_sha256")
         if request.role == "joiner":
             directories = new_member.directory_refusals(node, raft_dir, account)
-            files = new_member.file_refusals(node, account, has_program=has_program)
+            files = new_member.file_refusals(node, account, has_binary=has_program)
         else:
             directories, files = new_member.sequencer_refusals(node, raft_dir, account), []
         host["refused_directories"] = [refusal._asdict() for refusal in directories]
         host["refused_files"] = [refusal._asdict() for refusal in files]
     if unread and not host.get("refused_directories"):  # the refusals already give the reason
         raise unread[0]
-    host["sealed"] = _sealed(request)
-    host["half_copies"] = sorted(unfinished(join(request.state_dir, request.unit))) if request.unit else []
+    host["sealed"] = _is_sealed(request)
+    host["half_copies"] = sorted(list_directories(join(request.state_dir, request.unit))) if request.unit else []
     host["strays"] = None
     if request.unit:
         is_file = not (request.node.get("signer") or {}).get("kms")
         host["strays"] = strays.find(request.unit, run=run, proc=proc, signer_is_file=is_file, reader=account)
-    host["mode"] = _mode(request, host["unit_ours"])
+    host["mode"] = _read_mode(request, host["unit_ours"])
     pid = host["unit_pid"]
     host["store_open"] = (
-        bool(open_files.holders([location(request.db_path)], pids=[pid])) if request.db_path and pid else None
+        bool(open_files.find_holders([locate(request.db_path)], pids=[pid])) if request.db_path and pid else None
     )
-    host["execution"] = facts(request.execution_rpc) if request.execution_rpc else None
-    host["client"] = _client(request) if request.client_unit else None
+    host["execution"] = read_facts(request.execution_rpc) if request.execution_rpc else None
+    host["client"] = _read_client(request) if request.client_unit else None
     # Hosts compare secrets by an HMAC: without the run's key, a weak secret cannot be guessed from it.
     key = (request.run_key or secrets.token_hex()).encode()
-    secret = read(request.jwt_file, _jwt) if request.jwt_file else None
-    host["jwt_mark"] = None if secret is None else _mark(key, secret)
+    secret = read(request.jwt_file, _read_jwt) if request.jwt_file else None
+    host["jwt_mark"] = None if secret is None else _hmac(key, secret)
     contents = {path: read(path, read_bytes) for path in request.environment_files}
-    host["environment_files"] = {path: None if data is None else _mark(key, data) for path, data in contents.items()}
+    host["environment_files"] = {path: None if data is None else _hmac(key, data) for path, data in contents.items()}
     return host
 
 
@@ -193,7 +193,7 @@ def _existing_parent(path: str) -> str:
     return parent if os.path.isdir(parent) else _existing_parent(parent)
 
 
-def _said(run: Runner, *argv: str) -> str:
+def _stdout_of(run: Runner, *argv: str) -> str:
     """Return the output of a command; empty if it cannot be run."""
     with contextlib.suppress(HaError):
         return run(argv).stdout
@@ -202,7 +202,7 @@ def _said(run: Runner, *argv: str) -> str:
 
 def local_addresses(run: Runner = _run) -> list[str]:
     """Return the addresses of this host's interfaces, loopback included."""
-    links = json.loads(_said(run, "ip", "-json", "address") or "[]")
+    links = json.loads(_stdout_of(run, "ip", "-json", "address") or "[]")
     return [str(address["local"]) for link in links for address in link["addr_info"]]
 
 
@@ -214,22 +214,22 @@ def has_address(address: str, addresses: Sequence[str]) -> bool | None:
         return None
 
 
-def owners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> dict[str, str]:
+def find_listeners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> dict[str, str]:
     """Return the process that listens on each port, as ``name[pid]``; a port without a visible process is left out."""
     ports = {inode: port for port, inodes in sockets.items() for inode in inodes}
     return {
-        str(ports[inode]): f"{(_lines(f'{proc}/{pid}/comm') or ['?'])[0].strip()}[{pid}]"
-        for pid, inode in having_open(ports, proc)
+        str(ports[inode]): f"{(_read_lines(f'{proc}/{pid}/comm') or ['?'])[0].strip()}[{pid}]"
+        for pid, inode in find_socket_holders(ports, proc)
     }
 
 
 def systemd_version(run: Runner = _run) -> int | None:
     """Return systemd's version number, None where there is no systemd."""
-    match = re.match(r"systemd (\d+)", _said(run, "systemctl", "--version"))
+    match = re.match(r"systemd (\d+)", _stdout_of(run, "systemctl", "--version"))
     return int(match.group(1)) if match else None
 
 
-def _written(request: Wanted) -> list[str]:
+def _paths_to_write(request: HostQuery) -> list[str]:
     """Return the paths that a migration writes on this host; an existing program is not written again."""
     paths = [request.home, request.db_path, request.raft_dir, request.config_dir, request.state_dir, _UNITS]
     if request.binary and not os.path.exists(request.binary):
@@ -237,7 +237,7 @@ def _written(request: Wanted) -> list[str]:
     return [path for path in paths if path]
 
 
-def clock_synchronized() -> bool | None:
+def is_clock_synchronized() -> bool | None:
     """Tell whether the kernel's clock is synchronized, by NTP or PTP; None if the kernel does not answer.
 
     timedatectl reports the same, but starts a service that leaves directories behind.
@@ -250,9 +250,9 @@ def clock_synchronized() -> bool | None:
     return None if state < 0 else timex[3] < _MAX_CLOCK_ERROR_US
 
 
-def memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[str, int | None]:
+def read_memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[str, int | None]:
     """Return total and available memory, how much of it is swapped out, and how much the node uses, in bytes."""
-    fields = dict(line.partition(":")[::2] for line in _lines(f"{proc}/meminfo"))
+    fields = dict(line.partition(":")[::2] for line in _read_lines(f"{proc}/meminfo"))
     fields["RssAnon"] = status(node_pid, proc).get("RssAnon", "") if node_pid else ""
     values = {name: int(text.split()[0]) * 1024 for name, text in fields.items() if text.endswith(" kB")}
     swap, unused = values.get("SwapTotal"), values.get("SwapFree")
@@ -265,18 +265,18 @@ def memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[str, i
     }
 
 
-def selinux(path: str = "/sys/fs/selinux/enforce") -> bool | None:
+def is_selinux_enforcing(path: str = "/sys/fs/selinux/enforce") -> bool | None:
     """Tell whether SELinux enforces its policy; None where there is none."""
-    return {"0": False, "1": True}.get("".join(_lines(path)).strip())
+    return {"0": False, "1": True}.get("".join(_read_lines(path)).strip())
 
 
-def upgrades(run: Runner = _run) -> list[str]:
+def find_auto_upgrades(run: Runner = _run) -> list[str]:
     """Return the active units that upgrade packages by themselves."""
-    states = _said(run, "systemctl", "is-active", *_UPGRADES).split()
-    return [unit for unit, state in zip(_UPGRADES, states) if state == "active"]
+    states = _stdout_of(run, "systemctl", "is-active", *_AUTO_UPGRADE_UNITS).split()
+    return [unit for unit, state in zip(_AUTO_UPGRADE_UNITS, states) if state == "active"]
 
 
-def _unit(request: Wanted, run: Runner) -> dict[str, t.Any]:
+def _read_unit(request: HostQuery, run: Runner) -> dict[str, t.Any]:
     names = ("unit_exists", "unit_ours", "unit_active", "unit_pid", "handover_pid")
     facts: dict[str, t.Any] = dict.fromkeys(names)
     if not request.unit:
@@ -292,11 +292,11 @@ def _unit(request: Wanted, run: Runner) -> dict[str, t.Any]:
     main_pid = int(properties.get("MainPID") or 0)
     facts["unit_pid"] = (node_process(main_pid) or main_pid) if main_pid else None
     facts["handover_pid"] = int(handover.get("MainPID") or 0) or None
-    facts["unit_ours"] = bool(properties.get("FragmentPath")) and written_by_us(from_unit(properties["FragmentPath"]))
+    facts["unit_ours"] = bool(properties.get("FragmentPath")) and is_managed_unit(from_unit(properties["FragmentPath"]))
     return facts
 
 
-def _home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
+def _read_home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
     facts: dict[str, t.Any] = dict.fromkeys(_HOME)
     genesis = join(home, "config", "genesis.json")
     with contextlib.suppress(HaError):  # an invalid key is reported by the steps that need it
@@ -307,7 +307,7 @@ def _home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
         with contextlib.suppress(ValueError, AttributeError):
             facts["home_chain_id"] = parse_json(content).get("chain_id")
     if db_path:
-        facts["store_bytes"] = disk.real_bytes(db_path)
+        facts["store_bytes"] = disk.allocated_bytes(db_path)
         facts["home_has_blocks"] = facts["store_bytes"] is not None
         facts["checkpoint_bytes"] = disk.checkpoint_bytes(db_path)
         facts["changing_bytes"] = disk.checkpoint_bytes(db_path, _CHANGING_S)
@@ -318,7 +318,7 @@ def _checksum(path: TrustedPath) -> str | None:
     return sha256_file(path) if os.path.isfile(path) else None
 
 
-def _entries(folder: str) -> list[str] | None:
+def _list_directory(folder: str) -> list[str] | None:
     """Return the names in a directory, None where it does not exist."""
     try:
         return sorted(os.listdir(folder))
@@ -328,7 +328,7 @@ def _entries(folder: str) -> list[str] | None:
         raise HaError(f"{folder} cannot be listed: {exc.strerror}; run this with become") from exc
 
 
-def _mode(request: Wanted, unit_ours: bool | None) -> str | None:
+def _read_mode(request: HostQuery, unit_ours: bool | None) -> str | None:
     if not request.unit:
         return None
     folder = join(request.config_dir, request.unit)
@@ -339,7 +339,7 @@ def _mode(request: Wanted, unit_ours: bool | None) -> str | None:
     return "absent" if unit_ours or os.path.isdir(folder) else "unmanaged"
 
 
-def _client(request: Wanted) -> dict[str, t.Any]:
+def _read_client(request: HostQuery) -> dict[str, t.Any]:
     """Return the facts of the execution client that a copy needs, or the ``reason`` why they are unknown.
 
     ``free_bytes`` is the free space at its data directory. ``half_copied`` means that an earlier copy to it was
@@ -347,7 +347,7 @@ def _client(request: Wanted) -> dict[str, t.Any]:
     """
     try:
         client = _client_unit.read(str(request.client_unit))
-        half = client.root in unfinished(join(request.state_dir, str(request.unit)))
+        half = client.root in list_directories(join(request.state_dir, str(request.unit)))
     except HaError as exc:
         return {"reason": exc.message}
     account = service_account(client._asdict(), may_be_missing=True)
@@ -362,17 +362,17 @@ def _client(request: Wanted) -> dict[str, t.Any]:
     return {**client._asdict(), **sizes, "free_bytes": free, "half_copied": half, "reason": None}
 
 
-def _jwt(path: TrustedPath) -> bytes | None:
+def _read_jwt(path: TrustedPath) -> bytes | None:
     """Return a hex secret without ``0x`` and newline, so that the same secret compares equal on all hosts."""
     content = read_bytes(path)
     return None if content is None else (bare_hex(content.decode("ascii", "replace").strip()) or "").encode()
 
 
-def _mark(key: bytes, content: bytes) -> str:
+def _hmac(key: bytes, content: bytes) -> str:
     return hmac.new(key, content, hashlib.sha256).hexdigest()[:16]
 
 
-def _lines(path: str) -> list[str]:
+def _read_lines(path: str) -> list[str]:
     try:
         with open(path, encoding="utf-8", errors="replace") as handle:
             return handle.read().splitlines()
@@ -380,7 +380,7 @@ def _lines(path: str) -> list[str]:
         return []
 
 
-def _sealed(request: Wanted) -> bool | None:
+def _is_sealed(request: HostQuery) -> bool | None:
     """Tell whether the Raft directory is unchanged since sealing; None if it was never sealed."""
     if not request.unit or not request.raft_dir or not os.path.exists(record_path(request.state_dir, request.unit)):
         return None

@@ -275,7 +275,7 @@ def read_cgroup(path: TrustedPath) -> Cgroup:
 
 def _read_proc_file(path: TrustedPath) -> str:
     try:
-        return (read_bytes(path, most=_MAX_COMMAND_LINE_BYTES) or b"").decode("utf-8", "replace")
+        return (read_bytes(path, max_bytes=_MAX_COMMAND_LINE_BYTES) or b"").decode("utf-8", "replace")
     except FileError:
         return ""  # the process has exited, or its command line is too long for a node
 

@@ -15,14 +15,14 @@ import socket
 import time
 import typing as t
 
-from .._node.http_client import addresses
+from .._node.http_client import resolve_host
 from .._system import root_port
 from .._system.errors import HaError
 from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR, MODE_FILES, STATE_DIR
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets
-from .._system.systemd import Transient, end, last_words, launch, show
+from .._system.systemd import TransientUnit, launch, log_summary, show, stop_and_reset
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
@@ -32,7 +32,7 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 # Names of hosts come from a configuration that the chain's account can write.
-_RESOLVER_S = 10.0
+_RESOLVE_TIMEOUT_S = 10.0
 # In args.env or evnode.yaml. The Raft directory of every cluster but the first ends with the cluster's number.
 _RAFT_ADDRESS = re.compile(r"\braft_addr(?:=|:\s*)[\"']?[^\s\"']*:(\d{1,5})\b")
 _NUMBERED_DIRECTORY = re.compile(r"\braft_dir(?:=|:\s*)[\"']?[^\s\"']*-(\d{1,9})(?=[\s\"']|$)")
@@ -76,17 +76,17 @@ def raft_ports_of_chains(config_dir: TrustedPath = CONFIG_DIR, state_dir: Truste
     ports = {}
     for folder in sorted(glob.glob(os.path.join(glob.escape(config_dir), "*", "raft"))):
         unit = os.path.basename(os.path.dirname(folder))
-        text = "\n".join(_text(join(config_dir, unit, "raft", name)) for name in MODE_FILES)
+        text = "\n".join(_read_text(join(config_dir, unit, "raft", name)) for name in MODE_FILES)
         port, directory = _RAFT_ADDRESS.search(text), _NUMBERED_DIRECTORY.search(text)
         if port:
-            number = _text(join(state_dir, unit, "cluster")).strip()
+            number = _read_text(join(state_dir, unit, "cluster")).strip()
             number = number if number.isdigit() else directory[1] if directory else "1"
             first = int(port[1]) - (int(number) - 1) % 2
             ports.update({first: unit, first + 1: unit})
     return ports
 
 
-def taken(first: int, count: int = 100) -> list[dict[str, t.Any]]:
+def find_used_ports(first: int, count: int = 100) -> list[dict[str, t.Any]]:
     """Return the ports from ``first`` on that a new cluster cannot use on this host.
 
     Each has the ``state`` ``taken``, a ``reason``, and the ``unit`` of the chain that has it, None where only a process
@@ -104,7 +104,7 @@ def taken(first: int, count: int = 100) -> list[dict[str, t.Any]]:
     ]  # fmt: skip
 
 
-def _text(path: TrustedPath) -> str:
+def _read_text(path: TrustedPath) -> str:
     return (read_bytes(path) or b"").decode("utf-8", "replace")
 
 
@@ -138,7 +138,7 @@ def listen(
         "ProtectSystem": "strict",
         "ProtectHome": "yes",
     }
-    launch(Transient(UNIT, argv, lifetime, properties), run=run)
+    launch(TransientUnit(UNIT, argv, lifetime, properties), run=run)
 
     def closed() -> list[int] | None:
         if show(UNIT, ["ActiveState"], run=run).get("ActiveState") not in ("active", "activating"):
@@ -148,8 +148,8 @@ def listen(
 
     waited = wait_until(closed, lambda closed_ports: not closed_ports, timeout=10, interval=0.1, clock=clock)
     if waited.last is None or waited.last:
-        log = last_words(UNIT, run=run)
-        end(UNIT, run=run)
+        log = log_summary(UNIT, run=run)
+        stop_and_reset(UNIT, run=run)
         raise PortError(
             f"Cannot open ports {', '.join(map(str, ports))} at {address} for the connectivity check: {log}"
         )
@@ -158,7 +158,7 @@ def listen(
 def close(*, run: Runner = _run) -> bool:
     """Close what ``listen`` opened; True if it was open."""
     was_open = show(UNIT, ["ActiveState"], run=run).get("ActiveState") in ("active", "activating")
-    end(UNIT, run=run)
+    stop_and_reset(UNIT, run=run)
     return was_open
 
 
@@ -170,7 +170,7 @@ def connect(targets: Sequence[Target], *, timeout: float, as_root: bool = False)
     ``unreachable``: no route, or no address for the name.
     """
     with concurrent.futures.ThreadPoolExecutor(len(targets) or 1) as pool:
-        return list(pool.map(lambda target: {**target._asdict(), **_try(target, timeout, as_root)}, targets))
+        return list(pool.map(lambda target: {**target._asdict(), **_try_connect(target, timeout, as_root)}, targets))
 
 
 def request(targets: Sequence[Target], *, timeout: float, reply_s: float) -> list[dict[str, t.Any]]:
@@ -205,7 +205,7 @@ def endpoint_targets(endpoints: Sequence[Mapping[str, t.Any]]) -> list[Target]:
     return [target for endpoint in endpoints for target in targets([endpoint], [endpoint["port"]])]
 
 
-def hanging(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, reply_s: float = 5.0) -> str:
+def find_unresponsive(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, reply_s: float = 5.0) -> str:
     """Return a sentence about the first of these services that accepts connections and answers nothing, empty if none.
 
     A node that starts meanwhile makes no block for minutes.
@@ -224,15 +224,15 @@ def hanging(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, r
 def _resolve(target: Target) -> tuple[t.Any, t.Any]:
     """Return the family of a target's first address, and what ``connect`` takes."""
     try:
-        family, _kind, _protocol, _name, socket_address = addresses(
-            target.address, target.port, time.monotonic() + _RESOLVER_S
+        family, _kind, _protocol, _name, socket_address = resolve_host(
+            target.address, target.port, time.monotonic() + _RESOLVE_TIMEOUT_S
         )[0]
     except socket.timeout:
-        raise socket.gaierror(socket.EAI_AGAIN, f"no answer within {_RESOLVER_S:g} s") from None
+        raise socket.gaierror(socket.EAI_AGAIN, f"no answer within {_RESOLVE_TIMEOUT_S:g} s") from None
     return family, socket_address
 
 
-def _try(target: Target, timeout: float, as_root: bool) -> dict[str, t.Any]:
+def _try_connect(target: Target, timeout: float, as_root: bool) -> dict[str, t.Any]:
     result: dict[str, t.Any] = {"state": "open", "ms": None, "reason": None, "source": None}
     try:
         family, socket_address = _resolve(target)
@@ -254,7 +254,11 @@ def _try(target: Target, timeout: float, as_root: bool) -> dict[str, t.Any]:
     except OSError as exc:
         is_filtered = exc.errno in (errno.ETIMEDOUT, errno.EACCES, errno.EPERM)
         result.update(state="filtered" if is_filtered else "unreachable", reason=exc.strerror)
-    if as_root and result["state"] == "filtered" and _try(target, timeout, False)["state"] in ("open", "refused"):
+    if (
+        as_root
+        and result["state"] == "filtered"
+        and _try_connect(target, timeout, False)["state"] in ("open", "refused")
+    ):
         # Network ACLs of clouds, for example, let answers through to high ports only.
         ports = f"{root_port.PORTS.start} to {root_port.PORTS.stop - 1}"
         result["reason"] = (

@@ -11,11 +11,11 @@ import os
 import typing as t
 
 from .._member import guard_state
-from .._member.store import Store, operators_path
+from .._member.store import Store, operator_path
 from .._system import systemd, tools
 from .._system.as_account import Account
 from .._system.files import read_bytes, read_link
-from .._system.intake import table_name
+from .._system.nftables import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import ProcessError
 from .._system.process import run as _run
@@ -58,7 +58,7 @@ def nft_problem(run: Runner = _run) -> Problem | None:
     except ProcessError as exc:
         if tools.find("nft"):
             return Problem(exc.message, f"repair nft, then {RERUN}")
-        return Problem("nft is not installed", f"{_install('nft')}, then {RERUN}")
+        return Problem("nft is not installed", f"{_install_remedy('nft')}, then {RERUN}")
     if done.rc != 0:
         error = done.stderr.strip().partition("\n")[0]
         return Problem(
@@ -98,7 +98,7 @@ def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPa
     modes = join(config_dir, unit)
     # In the mode single the link always leads to the store, so its path is known without the sequencer's profile.
     path = read_link(join(modes, "single", "store"))
-    store = Store(operators_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
+    store = Store(operator_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
     is_linked = store is not None and store.is_linked()
     if store and is_linked and "raft" not in store.open_modes():
         return None
@@ -113,7 +113,7 @@ def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPa
 
 def _socket_destroy_problem(run: Runner) -> Problem | None:
     if not tools.find("ss"):
-        return Problem("ss is not installed", _install("ss"))
+        return Problem("ss is not installed", _install_remedy("ss"))
     if can_destroy_sockets(run) is False:
         return Problem("ss --kill has no effect", "boot a kernel with CONFIG_INET_DIAG_DESTROY")
     return None
@@ -143,5 +143,5 @@ def _guard_raft_log_problem(unit: str) -> Problem | None:
     )
 
 
-def _install(tool: str) -> str:
+def _install_remedy(tool: str) -> str:
     return f"run '{tools.install_command([tool], tools.distribution_family())}' on the host"

@@ -23,9 +23,9 @@ if t.TYPE_CHECKING:
 
 # The kernel sends a lost SYN again after a second, so a connect that takes longer counts as lost.
 _TIMEOUT_S = 0.9
-_SILENT_ROUNDS = 3
-_LARGEST = 9216
-_SIZES = 4
+_MAX_UNANSWERED_ROUNDS = 3
+_MAX_MTU = 9216
+_MAX_MTU_PROBES = 4
 
 
 def measure(
@@ -47,16 +47,16 @@ def measure(
                 reasons[index] = answer["reason"]
             else:
                 times[index].append(answer["ms"])
-        if turn + 1 == _SILENT_ROUNDS:
+        if turn + 1 == _MAX_UNANSWERED_ROUNDS:
             active = [index for index in active if times[index]]
         time.sleep(max(0.0, interval - (time.monotonic() - begin)))
     with concurrent.futures.ThreadPoolExecutor(len(peers) or 1) as pool:
-        sizes = pool.map(lambda peer, samples: full_size(peer.address) if samples else (None, None), peers, times)
+        sizes = pool.map(lambda peer, samples: probe_mtu(peer.address) if samples else (None, None), peers, times)
         return [
             {
                 "peer": peer.peer,
                 "address": peer.address,
-                **statistics(samples, count),
+                **summarize(samples, count),
                 **({} if samples else {"reason": f"port {peer.port} of {peer.address}: {reasons.get(index)}"}),
                 "mtu": mtu,
                 "full_size": answered,
@@ -65,7 +65,7 @@ def measure(
         ]
 
 
-def statistics(times: Sequence[float], sent: int) -> dict[str, t.Any]:
+def summarize(times: Sequence[float], sent: int) -> dict[str, t.Any]:
     """Summarise round-trip times in milliseconds; jitter is the mean step from one answer to the next."""
     counts: dict[str, t.Any] = {"sent": sent, "received": len(times), "loss": round(1 - len(times) / sent, 4)}
     if not times:
@@ -80,7 +80,7 @@ def statistics(times: Sequence[float], sent: int) -> dict[str, t.Any]:
     return {**counts, **{name: round(value, 3) for name, value in values.items()}}
 
 
-def full_size(address: str, run: Runner = _run) -> tuple[int | None, bool | None]:
+def probe_mtu(address: str, run: Runner = _run) -> tuple[int | None, bool | None]:
     """Return the largest packet of the route to a peer, in bytes, and whether one of that size is answered.
 
     On a route that drops only large packets, connections open and then hang. A router that reports the size it accepts
@@ -94,7 +94,7 @@ def full_size(address: str, run: Runner = _run) -> tuple[int | None, bool | None
     size = None
     try:
         if echo():
-            for _each in range(_SIZES):
+            for _each in range(_MAX_MTU_PROBES):
                 before, size = size, _route_mtu(address)
                 if size is None:
                     break
@@ -117,4 +117,4 @@ def _route_mtu(address: str) -> int | None:
             mtu = probe.getsockopt(*((socket.IPPROTO_IPV6, 24) if six else (socket.IPPROTO_IP, 14)))
         except OSError:
             return None
-    return min(mtu, _LARGEST)
+    return min(mtu, _MAX_MTU)

@@ -13,20 +13,20 @@ import types
 import typing as t
 
 from .._member.history import extend, history_path, read_history
-from .._member.mode import ABSENT, seen
+from .._member.mode import ABSENT, detect
 from .._node import version
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.flags import execution_url
-from .._node.raft_probe import RaftProbeError, ask
+from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.paths import CONFIG_DIR
 from .._system.process import run as _run
-from .._system.procfs import listening_at
+from .._system.procfs import listening_sockets_of
 from .._system.systemd import show
 from .._system.wait import SYSTEM_CLOCK, wait_until
-from . import dead_end, discovery, protections, strays
+from . import discovery, protections, strays, unrecoverable
 from .da import read_da_status
 from .discovery import start_arguments
 from .service_versions import read_service_versions
@@ -39,20 +39,20 @@ if t.TYPE_CHECKING:
     from .._system.wait import Clock
 
 # A chain moves on between two questions; this many tries catch a head that both answers agree on.
-_HEAD_TRIES = 5
-_HEAD_PAUSE_S = 0.03
-_GROWTH_PAUSE_S = 0.5
+_HEAD_ATTEMPTS = 5
+_HEAD_RETRY_S = 0.03
+_POLL_INTERVAL_S = 0.5
 # Time limit for all answers of a node together, and for each block in addition. A busy host needs a tenth of it.
-_NODE_S, _BLOCK_S = 20.0, 1.0
+_NODE_TIMEOUT_S, _BLOCK_TIMEOUT_S = 20.0, 1.0
 # Time limit for comparing blocks with the parent hashes in the next ones.
-_COMPARE_S = 5.0
+_COMPARE_TIMEOUT_S = 5.0
 # Time limit for finding a node's addresses. It has five, and all of them reply at once.
-_FIND_S = 10.0
-_FRESH_S = 5.0
-_EXPECTED = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
+_FIND_TIMEOUT_S = 10.0
+_MAX_BLOCK_AGE_S = 5.0
+_EXPECTED_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
 
 
-class Questions(t.NamedTuple):
+class StatusQuery(t.NamedTuple):
     """Which parts of the status to read, and from which addresses; None leaves a part out."""
 
     rpc_address: str | None = None
@@ -83,7 +83,7 @@ class Questions(t.NamedTuple):
     """Seconds for one answer of the node."""
 
 
-def find(questions: Questions, *, run: Runner = _run) -> Questions:
+def find_addresses(questions: StatusQuery, *, run: Runner = _run) -> StatusQuery:
     """Fill in the addresses of a unit's node on this host, from the sockets on which its process listens.
 
     Before a migration the sequencer may run in no unit. Then the node that makes blocks outside of it counts.
@@ -91,19 +91,19 @@ def find(questions: Questions, *, run: Runner = _run) -> Questions:
     pid = show(f"{questions.unit}.service", ["MainPID"], run=run).get("MainPID") or "0"
     pid = str(node_process(int(pid)) or pid) if pid != "0" else pid
     published: list[str] = []
-    if pid == "0" and seen(CONFIG_DIR, str(questions.unit), exists=False) == ABSENT:
+    if pid == "0" and detect(CONFIG_DIR, str(questions.unit), exists=False) == ABSENT:
         nodes = [node for node in strays.find(str(questions.unit), run=run) if node["origin"]]
         pid = str(nodes[0]["pid"]) if nodes else "0"
         published = strays.published_addresses(nodes[0]) if nodes else []
     loopback: list[str] = []
     external: list[str] = []
     wildcard: list[str] = []
-    for listener in listening_at(pid) if pid != "0" else []:
+    for listener in listening_sockets_of(pid) if pid != "0" else []:
         if listener.ip.is_unspecified:
             wildcard.append(f"127.0.0.1:{listener.port}")
         else:
             (loopback if listener.ip.is_loopback else external).append(join_address(str(listener.ip), listener.port))
-    addresses, deadline = [*loopback, *external, *wildcard, *published], time.monotonic() + _FIND_S
+    addresses, deadline = [*loopback, *external, *wildcard, *published], time.monotonic() + _FIND_TIMEOUT_S
 
     def first(candidates: Sequence[str], replies: Callable[[str], bool]) -> str | None:
         return next((address for address in candidates if time.monotonic() < deadline and replies(address)), None)
@@ -127,16 +127,16 @@ def find(questions: Questions, *, run: Runner = _run) -> Questions:
 
 def _is_member(address: str) -> bool:
     try:
-        return bool(ask(address))
+        return bool(query_member(address))
     except RaftProbeError:
         return False
 
 
 def collect(
-    questions: Questions, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
+    questions: StatusQuery, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, t.Any]:
     """Return the status of the node; never raises if the node is down or slow, or sends invalid replies."""
-    questions = questions if questions.rpc_address else find(questions, run=run or _run)
+    questions = questions if questions.rpc_address else find_addresses(questions, run=run or _run)
     status: dict[str, t.Any] = dict.fromkeys(_FIELDS)
     status["read_at"] = time.time()
     status["headers"] = {}
@@ -147,7 +147,7 @@ def collect(
         no_port = f"{questions.unit}.service listens nowhere: the node is down or has no role yet"
         no_leader = "the node is waiting for a leader, and opens its RPC port only then"
         silent.append(RpcError("refused", no_leader if questions.raft_address else no_port))
-    total = _NODE_S + _BLOCK_S * (len(questions.heights) + questions.newest)
+    total = _NODE_TIMEOUT_S + _BLOCK_TIMEOUT_S * (len(questions.heights) + questions.newest)
     node = NodeClient(questions.rpc_address or "127.0.0.1:0", timeout=questions.timeout, total=total)
 
     def part(names: str, ask: Callable[[], dict[str, t.Any]]) -> None:
@@ -156,18 +156,18 @@ def collect(
                 raise silent[0]
             values = ask()
             status.update({name: values.get(name) for name in names.split()})
-        except _EXPECTED as exc:
-            reasons.update(dict.fromkeys(names.split(), _why(exc)))
+        except _EXPECTED_ERRORS as exc:
+            reasons.update(dict.fromkeys(names.split(), _describe_error(exc)))
 
-    part("height chain_id next_proposer head_hash", lambda: _head(node, sleep))
-    if status["height"] is None and not silent and (cause := _silence(node)):
+    part("height chain_id next_proposer head_hash", lambda: _read_head(node, sleep))
+    if status["height"] is None and not silent and (cause := _connection_error(node)):
         # The node does not answer at all: each further request would wait for the same time-out.
         silent.append(cause)
     part("p2p_head", lambda: {"p2p_head": node.p2p_head()})
-    part("peer_id p2p_address", lambda: _peer(node))
+    part("peer_id p2p_address", lambda: _read_peer(node))
     part("namespaces", lambda: {"namespaces": node.namespaces()})
     if questions.ask_raft:
-        part("raft leader node_id", lambda: _role(node))
+        part("raft leader node_id", lambda: _read_role(node))
     if questions.health and not questions.only_the_node:
         part("ready", lambda: {"ready": node.ready()[0]})
     tip = status["height"] or 0
@@ -178,31 +178,31 @@ def collect(
         try:
             if silent:
                 raise silent[0]
-            status["headers"][str(height)] = header_at(node, height, status)
-        except _EXPECTED as exc:
-            reasons[f"headers.{height}"] = _why(exc)
+            status["headers"][str(height)] = read_header(node, height, status)
+        except _EXPECTED_ERRORS as exc:
+            reasons[f"headers.{height}"] = _describe_error(exc)
     if questions.compare and not questions.only_the_node:
-        part("history", lambda: {"history": _history(questions, tip)})
+        part("history", lambda: {"history": _check_history(questions, tip)})
     is_silent = bool(silent)
     silent.clear()
     if questions.unit is not None and not questions.only_the_node:
-        if is_silent and (reason := dead_end.of_unit(questions.unit, run=run or _run)):
+        if is_silent and (reason := unrecoverable.reason_from_unit(questions.unit, run=run or _run)):
             reasons["start"] = reason
-        part("mode unit_active unit_since_s", lambda: _unit(str(questions.unit), run or _run))
+        part("mode unit_active unit_since_s", lambda: _read_unit(str(questions.unit), run or _run))
         part("strays", lambda: {"strays": strays.find(str(questions.unit), run=run or _run)})
         if questions.protections and status["mode"] == "raft":
-            part("missing_protections", lambda: _protections(str(questions.unit), run or _run))
+            part("missing_protections", lambda: _read_protections(str(questions.unit), run or _run))
         if questions.details and status["mode"] == "raft":
             part("services", lambda: {"services": read_service_versions(str(questions.unit), run or _run)})
         if questions.health:
             part("raw", lambda: {"raw": discovery.read(str(questions.unit), CONFIG_DIR, questions.overrides)})
         # Only a binary that has answered as a node is run.
         if questions.details and status.get("raw") and (status["height"] is not None or questions.raft_address):
-            part("version", lambda: {"version": _version(status["raw"])})
+            part("version", lambda: {"version": _read_version(status["raw"])})
     if not questions.only_the_node:
-        part("execution", lambda: {"execution": _execution(questions, heights, total, run or _run)})
+        part("execution", lambda: {"execution": _read_execution(questions, heights, total, run or _run)})
     if questions.raft_address is not None:
-        part("raft_index", lambda: {"raft_index": ask(str(questions.raft_address)).last_index})
+        part("raft_index", lambda: {"raft_index": query_member(str(questions.raft_address)).last_index})
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if questions.da and not questions.only_the_node and status["height"] is not None:
         member_unit = questions.unit if status["mode"] == "raft" else None
@@ -210,18 +210,18 @@ def collect(
     return status
 
 
-def _why(exc: Exception) -> str:
+def _describe_error(exc: Exception) -> str:
     return exc.message if isinstance(exc, HaError) else f"a response in an unexpected format: {exc!r}"
 
 
-def watch(
-    questions: Questions, grow_by: int, timeout: float, *, clock: Clock = SYSTEM_CLOCK
+def wait_for_blocks(
+    questions: StatusQuery, grow_by: int, timeout: float, *, clock: Clock = SYSTEM_CLOCK
 ) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
     """Return the first status, and the full one after ``grow_by`` more blocks, or after the timeout.
 
     The newest block also has to be recent, so that a delayed member has the time to catch up with the others.
     """
-    questions = questions if questions.rpc_address else find(questions)
+    questions = questions if questions.rpc_address else find_addresses(questions)
     if grow_by == 0:
         current = collect(questions)
         return current, current
@@ -231,19 +231,19 @@ def watch(
 
     def level(status: dict[str, t.Any]) -> bool:
         newest = status["headers"].get(str(status["height"])) or {"time_ns": 0}
-        return (status["height"] or 0) >= goal and status["read_at"] - newest["time_ns"] / 1e9 < _FRESH_S
+        return (status["height"] or 0) >= goal and status["read_at"] - newest["time_ns"] / 1e9 < _MAX_BLOCK_AGE_S
 
     wait_until(
         lambda: collect(only_the_node),
         level,
         timeout=timeout,
-        interval=_GROWTH_PAUSE_S,
+        interval=_POLL_INTERVAL_S,
         clock=clock,
     )
     return first, collect(questions)
 
 
-def header_at(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:
+def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:
     """Return ``hash`` (None with no child yet), ``parent``, ``time_ns`` and a digest of the whole signed header."""
     block = node.block(height)
     if block["height"] != height:
@@ -259,13 +259,13 @@ def header_at(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[s
     return header
 
 
-def _head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.Any]:
+def _read_head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.Any]:
     """Return the state with the hash of exactly its block, asking again while the chain moves on in between."""
     state = node.state()
     state["head_hash"] = None
-    for attempt in range(_HEAD_TRIES):
+    for attempt in range(_HEAD_ATTEMPTS):
         if attempt:
-            sleep(_HEAD_PAUSE_S)
+            sleep(_HEAD_RETRY_S)
         if state["height"] == 0:
             break
         try:
@@ -278,17 +278,17 @@ def _head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.Any]:
     return state
 
 
-def _history(questions: Questions, height: int) -> dict[str, t.Any] | None:
+def _check_history(questions: StatusQuery, height: int) -> dict[str, t.Any] | None:
     """Return the blocks that were compared, and those on which the next block does not stand."""
-    node = NodeClient(str(questions.rpc_address), timeout=questions.timeout, total=_NODE_S)
+    node = NodeClient(str(questions.rpc_address), timeout=questions.timeout, total=_NODE_TIMEOUT_S)
     known = read_history(history_path(questions.unit)) if questions.unit else None
-    history = extend(node, height, known, most=questions.compare, limit_s=_COMPARE_S) if height else None
+    history = extend(node, height, known, max_blocks=questions.compare, timeout=_COMPARE_TIMEOUT_S) if height else None
     if history is None and height > 1:
         raise HaError("this node computes header hashes differently, so its blocks cannot be compared")
     return history.as_dict() if history else None
 
 
-def _silence(node: NodeClient) -> RpcError | None:
+def _connection_error(node: NodeClient) -> RpcError | None:
     """Return the error of a node that does not answer at all, None if it answers."""
     try:
         node.ready()
@@ -297,28 +297,28 @@ def _silence(node: NodeClient) -> RpcError | None:
     return None
 
 
-def _peer(node: NodeClient) -> dict[str, t.Any]:
+def _read_peer(node: NodeClient) -> dict[str, t.Any]:
     info = node.net_info()
     return {"peer_id": info["id"], "p2p_address": info["address"]}
 
 
-def _role(node: NodeClient) -> dict[str, t.Any]:
+def _read_role(node: NodeClient) -> dict[str, t.Any]:
     answer = node.raft_node()
     if answer is None:
         return {"raft": False, "leader": None, "node_id": None}
     return {"raft": True, "leader": answer.get("is_leader", False), "node_id": answer.get("node_id")}
 
 
-def _unit(unit: str, run: Runner) -> dict[str, t.Any]:
+def _read_unit(unit: str, run: Runner) -> dict[str, t.Any]:
     """Return in which mode a unit starts, whether it is active, and for how many seconds it has been in its state."""
     facts = show(f"{unit}.service", ["LoadState", "ActiveState", "StateChangeTimestampMonotonic"], run=run)
     micros = int(facts.get("StateChangeTimestampMonotonic") or 0)
     since = time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6 if micros else None
-    mode = seen(CONFIG_DIR, unit, exists=facts.get("LoadState") != "not-found")
+    mode = detect(CONFIG_DIR, unit, exists=facts.get("LoadState") != "not-found")
     return {"mode": mode, "unit_active": facts.get("ActiveState") == "active", "unit_since_s": since}
 
 
-def _version(raw: Mapping[str, t.Any]) -> str | None:
+def _read_version(raw: Mapping[str, t.Any]) -> str | None:
     """Return the version of the running binary, or the start of its checksum; None if its file has been replaced."""
     process, account, checksum = raw["process"], raw["account"], raw["files"]["binary_sha256"]
     if not process or not checksum or checksum != raw["files"]["running_sha256"]:
@@ -329,11 +329,13 @@ def _version(raw: Mapping[str, t.Any]) -> str | None:
     return stamped or f"sha256:{checksum[:8]}"
 
 
-def _protections(unit: str, run: Runner) -> dict[str, t.Any]:
+def _read_protections(unit: str, run: Runner) -> dict[str, t.Any]:
     return {"missing_protections": protections.find_missing(unit, run=run)}
 
 
-def _execution(questions: Questions, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:
+def _read_execution(
+    questions: StatusQuery, heights: Sequence[int], total: float, run: Runner
+) -> dict[str, t.Any] | None:
     """Return the newest block and the hashes of the execution client; None if the node has none.
 
     The URL is read from the unit, because the service account can start the process with any arguments.

@@ -38,9 +38,9 @@ if t.TYPE_CHECKING:
 
 _AGGREGATOR = re.compile(r"^\s*aggregator:\s*[\"']?(true|false)\b", re.MULTILINE)
 _SIGNS_BY_KMS = re.compile(r"^\s*signer_type:\s*[\"']?kms\b", re.MULTILINE)
-_MOST = 20
+_MAX_STRAYS = 20
 # How many are asked about with a container engine, which has ten seconds to answer.
-_MOST_ORIGINS = 3
+_MAX_ORIGINS = 3
 
 
 class Stray(t.NamedTuple):
@@ -88,12 +88,12 @@ def find(
     the account that reads the signer, by default the unit's.
     """
     if signer_is_file is None:
-        signer_is_file = not _SIGNS_BY_KMS.search(_text(join(link_path(CONFIG_DIR, unit), "evnode.yaml")))
-    own_unit = _unit(unit if unit.endswith(".service") else f"{unit}.service", run)
+        signer_is_file = not _SIGNS_BY_KMS.search(_read_text(join(link_path(CONFIG_DIR, unit), "evnode.yaml")))
+    own_unit = _read_unit(unit if unit.endswith(".service") else f"{unit}.service", run)
     reader = reader or own_unit.account
     candidates = []
-    for pid in _pids(proc):
-        argv = _words(join(proc, str(pid), "cmdline"))
+    for pid in _list_pids(proc):
+        argv = _read_argv(join(proc, str(pid), "cmdline"))
         if pid == own_unit.main_pid or not _is_node(argv, f"{proc}/{pid}/exe", own_unit.program):
             continue
         cgroup = read_cgroup(join(proc, str(pid), "cgroup"))
@@ -104,15 +104,16 @@ def find(
             candidates.append((not may_sign, pid, argv, cgroup, owner))
     nodes = [
         _describe(pid, argv, cgroup, proc, owner, reader, may_sign=not cannot_sign, run=run)
-        for cannot_sign, pid, argv, cgroup, owner in sorted(candidates)[:_MOST]
+        for cannot_sign, pid, argv, cgroup, owner in sorted(candidates)[:_MAX_STRAYS]
     ]
-    makers = [node.pid for node in nodes if node.aggregator is not False][:_MOST_ORIGINS]
+    makers = [node.pid for node in nodes if node.aggregator is not False][:_MAX_ORIGINS]
     return [
-        {**node._asdict(), "origin": _origin(node.pid, run, proc) if node.pid in makers else None} for node in nodes
+        {**node._asdict(), "origin": _read_origin(node.pid, run, proc) if node.pid in makers else None}
+        for node in nodes
     ]
 
 
-def _origin(pid: int, run: Runner, proc: TrustedPath) -> dict[str, t.Any] | None:
+def _read_origin(pid: int, run: Runner, proc: TrustedPath) -> dict[str, t.Any] | None:
     origin = read(pid, run=run, proc=proc)
     return as_facts(origin) if origin else None
 
@@ -127,7 +128,7 @@ def published_addresses(node: Mapping[str, t.Any]) -> list[str]:
     ]
 
 
-def _unit(service: str, run: Runner) -> _Unit:
+def _read_unit(service: str, run: Runner) -> _Unit:
     try:
         properties = show(service, ["Id", "MainPID", "ExecStart", "User", "Group", "SupplementaryGroups"], run=run)
     except HaError:
@@ -142,16 +143,16 @@ def _unit(service: str, run: Runner) -> _Unit:
     )
 
 
-def _pids(proc: TrustedPath) -> Iterator[int]:
+def _list_pids(proc: TrustedPath) -> Iterator[int]:
     return (int(name) for name in sorted(os.listdir(proc)) if name.isdigit())
 
 
-def _words(path: TrustedPath) -> list[str]:
-    text = _text(path)
+def _read_argv(path: TrustedPath) -> list[str]:
+    text = _read_text(path)
     return text.rstrip("\0").split("\0") if text else []
 
 
-def _text(path: TrustedPath) -> str:
+def _read_text(path: TrustedPath) -> str:
     try:
         return (read_bytes(path) or b"").decode("utf-8", "replace")
     except FileError:
@@ -174,7 +175,7 @@ def _is_node(argv: Sequence[str], exe: str, program: tuple[int, int] | None) -> 
     except OSError:
         pass  # it ended, or its program was removed
     is_program = program is not None and _inode(exe) == program
-    return is_program or any(word.startswith("--") and flags.own_key(word[2:]) is not None for word in argv)
+    return is_program or any(word.startswith("--") and flags.node_flag_key(word[2:]) is not None for word in argv)
 
 
 def _inode(path: str) -> tuple[int, int] | None:
@@ -232,8 +233,8 @@ def _describe(
         # A unit of a user's own systemd may have the name of one of the system's.
         started_by=printable(cgroup.name if cgroup.user_id is None else f"{cgroup.name} of systemd --user"),
         home=printable(home) if home else home,
-        chain_id=_chain_id(text("genesis.json")),
-        aggregator=_aggregator(command_line.flags.get("node.aggregator"), lambda: text("evnode.yaml")),
+        chain_id=_parse_chain_id(text("genesis.json")),
+        aggregator=_is_aggregator(command_line.flags.get("node.aggregator"), lambda: text("evnode.yaml")),
         runs_as=_runs_as(pid, cgroup, run),
         user=user_name(owner.uid),
         may_sign=may_sign,
@@ -246,7 +247,7 @@ def _working_directory(base: str) -> str:
     return os.path.join("/", os.path.relpath(directory, root)) if f"{directory}/".startswith(f"{root}/") else directory
 
 
-def _aggregator(flag: str | None, file: t.Callable[[], str]) -> bool | None:
+def _is_aggregator(flag: str | None, file: t.Callable[[], str]) -> bool | None:
     """Return whether the node makes blocks; its flag overrides its file."""
     if flag is not None:
         return flag.lower() in ("true", "t", "1")
@@ -254,7 +255,7 @@ def _aggregator(flag: str | None, file: t.Callable[[], str]) -> bool | None:
     return match[1] == "true" if match else None
 
 
-def _chain_id(text: str) -> str | None:
+def _parse_chain_id(text: str) -> str | None:
     try:
         genesis = parse_json(text.encode())
     except ValueError:

@@ -21,8 +21,8 @@ from .._node import flags
 from .._system import trust
 from .._system.as_account import with_rights_for
 from .._system.errors import HaError, printable
-from .._system.files import open_plain, read_bytes, read_link
-from .._system.procfs import PROC, below, children_of, credentials, executable
+from .._system.files import open_regular, read_bytes, read_link
+from .._system.procfs import PROC, children_of, credentials, executable, walk_process_tree
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_file import VARIABLE_NAME
 from .origin import ENGINE_CLIENTS, read_cgroup
@@ -93,8 +93,8 @@ def node_process(main_pid: int, proc: TrustedPath = PROC) -> int | None:
     A supervisor may have the same arguments as its node, so the innermost process is used.
     """
     children = children_of(proc)
-    starting = [pid for pid in below(main_pid, children) if _starts_node(pid, proc)]
-    innermost = [pid for pid in starting if len({*below(pid, children)} & {*starting}) == 1]
+    starting = [pid for pid in walk_process_tree(main_pid, children) if _starts_node(pid, proc)]
+    innermost = [pid for pid in starting if len({*walk_process_tree(pid, children)} & {*starting}) == 1]
     return innermost[0] if len(innermost) == 1 else None
 
 
@@ -144,7 +144,7 @@ def node_variables(pid: int, proc: TrustedPath = PROC) -> dict[str, str]:
 
 def _read_proc_file(path: TrustedPath) -> str:
     try:
-        return (read_bytes(path, most=_MAX_PROC_FILE_BYTES) or b"").decode("utf-8", "surrogateescape")
+        return (read_bytes(path, max_bytes=_MAX_PROC_FILE_BYTES) or b"").decode("utf-8", "surrogateescape")
     except HaError:
         return ""  # the process has exited
 
@@ -179,7 +179,7 @@ def _words_by_root(written: Sequence[str], variables: Mapping[str, str], account
 
 def _read_script(path: TrustedPath) -> str:
     try:
-        with open_plain(path) as handle:
+        with open_regular(path) as handle:
             content = handle.read(_MAX_SCRIPT_BYTES)
     except (OSError, HaError):
         return ""
@@ -227,7 +227,9 @@ def _cosmovisor_binary(variables: Mapping[str, str]) -> str:
 def _direct_start_problem(pid: int, main_pid: int, proc: TrustedPath) -> tuple[str, str] | None:
     """Return why the node cannot be started without its wrapper, and the remedy, or None if it can."""
     children = children_of(proc)
-    other_processes = [other for other in below(main_pid, children) if pid not in below(other, children)]
+    other_processes = [
+        other for other in walk_process_tree(main_pid, children) if pid not in walk_process_tree(other, children)
+    ]
     names = ", ".join(
         sorted({printable(_read_proc_file(join(proc, str(other), "comm")), 40) for other in other_processes})
     )

@@ -17,8 +17,8 @@ import os
 import typing as t
 
 from .._member.guard_state import START_ALLOWED, START_REQUESTED
-from .._node.raft_probe import ask, has_leader, has_no_leader
-from .._node.raft_store import newest_term
+from .._node.raft_probe import has_leader, has_no_leader, query_member
+from .._node.raft_store import read_tail
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.trusted_path import TrustedPath, join
@@ -40,7 +40,7 @@ def poll(config: GuardConfig) -> None:
         response = _find_pending_response(config.directory)
         if not response:
             return
-        term = newest_term(config.raft_log).term
+        term = read_tail(config.raft_log).term
         leader = next((address for address in config.others if _is_leader(address, term)), None)
         if leader:
             write_atomic(*response, mode=0o644)
@@ -61,7 +61,7 @@ def _is_leader(address: str, term: int) -> bool:
     Each term has one leader. So if the local node led in ``term``, only a later one counts.
     """
     try:
-        member = ask(address, timeout=_PROBE_TIMEOUT_S)
+        member = query_member(address, timeout=_PROBE_TIMEOUT_S)
         return (
             member.term >= term
             and has_leader(address, member.node_id, member.address, timeout=_PROBE_TIMEOUT_S)

@@ -18,8 +18,8 @@ import math
 import typing as t
 
 from .._member.guard_state import LOGGED_HEIGHT, UNGUARDED_HEIGHT
-from .._node.raft_probe import ask, stand_for_election
-from .._node.raft_store import Newest, RaftStoreError, blocks, changes, last_write, newest_term
+from .._node.raft_probe import query_member, trigger_election
+from .._node.raft_store import LogTail, RaftStoreError, blocks, last_transaction, last_write, read_tail
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
@@ -69,11 +69,11 @@ class Peers:
 
     def request_election(self, address: str) -> None:
         """Ask a member to start an election."""
-        self._pool.submit(stand_for_election, address, timeout=_PROBE_TIMEOUT_S, has_log=True)
+        self._pool.submit(trigger_election, address, timeout=_PROBE_TIMEOUT_S, has_log=True)
 
 
 def _query_last_index(address: str) -> int:
-    return ask(address, timeout=_PROBE_TIMEOUT_S).last_index
+    return query_member(address, timeout=_PROBE_TIMEOUT_S).last_index
 
 
 class LeaderCheck:
@@ -94,7 +94,7 @@ class LeaderCheck:
         self._node = node or NodeClient(config.rpc_address, timeout=rpc_timeout_s)
         self._process = process or NodeProcess(config.raft_port, config.service)
         self.interval_s = min(_MAX_POLL_INTERVAL_S, config.block_time_s / _MIN_POLLS_PER_BLOCK)
-        self._changes, self._newest = -1, Newest()
+        self._changes, self._newest = -1, LogTail()
         self._last_write: tuple[int, int, int] | None = None
         self._is_readable = True
         self._term, self._is_done, self._is_transfer_requested = -1, True, False
@@ -133,9 +133,9 @@ class LeaderCheck:
         if before and before == self._last_write:
             return
         try:
-            number = changes(self._config.raft_log)
+            number = last_transaction(self._config.raft_log)
             if number != self._changes:
-                newest = newest_term(self._config.raft_log)
+                newest = read_tail(self._config.raft_log)
                 if newest.term != self._newest.term:
                     self._followed_at = self._grown_at
                 if newest.last_index != self._newest.last_index:
@@ -148,9 +148,9 @@ class LeaderCheck:
             was_readable, self._is_readable = self._is_readable, False
             self._changes, self._last_write = -1, None
             with contextlib.suppress(HaError):
-                member = ask(self._config.raft_address, timeout=_PROBE_TIMEOUT_S)
+                member = query_member(self._config.raft_address, timeout=_PROBE_TIMEOUT_S)
                 if member.term > self._newest.term:
-                    self._newest = Newest(member.term, member.last_index, member.last_index)
+                    self._newest = LogTail(member.term, member.last_index, member.last_index)
             if was_readable:
                 logger.error(
                     "ALERT: Cannot read the Raft log, so the guard cannot check whether a new leader has all blocks: "

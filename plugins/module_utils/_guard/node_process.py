@@ -16,7 +16,7 @@ import signal
 
 from .._facts import wrapper
 from .._facts.origin import read_cgroup
-from .._system.procfs import LISTEN, PROC, having_open, stat_fields, tcp_sockets
+from .._system.procfs import LISTEN, PROC, find_socket_holders, stat_fields, tcp_sockets
 from .._system.trusted_path import join
 from .._system.wait import boot_clock
 
@@ -50,7 +50,7 @@ class NodeProcess:
     def find(self) -> int:
         """Return the node's PID, 0 if it was not found."""
         sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == self._port]
-        for pid, _inode in having_open([sock.inode for sock in sockets]):
+        for pid, _inode in find_socket_holders([sock.inode for sock in sockets]):
             return pid
         if not any(sock.uid == os.geteuid() for sock in sockets):
             return 0

@@ -15,8 +15,8 @@ import logging
 import typing as t
 
 from .._member.guard_state import GuardStatus, write_status
-from .._node.raft_probe import ask
-from .._node.raft_store import RaftStoreError, newest_term
+from .._node.raft_probe import query_member
+from .._node.raft_store import RaftStoreError, read_tail
 from .._node.rpc import NodeClient
 from .._system.daemon import VERSION
 from .._system.errors import HaError, printable
@@ -61,12 +61,12 @@ class RaftLogCheck:
     def _find_mismatch(self) -> str | None:
         path = self._config.raft_log
         # The node is queried first: whatever it reports, it has already written.
-        member = ask(self._config.raft_address)
+        member = query_member(self._config.raft_address)
         if member.node_id != self._config.node_id:
             return None  # the node has joined a new cluster, whose migration will reconfigure this service
         min_height = self._query_leader_height()
         try:
-            newest = newest_term(path)
+            newest = read_tail(path)
         except RaftStoreError as exc:
             return exc.message
         if newest.last_index < member.last_index:

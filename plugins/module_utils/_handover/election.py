@@ -11,7 +11,7 @@ import socket
 import time
 import typing as t
 
-from .._node.raft_probe import ask, stand_for_election
+from .._node.raft_probe import query_member, trigger_election
 from .._system.errors import HaError
 
 if t.TYPE_CHECKING:
@@ -45,7 +45,7 @@ def lead(candidate: tuple[str, int], voters: Sequence[tuple[str, int]], *, again
                 ):
                     return False
                 if listening(voters) >= needed_votes:
-                    stand_for_election(_format_address(candidate))
+                    trigger_election(_format_address(candidate))
                     return True
         time.sleep(POLL_INTERVAL_S)
     return False
@@ -80,7 +80,7 @@ def _query_all(members: Sequence[tuple[str, int]]) -> Iterator[RaftMember]:
 
 
 def _query(address: tuple[str, int]) -> RaftMember:
-    return ask(_format_address(address), timeout=0.5)
+    return query_member(_format_address(address), timeout=0.5)
 
 
 def _format_address(address: tuple[str, int]) -> str:

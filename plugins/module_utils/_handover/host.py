@@ -15,15 +15,15 @@ import time
 import typing as t
 
 from .._member import fence
-from .._member.half_copy import unfinished
+from .._member.incomplete_copy import list_directories
 from .._member.mode import missing_files
 from .._member.seal import newest_block, sealed_state
-from .._node.block_log import produced
+from .._node.block_log import last_produced_height
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
 from .._system import files, systemd
 from .._system.errors import HaError
-from .._system.intake import close_intake, open_intake
+from .._system.nftables import close_intake, open_intake
 from .._system.process import run as _run
 from .._system.trusted_path import parent
 from .._system.wait import boot_clock
@@ -115,7 +115,7 @@ class Machine:
             problems += [
                 f"{path} is missing" for path in missing_files(settings.config_dir, settings.unit, needed_mode)
             ]
-        unfinished_copies = ", ".join(sorted(unfinished(settings.state)))
+        unfinished_copies = ", ".join(sorted(list_directories(settings.state)))
         problems += (
             [f"the copy to {unfinished_copies} was started but never verified; finish that copy first"]
             if unfinished_copies
@@ -174,7 +174,7 @@ class Machine:
     def _freeze(self, token: threading.Event) -> Frozen | Failed:
         timeout = self.settings.limits.freeze
         self.unit.remember_start()
-        logs_blocks = produced(self.unit.log(lines=400)) > 0
+        logs_blocks = last_produced_height(self.unit.log(lines=400)) > 0
         seen_hashes: dict[int, str] = {}
         block = self._await_block(seen_hashes, timeout, token)
         if token.is_set():
@@ -182,7 +182,7 @@ class Machine:
         if not block:
             return Failed(f"no new block within {timeout:g} s; last seen height {max(seen_hashes, default=0)}")
         self.marks["block"] = boot_clock()
-        self._logs_blocks = logs_blocks or produced(self.unit.log()) > 0
+        self._logs_blocks = logs_blocks or last_produced_height(self.unit.log()) > 0
         missing = missing_files(self.settings.config_dir, self.settings.unit, "follower")
         if missing and not self._logs_blocks:
             return Failed(
@@ -208,7 +208,7 @@ class Machine:
             lines = lines or self.unit.await_halted()
         self.marks["halted"] = boot_clock()
         newest = max(seen_hashes, default=0)
-        n = produced(lines)
+        n = last_produced_height(lines)
         if n and n >= newest:
             return Frozen(n, seen_hashes.get(n, ""))
         if problem := self._verify_stop():
@@ -300,7 +300,7 @@ class Machine:
                 time.sleep(POLL_INTERVAL_S / 4)
             self.marks["block"] = boot_clock()
             record.write(settings, record.OPEN, n)
-            with fence.raised(settings.unit, settings.run_dir):
+            with fence.hold(settings.unit, settings.run_dir):
                 systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
                 self.marks["stopped"] = boot_clock()
                 files.switch_link(settings.current, "follower")

@@ -22,7 +22,7 @@ from .._system import files, open_files, systemd
 from .._system.as_account import account
 from .._system.errors import HaError
 from .._system.process import run as _run
-from .._system.procfs import LISTEN, PROC, having_open, tcp_sockets
+from .._system.procfs import LISTEN, PROC, find_socket_holders, tcp_sockets
 from .._system.trusted_path import join
 from .._system.wait import boot_clock
 from .protocol import CLUSTER
@@ -176,7 +176,7 @@ class NodeUnit:
 
 def holders(paths: Sequence[str]) -> list[str]:
     """Return the processes that have a file in one of the directories open, as ``pid (command)``."""
-    return [_describe_process(str(pid)) for pid in open_files.holders(paths)]
+    return [_describe_process(str(pid)) for pid in open_files.find_holders(paths)]
 
 
 def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
@@ -187,7 +187,7 @@ def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
     """
     killed: dict[str, None] = {}
     while processes := [
-        pid for pid in open_files.holders(paths) if read_cgroup(join(PROC, str(pid), "cgroup")).name != spared
+        pid for pid in open_files.find_holders(paths) if read_cgroup(join(PROC, str(pid), "cgroup")).name != spared
     ]:
         for pid in processes:
             with contextlib.suppress(OSError, HaError):  # the process has already exited
@@ -277,7 +277,7 @@ def _find_listeners(address: str) -> list[_Listener]:
         if sock.state != LISTEN or sock.port != port:
             continue
         if sock.ip == host or sock.ip.is_unspecified or host.is_unspecified:
-            for pid, _inode in having_open([sock.inode]):
+            for pid, _inode in find_socket_holders([sock.inode]):
                 if pid == os.getpid():
                     continue
                 with contextlib.suppress(OSError):  # the process has exited

@@ -32,7 +32,7 @@ if t.TYPE_CHECKING:
 def main(argv: list[str]) -> int:
     """Run the handover whose directory is the only argument. The outcome is in the receipt, not in the exit code."""
     directory = from_unit(argv[0])
-    with files.open_plain(join(directory, "settings.json")) as handle:
+    with files.open_regular(join(directory, "settings.json")) as handle:
         settings = Settings.load(json.load(handle))
     key = files.read_bytes(join(directory, "key")) or b""
     try:

@@ -13,7 +13,7 @@ import time
 import typing as t
 
 from .._system import files
-from .._system.intake import intake_table
+from .._system.nftables import intake_table
 from .._system.paths import CONFIG_DIR, RECEIPT, RUNTIME_DIR, STATE_DIR, UNITS, fence_path, handover_unit
 from .._system.trusted_path import TrustedPath, join
 from .protocol import CLUSTER, SINGLE, Limits, Plan

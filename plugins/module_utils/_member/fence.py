@@ -11,7 +11,7 @@ import typing as t
 
 from .._system import files, systemd
 from .._system.errors import HaError
-from .._system.intake import intake_table, open_intake
+from .._system.nftables import intake_table, open_intake
 from .._system.paths import fence_path, handover_unit
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join, parent
@@ -27,7 +27,7 @@ class FenceError(HaError):
 
 
 @contextlib.contextmanager
-def raised(unit: str, run_dir: TrustedPath) -> Iterator[None]:
+def hold(unit: str, run_dir: TrustedPath) -> Iterator[None]:
     """Keep systemd from starting the unit in this context. A fence left behind goes with a reboot or a later run."""
     fence = fence_path(unit, run_dir)
     files.make_dirs(parent(fence), mode=0o700)

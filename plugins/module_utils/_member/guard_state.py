@@ -49,7 +49,7 @@ def write_status(directory: TrustedPath, status: GuardStatus) -> None:
 def read_status(directory: TrustedPath) -> GuardStatus | None:
     """Return None if the guard is stopped, or is of a release that writes no status."""
     path = join(directory, _STATUS)
-    content = read_bytes(path, most=_MAX_BYTES, follow_link=False)
+    content = read_bytes(path, max_bytes=_MAX_BYTES, follow_link=False)
     if content is None:
         return None
     try:
@@ -64,7 +64,7 @@ def read_height(directory: TrustedPath, name: str) -> int:
     """Return ``LOGGED_HEIGHT`` or ``UNGUARDED_HEIGHT``, or 0 if the guard has not written it."""
     path = join(directory, name)
     try:
-        return int(read_bytes(path, most=_MAX_BYTES, follow_link=False) or 0)
+        return int(read_bytes(path, max_bytes=_MAX_BYTES, follow_link=False) or 0)
     except ValueError:
         raise HaError(
             f"{path} does not contain a valid block height: it should hold one integer, written by the guard service"

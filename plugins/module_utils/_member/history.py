@@ -27,15 +27,15 @@ if t.TYPE_CHECKING:
     from collections.abc import Callable
 
 _NAME = "history.json"
-_LARGEST_RECORD = 1 << 20
-_MOST_FORKS = 100
+_MAX_RECORD_BYTES = 1 << 20
+_MAX_FORKS = 100
 """How many heights a record names, the newest ones."""
-_NEW_BLOCKS, _NEW_S = 1000, 1.0
+_MAX_NEW_BLOCKS, _NEW_TIMEOUT_S = 1000, 1.0
 """Most blocks, and most seconds, for what is compared of new blocks in one update."""
-_OLD_BLOCKS, _OLD_S = 200, 0.2
+_MAX_OLD_BLOCKS, _OLD_TIMEOUT_S = 200, 0.2
 """The same for blocks from before the first update."""
-_UNWRITTEN_BLOCKS = 100
-_OTHER_FORMAT = 10
+_WRITE_INTERVAL_BLOCKS = 100
+_MAX_CONSECUTIVE_MISMATCHES = 10
 """From so many heights in a row on, a difference is one of the format: headers of earlier versions have more fields."""
 
 
@@ -72,8 +72,8 @@ def extend(
     newest: int,
     known: History | None = None,
     *,
-    most: int,
-    limit_s: float,
+    max_blocks: int,
+    timeout: float,
     monotonic: Callable[[], float] = time.monotonic,
 ) -> History | None:
     """Return ``known`` with the blocks up to ``newest``, the height of the store, of which there are ``most`` at most.
@@ -83,26 +83,26 @@ def extend(
     computes hashes in another way.
     """
     known = known if known and known.highest <= newest and _is_current(node, known) else None
-    end = max(known.highest if known else 1, newest - most)
-    part = _compare(node, newest, end, monotonic() + limit_s, monotonic, proven=known is not None)
+    end = max(known.highest if known else 1, newest - max_blocks)
+    part = _compare(node, newest, end, monotonic() + timeout, monotonic, proven=known is not None)
     if known is None or part is None:
         return part or known
     lowest = known.lowest if part.lowest <= known.highest else part.lowest
-    return _joined(lowest, newest, part, known)
+    return _merge(lowest, newest, part, known)
 
 
 def extend_back(
-    node: Node, known: History, *, most: int, limit_s: float, monotonic: Callable[[], float] = time.monotonic
+    node: Node, known: History, *, max_blocks: int, timeout: float, monotonic: Callable[[], float] = time.monotonic
 ) -> History:
     """Return ``known`` with up to ``most`` blocks below it."""
-    end = max(known.lowest - most, 1)
-    part = _compare(node, known.lowest, end, monotonic() + limit_s, monotonic, proven=True)
-    return _joined(part.lowest, known.highest, part, known) if part else known
+    end = max(known.lowest - max_blocks, 1)
+    part = _compare(node, known.lowest, end, monotonic() + timeout, monotonic, proven=True)
+    return _merge(part.lowest, known.highest, part, known) if part else known
 
 
-def _joined(lowest: int, highest: int, *parts: History) -> History:
+def _merge(lowest: int, highest: int, *parts: History) -> History:
     forks = {fork for part in parts for fork in part.forks}
-    return History(lowest, highest, tuple(sorted(forks, reverse=True)[:_MOST_FORKS]))
+    return History(lowest, highest, tuple(sorted(forks, reverse=True)[:_MAX_FORKS]))
 
 
 def _compare(
@@ -117,7 +117,9 @@ def _compare(
     successor, height = node.block(newest), newest
     forks: list[Fork] = []
     in_a_row: list[Fork] = []
-    while height > lowest and len(in_a_row) < _OTHER_FORMAT and (height == newest or monotonic() < deadline):
+    while (
+        height > lowest and len(in_a_row) < _MAX_CONSECUTIVE_MISMATCHES and (height == newest or monotonic() < deadline)
+    ):
         try:
             block = node.block(height - 1)
         except RpcError as exc:
@@ -133,7 +135,7 @@ def _compare(
         else:
             in_a_row.append(Fork(height, block_hash, str(successor["parent"])))
         successor = block
-    if proven and len(in_a_row) < _OTHER_FORMAT:
+    if proven and len(in_a_row) < _MAX_CONSECUTIVE_MISMATCHES:
         forks += in_a_row
     elif in_a_row:
         height = in_a_row[0].height + 1
@@ -184,10 +186,10 @@ class HistoryRecord:
 
     def _compare(self) -> None:
         height = max(self._node.state()["height"], 1)
-        self.history = extend(self._node, height, self.history, most=_NEW_BLOCKS, limit_s=_NEW_S)
+        self.history = extend(self._node, height, self.history, max_blocks=_MAX_NEW_BLOCKS, timeout=_NEW_TIMEOUT_S)
         if self.history and self.history.lowest != self._oldest:
             before = self.history.lowest
-            self.history = extend_back(self._node, self.history, most=_OLD_BLOCKS, limit_s=_OLD_S)
+            self.history = extend_back(self._node, self.history, max_blocks=_MAX_OLD_BLOCKS, timeout=_OLD_TIMEOUT_S)
             if self.history.lowest == before:
                 self._oldest = before
 
@@ -197,7 +199,7 @@ def _is_worth_writing(history: History, written: History | None) -> bool:
     if written is None or history.forks != written.forks:
         return True
     change = max(history.highest - written.highest, abs(history.lowest - written.lowest))
-    return change >= _UNWRITTEN_BLOCKS
+    return change >= _WRITE_INTERVAL_BLOCKS
 
 
 def history_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> TrustedPath:
@@ -208,7 +210,7 @@ def history_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) 
 def read_history(path: TrustedPath) -> History | None:
     """Return the recorded history, None without a valid record."""
     try:
-        record = parse_json(read_bytes(path, most=_LARGEST_RECORD, follow_link=False) or b"{}")
+        record = parse_json(read_bytes(path, max_bytes=_MAX_RECORD_BYTES, follow_link=False) or b"{}")
         forks = tuple(
             Fork(int(fork["height"]), str(fork["block_hash"]), str(fork["parent_hash"])) for fork in record["forks"]
         )

@@ -9,7 +9,7 @@ from __future__ import annotations
 import types
 import typing as t
 
-from .._node.own_address import with_address
+from .._node.host_address import replace_address
 from .._system import paths
 from .._system.trusted_path import TrustedPath, join
 
@@ -23,18 +23,18 @@ def profile_of(
     """
     own: dict[str, t.Any] = {}
     if profile.get("rpc_address"):
-        own["rpc_address"] = at_member(str(profile["rpc_address"]), name, members)
+        own["rpc_address"] = rewrite_for_member(str(profile["rpc_address"]), name, members)
     execution: dict[str, t.Any] = dict(profile.get("execution") or {})
     if execution:
-        urls = {key: at_member(str(execution[key]), name, members) for key in ("eth_url", "engine_url")}
+        urls = {key: rewrite_for_member(str(execution[key]), name, members) for key in ("eth_url", "engine_url")}
         own["execution"] = {**execution, **urls}
     return {**profile, **own}
 
 
-def at_member(text: str, name: str, members: t.Sequence[t.Mapping[str, t.Any]]) -> str:
+def rewrite_for_member(text: str, name: str, members: t.Sequence[t.Mapping[str, t.Any]]) -> str:
     """Return a setting of the sequencer with the address of its host replaced by that of this member."""
     old, new = addresses_of(name, members)
-    return with_address(text, old, new) if old and new else text
+    return replace_address(text, old, new) if old and new else text
 
 
 def addresses_of(name: str, members: t.Sequence[t.Mapping[str, t.Any]]) -> tuple[str, str]:

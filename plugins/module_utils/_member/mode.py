@@ -20,7 +20,7 @@ from .._system.process import run as _run
 from .._system.procfs import is_replaced
 from .._system.systemd import show
 from .._system.trusted_path import TrustedPath, join, parent
-from .half_copy import marker_path, unfinished
+from .incomplete_copy import list_directories, marker_path
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable
@@ -65,7 +65,7 @@ def current(config_dir: TrustedPath, unit: str) -> str:
     return name
 
 
-def seen(config_dir: TrustedPath, unit: str, *, exists: bool, state_dir: TrustedPath = STATE_DIR) -> str:
+def detect(config_dir: TrustedPath, unit: str, *, exists: bool, state_dir: TrustedPath = STATE_DIR) -> str:
     """Return the mode that is set; without one ``lost``, ``unmanaged``, or ``absent`` if there is no unit either."""
     name = os.path.basename(read_link(link_path(config_dir, unit)) or "")
     if name in MODES:
@@ -119,7 +119,7 @@ def switch(
             )
     if state_dir is not None and mode not in (ABSENT, "single"):
         unit_state_dir = join(state_dir, unit)
-        half = unfinished(unit_state_dir)
+        half = list_directories(unit_state_dir)
         if half:
             raise ModeError(
                 f"Cannot switch {unit} to mode {mode}: the copy to {', '.join(sorted(half))} was started but never "

@@ -18,27 +18,27 @@ import typing as t
 from .._system import tree
 from .._system.as_account import Account, Refusal, as_account, dir_refusal, named, rights_for
 from .._system.trust import exposure
-from .store import location
+from .store import locate
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
 # Limit for searching a home, whose store may hold many files. A wrong owner mostly affects whole directories, and is
 # seen early.
-_LONGEST_S = 3.0
-_SHOWN = 4
+_SCAN_TIMEOUT_S = 3.0
+_MAX_EXAMPLES = 4
 
 
 def directories(node: Mapping[str, t.Any], raft_dir: str) -> dict[str, int]:
     """Return the directories of a node with their modes, its home first."""
     home = str(node["home"])
-    return {home: 0o750, f"{home}/config": 0o750, location(str(node["db_path"])): 0o750, raft_dir: 0o700}
+    return {home: 0o750, f"{home}/config": 0o750, locate(str(node["db_path"])): 0o750, raft_dir: 0o700}
 
 
 def directory_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Account) -> list[Refusal]:
     """Return a refusal for each directory that a node of this account cannot use on this host."""
     home, *other_directories = directories(node, raft_dir)
-    home_refusal = dir_refusal(account, home) or _foreign_files(home, account)
+    home_refusal = dir_refusal(account, home) or _foreign_files_refusal(home, account)
     # A refusal of the home covers the directories in it.
     checked = [
         path for path in other_directories if not (home_refusal and _is_below(path, home)) or os.path.islink(path)
@@ -46,7 +46,7 @@ def directory_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
     return [refusal for refusal in (home_refusal, *(dir_refusal(account, path) for path in checked)) if refusal]
 
 
-def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_program: bool) -> list[Refusal]:
+def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_binary: bool) -> list[Refusal]:
     """Return a refusal for each key file outside the home, and for the program, that cannot be installed."""
     secrets = {(node.get("signer") or {}).get("path"): False, node.get("passphrase_file"): False}
     secrets[node.get("jwt_file")] = True
@@ -55,8 +55,8 @@ def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_program: b
         for path, is_shared in secrets.items()
         if path and not _is_below(path, str(node["home"]))
     ]
-    if not has_program:
-        refused.append(program_refusal(str(node["binary"])))
+    if not has_binary:
+        refused.append(binary_refusal(str(node["binary"])))
     return [refusal for refusal in refused if refusal]
 
 
@@ -77,7 +77,7 @@ def sequencer_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
     return [refusal for refusal in (refused, dir_refusal(account, raft_dir)) if refusal]
 
 
-def program_refusal(program: str) -> Refusal | None:
+def binary_refusal(program: str) -> Refusal | None:
     """Return why root does not install a program at this path: another account could replace it."""
     folder = os.path.dirname(program)
     weakness = exposure(folder, None)
@@ -97,21 +97,21 @@ def _is_below(path: str, folder: str) -> bool:
     return f"{path}/".startswith(f"{folder}/")
 
 
-def _foreign_files(home: str, account: Account) -> Refusal | None:
+def _foreign_files_refusal(home: str, account: Account) -> Refusal | None:
     """Return a refusal if a home has files of other accounts, on which the node or a later step would fail."""
 
     def look() -> list[t.Any]:
-        end, count, first = time.monotonic() + _LONGEST_S, 0, []
+        end, count, first = time.monotonic() + _SCAN_TIMEOUT_S, 0, []
         # A directory that the account cannot read belongs to another one, and was counted.
         with contextlib.suppress(PermissionError, FileNotFoundError):
             path = os.path.realpath(home)
-            for entry in tree.entries(path):
+            for entry in tree.walk(path):
                 owner = entry.status.st_uid
                 # The home itself may be an empty directory of root, such as a mount point.
                 if owner != account.uid and entry.path != path:
                     count += 1
                     shown = f"{os.path.relpath(entry.path, path)} owned by user {owner}"
-                    first += [shown] if count <= _SHOWN else []
+                    first += [shown] if count <= _MAX_EXAMPLES else []
                 if time.monotonic() > end:
                     break
         return [count, first]
@@ -123,7 +123,7 @@ def _foreign_files(home: str, account: Account) -> Refusal | None:
         f"everything in {home} to belong to {named(account)}",
         f"{home} contains files that do not belong to {named(account)}: "
         + ", ".join(first)
-        + (f" and {count - _SHOWN} more" if count > _SHOWN else ""),
+        + (f" and {count - _MAX_EXAMPLES} more" if count > _MAX_EXAMPLES else ""),
         f"run chown -R to give {home} to the service account, or move it away",
     )
 

@@ -17,7 +17,7 @@ from .._node.execution import ExecutionClient, ExecutionError
 from .._system import systemd
 from .._system.process import run as _run
 from .._system.procfs import is_replaced
-from .._system.systemd import UnitError, later
+from .._system.systemd import UnitError, run_after
 from .._system.wait import SYSTEM_CLOCK, wait_until
 
 if t.TYPE_CHECKING:
@@ -25,12 +25,12 @@ if t.TYPE_CHECKING:
     from .._system.wait import Clock
     from .member import Client
 
-_ANSWER_S = 120.0
+_CLIENT_TIMEOUT_S = 120.0
 # How often systemd is asked whether a silent client still runs, and how often it may have started it again by then.
-_LOOK_S = 2.0
-_MOST_RESTARTS = 3
+_POLL_INTERVAL_S = 2.0
+_MAX_RESTARTS = 3
 # For how long the timer's command retries to start the node, which exits until its client answers.
-_WAY_BACK_S = 300
+_RESUME_TIMEOUT_S = 300
 
 
 def timer_unit(unit: str) -> str:
@@ -48,7 +48,7 @@ def pause(unit: str, limit: int, *, client: Client | None = None, run: Runner = 
     """
     if systemd.active_state(f"{unit}.service", run=run) != "active":
         raise UnitError(f"{unit}.service is not running. Start it first.")
-    later(timer_unit(unit), limit, _way_back(unit, client), run=run)
+    run_after(timer_unit(unit), limit, _resume_command(unit, client), run=run)
     systemd.stop(f"{unit}.service", run=run)
     if client:
         systemd.stop(client.service, run=run)
@@ -66,7 +66,7 @@ def resume(unit: str, *, client: Client | None = None, run: Runner = _run, clock
             systemd.stop(f"{timer_unit(unit)}.{kind}", run=run)
 
 
-def _way_back(unit: str, client: Client | None) -> list[str]:
+def _resume_command(unit: str, client: Client | None) -> list[str]:
     service = f"{unit}.service"
     if client is None:
         return ["systemctl", "start", service]
@@ -74,7 +74,7 @@ def _way_back(unit: str, client: Client | None) -> list[str]:
     # No dollar in it: systemd would take it for one of its own variables.
     again = f"until systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}; do sleep 1; done"
     first = f"systemctl start {shlex.quote(client.service)}"
-    return ["/bin/sh", "-c", f"{first}; exec timeout {_WAY_BACK_S} sh -c {shlex.quote(again)}"]
+    return ["/bin/sh", "-c", f"{first}; exec timeout {_RESUME_TIMEOUT_S} sh -c {shlex.quote(again)}"]
 
 
 def is_outdated(client: Client, *, run: Runner = _run) -> bool:
@@ -84,9 +84,9 @@ def is_outdated(client: Client, *, run: Runner = _run) -> bool:
 
 def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
     """Start the client and wait until it answers. UnitError if it does not, or if it ends again and again."""
-    restarts_before = _restarts(client, run)
+    restarts_before = _count_restarts(client, run)
     systemd.start(client.service, run=run)
-    next_look = clock.monotonic() + _LOOK_S
+    next_look = clock.monotonic() + _POLL_INTERVAL_S
 
     def silence() -> str:
         nonlocal next_look
@@ -94,25 +94,27 @@ def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CL
             ExecutionClient(client.url).block(None)
         except ExecutionError as exc:
             if clock.monotonic() >= next_look:
-                next_look = clock.monotonic() + _LOOK_S
-                _refuse_ended(client, restarts_before, run)
+                next_look = clock.monotonic() + _POLL_INTERVAL_S
+                _require_running(client, restarts_before, run)
             return exc.message
         return ""
 
-    answer = wait_until(silence, lambda reason: not reason, timeout=_ANSWER_S, interval=0.1, clock=clock)
+    answer = wait_until(silence, lambda reason: not reason, timeout=_CLIENT_TIMEOUT_S, interval=0.1, clock=clock)
     if not answer.ok:
         raise UnitError(
-            f"{client.service} is running but did not respond within {_ANSWER_S:g} s: {answer.last}. Last log lines: "
-            f"{systemd.last_words(client.service, run=run)}"
+            f"{client.service} is running but did not respond within {_CLIENT_TIMEOUT_S:g} s: {answer.last}. Last log "
+            f"lines: {systemd.log_summary(client.service, run=run)}"
         )
 
 
-def _restarts(client: Client, run: Runner) -> int:
+def _count_restarts(client: Client, run: Runner) -> int:
     return int(systemd.show(client.service, ["NRestarts"], run=run).get("NRestarts") or 0)
 
 
-def _refuse_ended(client: Client, restarts_before: int, run: Runner) -> None:
+def _require_running(client: Client, restarts_before: int, run: Runner) -> None:
     state = systemd.active_state(client.service, run=run)
-    restarts = _restarts(client, run) - restarts_before
-    if state in ("inactive", "failed") or restarts >= _MOST_RESTARTS:
-        raise UnitError(f"{client.service} exits after each start: {systemd.words_at_end(client.service, run=run)}")
+    restarts = _count_restarts(client, run) - restarts_before
+    if state in ("inactive", "failed") or restarts >= _MAX_RESTARTS:
+        raise UnitError(
+            f"{client.service} exits after each start: {systemd.last_exit_summary(client.service, run=run)}"
+        )

@@ -15,7 +15,7 @@ import json
 import time
 import typing as t
 
-from .._node.raft_probe import RaftProbeError, ask
+from .._node.raft_probe import RaftProbeError, query_member
 from .._system.files import FileError, read_bytes, write_atomic
 from .._system.json_text import parse_json
 from .._system.service_names import WATCH, service_name
@@ -24,7 +24,7 @@ from .._system.trusted_path import TrustedPath, join
 _NAME = "raft-logs.json"
 STATE_DIRECTORIES = TrustedPath("/var/lib")
 """Where systemd makes the directory that a unit names in ``StateDirectory=``."""
-_LARGEST = 1 << 20
+_MAX_RECORD_BYTES = 1 << 20
 
 
 class RaftLogs(t.NamedTuple):
@@ -40,7 +40,7 @@ class RaftRecord:
 
     def __init__(self, folder: TrustedPath, logs: RaftLogs, *, now: t.Callable[[], float] = time.time) -> None:
         self._path, self._logs, self._now = join(folder, _NAME), logs, now
-        cluster, members = _read(self._path)
+        cluster, members = _read_record(self._path)
         self._members = members if cluster == logs.cluster else {}
         self._written = dict(self._members)
 
@@ -48,7 +48,7 @@ class RaftRecord:
         """Ask every member, and write the record if an index is higher; return why it cannot be written."""
         for node_id, address in self._logs.members.items():
             with contextlib.suppress(RaftProbeError):
-                member = ask(address)
+                member = query_member(address)
                 highest = self._members.get(node_id, {"index": 0})["index"]
                 if member.node_id == node_id and member.last_index > highest:
                     self._members[node_id] = {"index": member.last_index, "at": int(self._now())}
@@ -80,15 +80,15 @@ def highest_indexes(unit: str, state_directories: TrustedPath = STATE_DIRECTORIE
 
     Node ids differ between clusters. The result is empty where there is no record, or a damaged one.
     """
-    _cluster, members = _read(record_path(unit, state_directories))
+    _cluster, members = _read_record(record_path(unit, state_directories))
     return {node_id: entry["index"] for node_id, entry in members.items()}
 
 
-def _read(path: TrustedPath) -> tuple[int, dict[str, dict[str, int]]]:
+def _read_record(path: TrustedPath) -> tuple[int, dict[str, dict[str, int]]]:
     """Return the number of the cluster, and index and time by node id; 0 and nothing without a valid record."""
     try:
         # Root reads it too, and the directory belongs to the account of the watch service.
-        record = parse_json(read_bytes(path, most=_LARGEST, follow_link=False) or b"{}")
+        record = parse_json(read_bytes(path, max_bytes=_MAX_RECORD_BYTES, follow_link=False) or b"{}")
         members = {
             str(node_id): {"index": int(entry["index"]), "at": int(entry["at"])}
             for node_id, entry in record["members"].items()

@@ -16,7 +16,7 @@ from .._system.json_text import parse_json
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from . import mode as _mode
-from .store import location
+from .store import locate
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -31,14 +31,14 @@ class NotReadyError(HaError):
 
 def require_ready(member: Member, *, run: Runner = _run) -> None:
     """Raise NotReadyError with every reason for which this member's node could not start."""
-    obstacles = list(_obstacles(member, run))
+    obstacles = list(_find_problems(member, run))
     if obstacles:
         raise NotReadyError(
             f"{member.name} was not restarted, because its node would fail to start: {'; '.join(obstacles)}"
         )
 
 
-def _obstacles(member: Member, run: Runner) -> Iterator[str]:
+def _find_problems(member: Member, run: Runner) -> Iterator[str]:
     node, owner = member.profile, service_account(member.profile, run=run)
     for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
         yield f"{path} is missing. Run the playbook again without tags to restore it"
@@ -49,7 +49,7 @@ def _obstacles(member: Member, run: Runner) -> Iterator[str]:
         "the JWT secret": (node.get("jwt_file"), os.R_OK),
         "the genesis": (f"{node['home']}/config/genesis.json", os.R_OK),
         "the node key": (f"{node['home']}/config/node_key.json", os.R_OK),
-        "the block store": (location(str(node["db_path"])), os.R_OK | os.W_OK | os.X_OK),
+        "the block store": (locate(str(node["db_path"])), os.R_OK | os.W_OK | os.X_OK),
         "the Raft directory": (member.raft_dir, os.R_OK | os.W_OK | os.X_OK),
     }
     checked = {name: (str(path), right) for name, (path, right) in files.items() if path}
@@ -66,7 +66,7 @@ def _obstacles(member: Member, run: Runner) -> Iterator[str]:
         else:
             remedy = f"Run chown {node['user']}:{node['group']} {path}"
             yield f"{named(owner)} cannot read {name} at {path}. {remedy}"
-    address, addresses = ipaddress.ip_address(member.me["address"]), _addresses(run)
+    address, addresses = ipaddress.ip_address(member.me["address"]), _local_addresses(run)
     if addresses and address not in addresses:
         yield (
             f"this host does not have the address {address} of {member.name}. Correct the inventory or the host's "
@@ -74,6 +74,6 @@ def _obstacles(member: Member, run: Runner) -> Iterator[str]:
         )
 
 
-def _addresses(run: Runner) -> list[ipaddress.IPv4Address | ipaddress.IPv6Address]:
+def _local_addresses(run: Runner) -> list[ipaddress.IPv4Address | ipaddress.IPv6Address]:
     links = parse_json(run(["ip", "-json", "address"]).stdout.encode() or b"[]")
     return [ipaddress.ip_address(entry["local"]) for link in links for entry in link.get("addr_info") or []]

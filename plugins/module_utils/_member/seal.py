@@ -20,7 +20,7 @@ from .._system import files as _files
 from .._system.errors import HaError
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join
-from .apart import write_membership
+from .isolated_node import write_membership
 from .mode import current
 
 if t.TYPE_CHECKING:
@@ -31,7 +31,7 @@ class SealError(HaError):
     """A member's Raft directory could not be sealed, or is not what sealing left."""
 
 
-class Sealed(t.NamedTuple):
+class SealState(t.NamedTuple):
     """Whether the Raft directory is unchanged since sealing, and if not, the reason."""
 
     ok: bool
@@ -42,11 +42,11 @@ def record_path(state_dir: TrustedPath, unit: str) -> TrustedPath:
     return join(state_dir, unit, "sealed.json")
 
 
-def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> Sealed:
+def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
     path = record_path(state_dir, unit)
     content = _files.read_bytes(path)
     if content is None:
-        return Sealed(
+        return SealState(
             False,
             f"{raft_dir} was never sealed ({path} is missing); seal it first (a run without tags does that: it writes "
             "the membership to the Raft log)",
@@ -55,20 +55,20 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> Sealed:
         record = json.loads(content)
         files, owner = dict(record["files"]), as_account.Account(*record["owner"])
     except (ValueError, KeyError, TypeError):
-        return Sealed(False, f"{path} is not readable; seal {raft_dir} again")
+        return SealState(False, f"{path} is not readable; seal {raft_dir} again")
     if record.get("raft_dir") != raft_dir:
-        return Sealed(False, f"{path} is the seal of {record.get('raft_dir')}, not of {raft_dir}; seal it again")
+        return SealState(False, f"{path} is the seal of {record.get('raft_dir')}, not of {raft_dir}; seal it again")
     try:
         fingerprints = as_account.with_account(owner, raft_dir, _fingerprints)
     except (OSError, HaError) as exc:
-        return Sealed(False, f"{raft_dir} cannot be read: {exc}; seal it again")
+        return SealState(False, f"{raft_dir} cannot be read: {exc}; seal it again")
     if not files or files != fingerprints:
-        return Sealed(
+        return SealState(
             False,
             f"{raft_dir} has changed since it was sealed; seal it again (a run without tags does that: it writes the "
             "membership to the Raft log)",
         )
-    return Sealed(True, "")
+    return SealState(True, "")
 
 
 def newest_block(state_dir: TrustedPath, unit: str) -> int:
@@ -85,7 +85,7 @@ def newest_block(state_dir: TrustedPath, unit: str) -> int:
     return as_account.with_account(owner, log, raft_store.newest_block)
 
 
-def seal(member: Member, *, check: bool = False) -> tuple[bool, Sealed]:
+def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
     """Seal the directory unless it is sealed; return whether anything changed and the state."""
     if current(member.config_dir, member.unit) == "raft":
         raise SealError(
@@ -121,13 +121,13 @@ def wipe(folder: str, account: as_account.Account) -> bool:
     rights = as_account.rights_in(folder, account)
     if not as_account.as_account(rights, lambda: os.path.isdir(folder)):
         return False
-    trouble = as_account.as_account(rights, lambda: raft_dir_trouble(folder))
+    trouble = as_account.as_account(rights, lambda: raft_dir_problem(folder))
     if trouble:
         raise SealError(trouble)
     return as_account.empty_dir(rights, folder)
 
 
-def raft_dir_trouble(folder: str) -> str:
+def raft_dir_problem(folder: str) -> str:
     """Return why a directory must not be emptied: it may not be a Raft directory. Empty if it is one."""
     if not os.path.isabs(folder) or os.path.realpath(folder).count("/") < 2:
         return f"the Raft directory must be an absolute path at least two levels deep, but is {folder!r}"

@@ -16,18 +16,18 @@ from .._system.as_account import Account, as_account
 from .._system.errors import HaError
 from .._system.files import (
     FileError,
+    find_temp_files,
     make_dirs,
     needs_write,
     read_bytes,
     remove_files,
-    remove_unfinished,
-    unfinished,
+    remove_temp_files,
     write_atomic,
 )
 from .._system.trusted_path import TrustedPath, parent
 
 # Configurations are read the same way, and a genesis holds the first state of its chain.
-LARGEST = 4 << 20
+MAX_FILE_BYTES = 4 << 20
 
 
 class SecretError(HaError):
@@ -66,7 +66,7 @@ def decode(text: str) -> bytes:
         raise SecretError("The content is not valid Base64. Pass it exactly as it was read") from exc
 
 
-def octal(text: str) -> int:
+def parse_mode(text: str) -> int:
     """Parse a mode such as ``'0600'``; SecretError for set-user-ID and the like, and for write access of others."""
     try:
         mode = int(text, 8)
@@ -81,11 +81,11 @@ def octal(text: str) -> int:
 
 def put(secret: Secret, *, check: bool = False) -> Change:
     """Write the secret by one rename, never readable half-way; SecretError if another user's file is there."""
-    present = _look(secret.path)
+    present = _lstat_if_exists(secret.path)
     before = _describe(secret, present)
     if not check:
-        remove_unfinished(secret.path)
-    if _stays(secret) or not needs_write(
+        remove_temp_files(secret.path)
+    if _can_keep(secret) or not needs_write(
         secret.path, secret.content, mode=secret.mode, uid=secret.owner.uid, gid=secret.owner.gid
     ):
         return Change(False, before, before)
@@ -104,16 +104,16 @@ def put(secret: Secret, *, check: bool = False) -> Change:
         write_atomic(secret.path, secret.content, mode=secret.mode, uid=secret.owner.uid, gid=secret.owner.gid)
         if present is not None and secret.keep_time:
             os.utime(secret.path, ns=(present.st_atime_ns, present.st_mtime_ns))
-    return Change(True, before, _attributes(secret.mode, secret.owner.uid, secret.owner.gid))
+    return Change(True, before, _format_attributes(secret.mode, secret.owner.uid, secret.owner.gid))
 
 
-def take_away(secret: Secret, *, check: bool = False) -> Change:
+def remove(secret: Secret, *, check: bool = False) -> Change:
     """Remove the file and the temporary files of killed writes; SecretError if the file has another content."""
-    leftovers = take_away_unfinished(secret, check=check)
-    present = _look(secret.path)
+    leftovers = remove_leftovers(secret, check=check)
+    present = _lstat_if_exists(secret.path)
     if present is None:
         return leftovers
-    if not stat.S_ISREG(present.st_mode) or not _holds(secret):
+    if not stat.S_ISREG(present.st_mode) or not _has_content(secret):
         raise SecretError(
             f"{secret.path} was not removed, because it differs from what the collection wrote there. Check it, and "
             "remove it by hand if no other chain needs it"
@@ -124,13 +124,13 @@ def take_away(secret: Secret, *, check: bool = False) -> Change:
     return Change(True, before, "absent")
 
 
-def take_away_unfinished(secret: Secret, *, check: bool = False) -> Change:
+def remove_leftovers(secret: Secret, *, check: bool = False) -> Change:
     """Remove the temporary files that killed writes have left beside the file, not the file itself."""
-    leftovers = unfinished(secret.path) if check else remove_unfinished(secret.path)
+    leftovers = find_temp_files(secret.path) if check else remove_temp_files(secret.path)
     return Change(bool(leftovers), "an unfinished write" if leftovers else "absent", "absent")
 
 
-def _stays(secret: Secret) -> bool:
+def _can_keep(secret: Secret) -> bool:
     """Tell whether an existing file, or a link to one, can stay as it is: another program may depend on it."""
     if secret.if_held == "replace":
         return False
@@ -142,17 +142,17 @@ def _stays(secret: Secret) -> bool:
     if not fits or (secret.if_held == "keep_closed" and present.st_mode & stat.S_IRWXO):
         return False
     # Checked by the kernel as that user, since groups and parent directories count too.
-    return as_account(secret.owner, lambda: os.access(secret.path, os.R_OK)) and _holds(secret)
+    return as_account(secret.owner, lambda: os.access(secret.path, os.R_OK)) and _has_content(secret)
 
 
-def _holds(secret: Secret) -> bool:
+def _has_content(secret: Secret) -> bool:
     try:
-        return read_bytes(secret.path, most=len(secret.content)) == secret.content
+        return read_bytes(secret.path, max_bytes=len(secret.content)) == secret.content
     except FileError:
         return False
 
 
-def _look(path: str) -> os.stat_result | None:
+def _lstat_if_exists(path: str) -> os.stat_result | None:
     try:
         return os.lstat(path)
     except FileNotFoundError:
@@ -164,9 +164,9 @@ def _describe(secret: Secret, present: os.stat_result | None) -> str:
         return "absent"
     if not stat.S_ISREG(present.st_mode):
         return "not a regular file"
-    attributes = _attributes(stat.S_IMODE(present.st_mode), present.st_uid, present.st_gid)
-    return attributes if _holds(secret) else f"different content, {attributes}"
+    attributes = _format_attributes(stat.S_IMODE(present.st_mode), present.st_uid, present.st_gid)
+    return attributes if _has_content(secret) else f"different content, {attributes}"
 
 
-def _attributes(mode: int, uid: int, gid: int) -> str:
+def _format_attributes(mode: int, uid: int, gid: int) -> str:
     return f"mode {mode:04o}, owner {uid}:{gid}"

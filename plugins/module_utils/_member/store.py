@@ -66,7 +66,7 @@ def member_path(db_path: str) -> str:
     return f"{db_path}{_SUFFIX}"
 
 
-def operators_path(path: str) -> str:
+def operator_path(path: str) -> str:
     """Return where the operator's configuration has a store, which a member's own may name."""
     return path[: -len(_SUFFIX)] if path.endswith(_SUFFIX) else path
 
@@ -76,13 +76,13 @@ def yaml_copy_path(home: str) -> str:
     return f"{home}/config/evnode.yaml.backup"
 
 
-def location(db_path: str) -> str:
+def locate(db_path: str) -> str:
     """Return the path of the store's directory on this host."""
     own = member_path(db_path)
     return own if os.path.isdir(own) and not os.path.islink(own) else db_path
 
 
-def provide(db_path: str, owner: Account) -> None:
+def ensure_member_path(db_path: str, owner: Account) -> None:
     """Make the path that a member's configuration names lead to the store, where it does not exist yet."""
 
     def make(own: TrustedPath) -> None:

@@ -30,7 +30,7 @@ from .._system.files import (
     switch_link,
     write_atomic,
 )
-from .._system.paths import DROP_IN, MARK, ORIGINAL_CONFIG, written_by_us
+from .._system.paths import DROP_IN, MARK, ORIGINAL_CONFIG, is_managed_unit
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join, parent
@@ -64,30 +64,30 @@ class Outcome(t.NamedTuple):
 # --- installing ------------------------------------------------------------------------------------------------------
 
 
-def put(plan: Member, *, check: bool = False, run: Runner = _run) -> Outcome:
+def install(plan: Member, *, check: bool = False, run: Runner = _run) -> Outcome:
     """Install the unit and the link. Raises MemberUnitError if that would change what the node runs with."""
-    outcome = _put(plan, check, run)
+    outcome = _install(plan, check, run)
     if not check:
-        _keep_arguments(plan)
+        _save_arguments(plan)
     return outcome
 
 
-def _put(plan: Member, check: bool, run: Runner) -> Outcome:
+def _install(plan: Member, check: bool, run: Runner) -> Outcome:
     # Raises AccountError if the account is missing.
     service_account(plan.profile, may_be_missing=check)
     diffs: list[dict[str, str]] = []
-    warnings = _foreign_drop_ins(plan)
+    warnings = _foreign_drop_in_warnings(plan)
     settings: Sequence[tuple[str, str]] = ()
     if plan.role == "sequencer":
-        _require_same_meaning(plan, check=check)
+        _require_same_config(plan, check=check)
         settings = _operator_settings(plan, run)
     texts = {**drop_in_texts(plan), plan.unit_path: unit_text(plan, settings)}
     before = {path: read_bytes(path) or b"" for path in texts}
     unit_changes = [path for path, text in texts.items() if needs_write(path, text.encode(), mode=0o644)]
-    link_before = _at_home(plan, _describe)
+    link_before = _with_yaml_rights(plan, _describe)
     link_changes = not _is_linked(plan)
     variables = _environment(plan)
-    diffs += [_diff(path, _shown(before[path]), texts[path]) for path in unit_changes]
+    diffs += [_diff(path, _text_for_diff(before[path]), texts[path]) for path in unit_changes]
     if link_changes:
         diffs.append(_diff(plan.yaml_path, link_before, f"link to {plan.yaml_target}\n"))
     environment = environment_file(variables).encode()
@@ -108,10 +108,10 @@ def _put(plan: Member, check: bool, run: Runner) -> Outcome:
         write_atomic(path, texts[path].encode(), mode=0o644)
     if link_changes and link_before and _mode.current(plan.config_dir, plan.unit) == "raft":
         # The node may have started with the file that has replaced the link.
-        replaced_at = _at_home(plan, lambda path: os.lstat(path).st_ctime)
+        replaced_at = _with_yaml_rights(plan, lambda path: os.lstat(path).st_ctime)
         _mode.require_restart(plan.config_dir, plan.unit, replaced_at, run=run)
     if link_changes:
-        _at_home(plan, lambda path: switch_link(path, plan.yaml_target))
+        _with_yaml_rights(plan, lambda path: switch_link(path, plan.yaml_target))
     return Outcome(True, bool(unit_changes), diffs, warnings)
 
 
@@ -125,7 +125,7 @@ def _operator_settings(plan: Member, run: Runner) -> list[tuple[str, str]]:
     return unit_file.service_settings(own_drop_in.sub("", shown.stdout))
 
 
-def _require_same_meaning(plan: Member, *, check: bool) -> None:
+def _require_same_config(plan: Member, *, check: bool) -> None:
     """Raise MemberUnitError unless a restart right now would start the node exactly as it runs today."""
     mode = _mode.current(plan.config_dir, plan.unit)
     if mode == _mode.ABSENT:
@@ -143,7 +143,7 @@ def _require_same_meaning(plan: Member, *, check: bool) -> None:
         raise MemberUnitError(f"{', '.join(missing)} does not exist; run the config stage first")
     if _is_linked(plan):
         return
-    live = _at_home(plan, read_bytes)
+    live = _with_yaml_rights(plan, read_bytes)
     staged_path = join(plan.config_dir, plan.unit, "single", "evnode.yaml")
     if (live or b"") != (read_bytes(staged_path) or b""):
         raise MemberUnitError(
@@ -151,7 +151,7 @@ def _require_same_meaning(plan: Member, *, check: bool) -> None:
         )
 
 
-def _foreign_drop_ins(plan: Member) -> list[str]:
+def _foreign_drop_in_warnings(plan: Member) -> list[str]:
     folder = join(plan.unit_dir, f"{plan.unit}.service.d")
     warnings = []
     for name in sorted(os.listdir(folder)) if os.path.isdir(folder) else []:
@@ -192,7 +192,7 @@ def _save_original(plan: Member) -> None:
         return
     make_dirs(plan.state, mode=0o700)
     make_dirs(plan.saved_dir, mode=0o700)
-    record = {"yaml": _at_home(plan, lambda path: _snapshot(path, plan.yaml_target)), "unit": None}
+    record = {"yaml": _with_yaml_rights(plan, lambda path: _snapshot(path, plan.yaml_target)), "unit": None}
     if plan.role == "joiner":
         unit = read_bytes(plan.unit_path)
         if unit is not None and not unit.decode("utf-8", "replace").startswith(MARK):
@@ -205,7 +205,7 @@ def _save_original(plan: Member) -> None:
     write_atomic(record_path, (json.dumps(record, indent=1) + "\n").encode(), mode=0o600)
 
 
-def _keep_arguments(plan: Member) -> None:
+def _save_arguments(plan: Member) -> None:
     """Keep the sequencer's command line and evnode.yaml of before the cluster, in case the modes are ever lost."""
     arguments = read_bytes(join(plan.config_dir, plan.unit, "single", "args.env"))
     if arguments and os.path.isdir(plan.saved_dir):
@@ -257,10 +257,10 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
     ``active`` is whether the unit runs; MemberUnitError if that makes the removal unsafe.
     """
     record_path = join(plan.saved_dir, ORIGINAL)
-    record = _record(record_path)
+    record = _read_record(record_path)
     unit_before = (read_bytes(plan.unit_path) or b"").decode("utf-8", "replace")
     unit_is_managed = unit_before.startswith(MARK)
-    drop_ins = [path for path in drop_in_texts(plan) if written_by_us(path)]
+    drop_ins = [path for path in drop_in_texts(plan) if is_managed_unit(path)]
     yaml_is_managed = _is_linked(plan)
     leftovers = [path for path in (record_path, plan.environment_path) if os.path.exists(path)]
     if not (unit_is_managed or drop_ins or yaml_is_managed or leftovers):
@@ -287,14 +287,14 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
     if yaml_is_managed:
         diffs.append(_diff(plan.yaml_path, f"link to {plan.yaml_target}\n", _describe_saved(yaml_saved)))
     if unit_is_managed:
-        after = _shown(base64.b64decode((unit_saved or {}).get("content") or ""))
+        after = _text_for_diff(base64.b64decode((unit_saved or {}).get("content") or ""))
         diffs.append(_diff(plan.unit_path, unit_before, after))
     diffs += [_diff(path, (read_bytes(path) or b"").decode("utf-8", "replace"), "") for path in drop_ins]
     needs_reload = unit_is_managed or bool(drop_ins)
     if check:
         return Outcome(True, needs_reload, diffs, [])
     if yaml_is_managed:
-        _at_home(plan, lambda path: _restore(path, yaml_saved))
+        _with_yaml_rights(plan, lambda path: _restore(path, yaml_saved))
     if unit_is_managed:
         _restore(plan.unit_path, unit_saved)
     remove_files([*drop_ins, plan.environment_path])
@@ -330,7 +330,7 @@ def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict
     return {**attributes, "content": text, "mode": mode, "gid": group, "changed": os.stat(path).st_mtime_ns}
 
 
-def _record(path: TrustedPath) -> dict[str, t.Any] | None:
+def _read_record(path: TrustedPath) -> dict[str, t.Any] | None:
     data = read_bytes(path)
     if data is None:
         return None
@@ -343,14 +343,14 @@ def _record(path: TrustedPath) -> dict[str, t.Any] | None:
     return t.cast("dict[str, t.Any]", parsed)
 
 
-def _at_home(plan: Member, work: t.Callable[[TrustedPath], _T]) -> _T:
+def _with_yaml_rights(plan: Member, work: t.Callable[[TrustedPath], _T]) -> _T:
     """Run ``work`` on the node's evnode.yaml with the rights of the account that can change that file."""
     owner = service_account(plan.profile, may_be_missing=True)
     return with_rights_for(plan.yaml_path, owner, work)
 
 
 def _is_linked(plan: Member) -> bool:
-    return _at_home(plan, read_link) == plan.yaml_target
+    return _with_yaml_rights(plan, read_link) == plan.yaml_target
 
 
 def _describe(path: str) -> str:
@@ -366,7 +366,7 @@ def _describe_saved(saved: Mapping[str, t.Any] | None) -> str:
     return f"link to {saved['link']}\n" if "link" in saved else "regular file\n"
 
 
-def _shown(data: bytes) -> str:
+def _text_for_diff(data: bytes) -> str:
     """Return a unit's text for a diff, without the text of a unit that is not the collection's: it may hold secrets."""
     text = data.decode("utf-8", "replace")
     return text if not text or text.startswith(MARK) else "(a unit that is not the collection's)\n"

@@ -18,12 +18,12 @@ import re
 import typing as t
 
 from .._system import unit_file
-from .._system.paths import ELECTED_S, FIRST_DROP_IN, MARK, RESTART_DELAY, RETURNS_LATE, fence_path
+from .._system.paths import FIRST_DROP_IN, MARK, MAX_FIRST_ELECTION_S, RESTART_DELAY, RETURNS_LATE, fence_path
 from .._system.trust import CODE_LOADING
 from .._system.trusted_path import TrustedPath, join, with_suffix
-from .._system.unit_writer import AsFound, Command, Units, Value, Words, unit
+from .._system.unit_writer import Command, Units, Value, Verbatim, Words, unit
 from .guard_state import START_ALLOWED, START_REQUESTED, guard_directory
-from .half_copy import marker_path
+from .incomplete_copy import marker_path
 from .store import member_path
 
 if t.TYPE_CHECKING:
@@ -161,7 +161,7 @@ def _delay_command(plan: Member) -> list[str]:
         # Not the PATH of the unit, which the operator may have narrowed. /bin is for hosts with a split /usr.
         "export PATH=/usr/bin:/bin; "
         'delay=$(cat "$4" 2>/dev/null); case $delay in 0) exit 0 ;; *[!0-9]*|"") '
-        f'grep -qsF "$1" "$2"; test $? = 1 && exit 0; delay={ELECTED_S} ;; esac; '
+        f'grep -qsF "$1" "$2"; test $? = 1 && exit 0; delay={MAX_FIRST_ELECTION_S} ;; esac; '
         'test -d "$3" && test "$(systemctl show --property=NRestarts --value -- "$0")" = 0 && exit 0; '
         'echo "The node starts when another member leads, in $delay s at the latest."; '
         # 124: timed out. After any other failure no time has passed yet.
@@ -190,12 +190,12 @@ def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:
         return []
     lines: Settings = [("PermissionsStartOnly", "no")]
     for name in ("ExecCondition", "ExecStartPre", "ExecStartPost", "ExecReload", "ExecStop", "ExecStopPost"):
-        values = unit_file.listed(settings, name)
+        values = unit_file.list_values(settings, name)
         lines += [(name, "")] if values else []
         for command in itertools.chain.from_iterable(map(unit_file.separate_commands, values)):
             program = command.lstrip("-@:+!|")
             prefix = command[: len(command) - len(program)]
-            lines.append((name, AsFound(f"+{''.join(char for char in prefix if char not in '+!')}{program}")))
+            lines.append((name, Verbatim(f"+{''.join(char for char in prefix if char not in '+!')}{program}")))
     return lines
 
 
@@ -225,11 +225,11 @@ def _exemptions(plan: Member, settings: Sequence[tuple[str, str]]) -> Settings:
     store = str(plan.profile.get("db_path") or "")
     lines: Settings = []
     for name in _PATH_LISTS if store else ():
-        values = unit_file.listed(settings, name)
+        values = unit_file.list_values(settings, name)
         optional = [_with_optional(value, store) for value in values]
         if optional != values:
             # A member's store is not at this path, and systemd starts no unit with a path that does not exist.
-            lines += [(name, ""), *((name, AsFound(value)) for value in optional)]
+            lines += [(name, ""), *((name, Verbatim(value)) for value in optional)]
     if restricted & _FILE_RESTRICTIONS:
         # "-": the directory is made later than the unit.
         paths = [plan.raft_dir, *([member_path(store)] if store else []), guard_directory(plan.unit)]

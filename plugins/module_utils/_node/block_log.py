@@ -26,7 +26,7 @@ COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _HEIGHT = re.compile(r"\bheight=([0-9]{1,20})")
 _PRODUCED = "produced block"
 # "1766383930.123456 node-1 evnode[812]: 6:12AM INF produced block height=812"
-_TIMED = re.compile(r"(\d+\.\d+) \S+ [^:]*: (.*)")
+_JOURNAL_LINE = re.compile(r"(\d+\.\d+) \S+ [^:]*: (.*)")
 _MEASURED_BLOCKS = 8
 # The text format has source=da, the JSON format "source":"da".
 _SOURCE = re.compile(r'\bsource"?[=:]"?([a-z0-9]+)')
@@ -35,12 +35,12 @@ _SYNCED = "syncing block"
 _P2P_FAILED = "deferring to DA sync"
 
 
-def produced(lines: Sequence[str]) -> int:
+def last_produced_height(lines: Sequence[str]) -> int:
     """Return the highest block that these log lines report as produced, 0 if there is none."""
-    return max(map(_height, lines), default=0)
+    return max(map(_parse_produced_height, lines), default=0)
 
 
-def _height(line: str) -> int:
+def _parse_produced_height(line: str) -> int:
     if _PRODUCED not in line:
         return 0
     text = COLOUR.sub("", line)
@@ -52,7 +52,7 @@ def _height(line: str) -> int:
     return int(match.group(1)) if match else 0
 
 
-def work_s(unit: str, client: NodeClient, *, run: Runner = _run) -> float | None:
+def median_production_s(unit: str, client: NodeClient, *, run: Runner = _run) -> float | None:
     """Return the median time that the node's newest blocks took, in seconds; None if its journal does not tell.
 
     It is the time from the one in a block to the line of the log that reports it. Most of it is execution.
@@ -61,8 +61,8 @@ def work_s(unit: str, client: NodeClient, *, run: Runner = _run) -> float | None
     done = run(["journalctl", *options, f"--unit={unit}.service"])
     ended = {}
     for line in done.stdout.splitlines():
-        match = _TIMED.match(line)
-        if match and (height := _height(match[2])):
+        match = _JOURNAL_LINE.match(line)
+        if match and (height := _parse_produced_height(match[2])):
             ended[height] = float(match[1])
     try:
         spans = [ended[height] - client.block(height)["time_ns"] / 1e9 for height in sorted(ended)[-_MEASURED_BLOCKS:]]

@@ -55,7 +55,7 @@ class Flag(t.NamedTuple):
         return self.name in COPIED_FLAGS and bool(self.value)
 
 
-def flags_of(arguments: Iterable[str]) -> list[Flag]:
+def parse_flags(arguments: Iterable[str]) -> list[Flag]:
     """Split a command line into flags; a word after a flag without ``=`` is taken as its value."""
     flags: list[Flag] = []
     for word in arguments:

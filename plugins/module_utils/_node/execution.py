@@ -49,9 +49,9 @@ class ExecutionClient:
         take ``timeout`` seconds, all requests together ``total``.
         """
         address = url if "://" in url else f"http://{url}"
-        self.url = http_client.masked(address)
+        self.url = http_client.mask_url(address)
         if HIDDEN in address:
-            address = _configured(address) or address
+            address = _find_unmasked_url(address) or address
         self._server = http_client.Server(address, timeout=timeout, total=total)
         self._jwt_secret, self._jwt = jwt_secret, jwt
 
@@ -134,18 +134,18 @@ def make_jwt(secret: str) -> str:
     return f"{text}.{encoded(hmac.new(key, text.encode(), hashlib.sha256).digest())}"
 
 
-def _configured(shown: str) -> str | None:
+def _find_unmasked_url(shown: str) -> str | None:
     """Return the URL in a member's command line whose masked form is ``shown``; None if none can be read."""
     for found in sorted(glob.glob(f"{CONFIG_DIR}/*/*/args.env")):
         path = join(CONFIG_DIR, *found.split("/")[-3:])
         with contextlib.suppress(HaError):
             url = execution_url(read_arguments_file((read_bytes(path) or b"").decode("utf-8", "surrogateescape")))
-            if url and http_client.masked(url) == shown:
+            if url and http_client.mask_url(url) == shown:
                 return url
     return None
 
 
-def facts(url: str, *, timeout: float = 2.0) -> dict[str, t.Any]:
+def read_facts(url: str, *, timeout: float = 2.0) -> dict[str, t.Any]:
     """Return ``version``, ``genesis_hash``, ``height`` and ``hash`` of a client; ``reason`` says why any is missing."""
     answers: dict[str, t.Any] = dict.fromkeys(("version", "genesis_hash", "height", "hash", "reason"))
     client = ExecutionClient(url, timeout=timeout)

@@ -103,7 +103,7 @@ def parse(arguments: Sequence[str]) -> CommandLine:
                 positional.append(word)
             continue
         name, equals, value = word[2:].partition("=")
-        key = own_key(name)
+        key = node_flag_key(name)
         if key is None and name != "home":
             application.append(word)
             # Unknown flags keep the value that follows them, whatever it is.
@@ -131,7 +131,7 @@ def parse(arguments: Sequence[str]) -> CommandLine:
     return CommandLine(subcommand, home, flags, application, spellings, sorted(set(duplicates)), positional)
 
 
-def own_key(name: str) -> str | None:
+def node_flag_key(name: str) -> str | None:
     """Return the dotted key of a flag of the node itself, None for an application's flag."""
     for prefix in _PREFIXES:
         if name.startswith(prefix):
@@ -163,7 +163,7 @@ def execution_client(flags: Sequence[str]) -> dict[str, str | None] | None:
         return None
 
     def value(name: str, default: str | None = None) -> str | None:
-        return shown("", application_value(flags, [f"evm.{name}"])) or default
+        return mask_setting("", application_value(flags, [f"evm.{name}"])) or default
 
     return {
         "eth_url": value("eth-url", "http://localhost:8545"),
@@ -181,29 +181,29 @@ def is_secret(name: str) -> bool:
 
 def holds_secret(name: str, value: t.Any) -> bool:
     """Tell whether a setting holds a secret: by its name, or because its value is a URL with credentials."""
-    return is_secret(name) or _masked_urls(str(value)) != str(value)
+    return is_secret(name) or _mask_urls(str(value)) != str(value)
 
 
-def _masked_urls(text: str) -> str:
+def _mask_urls(text: str) -> str:
     """Mask the account of each URL, and query parameters that are named like a secret."""
     queried = _QUERY.sub(lambda pair: f"{pair[1]}={HIDDEN}" if is_secret(pair[1]) else pair[0], text)
     return _USERINFO.sub(HIDDEN, queried)
 
 
-def masked(value: str) -> str:
+def mask_secret(value: str) -> str:
     """Return the placeholder for a secret, or an empty string if there is no secret."""
     return HIDDEN if value else ""
 
 
-def shown(name: str, value: t.Any) -> t.Any:
+def mask_setting(name: str, value: t.Any) -> t.Any:
     """Return a setting with secrets masked, credentials in URLs too."""
     if isinstance(value, dict):
-        return {key: shown(str(key), inner) for key, inner in value.items()}
+        return {key: mask_setting(str(key), inner) for key, inner in value.items()}
     if isinstance(value, list):
-        return [shown(name, inner) for inner in value]
+        return [mask_setting(name, inner) for inner in value]
     if is_secret(name):
-        return value if value in (None, "") else masked(str(value))
-    return _masked_urls(value) if isinstance(value, str) else value
+        return value if value in (None, "") else mask_secret(str(value))
+    return _mask_urls(value) if isinstance(value, str) else value
 
 
 def mask_arguments(arguments: Sequence[str]) -> list[str]:
@@ -211,15 +211,15 @@ def mask_arguments(arguments: Sequence[str]) -> list[str]:
     hide_next = False
     for word in arguments:
         if hide_next:
-            masked_arguments.append(masked(word))
+            masked_arguments.append(mask_secret(word))
             hide_next = False
             continue
         name, equals, value = word.partition("=")
         if word.startswith("--") and is_secret(name[2:]):
-            masked_arguments.append(f"{name}={masked(value)}" if equals else word)
+            masked_arguments.append(f"{name}={mask_secret(value)}" if equals else word)
             hide_next = not equals
         else:
-            masked_arguments.append(shown("", word))
+            masked_arguments.append(mask_setting("", word))
     return masked_arguments
 
 
@@ -236,8 +236,8 @@ def secret_flags(arguments: Sequence[str]) -> list[str]:
 def mask_environment(assignments: Sequence[str]) -> list[str]:
     """Return ``NAME=value`` assignments without their values: a name does not tell whether its value is a secret."""
     pairs = [assignment.partition("=") for assignment in assignments]
-    return [f"{name}{equals}{masked(value)}" for name, equals, value in pairs]
+    return [f"{name}{equals}{mask_secret(value)}" for name, equals, value in pairs]
 
 
 def mask_settings(settings: Mapping[str, t.Any]) -> dict[str, t.Any]:
-    return {key: shown(key, value) for key, value in settings.items()}
+    return {key: mask_setting(key, value) for key, value in settings.items()}

@@ -24,14 +24,14 @@ import typing as t
 import urllib.parse
 
 from .._system.errors import HaError, printable
-from .flags import shown as without_secrets
+from .flags import mask_setting as without_secrets
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
 MAX_BYTES = 32 << 20
 """Size of the largest reply, headers included. A block of 20 MB is 27 MB of JSON."""
-_PIECE = 1 << 16
+_CHUNK_BYTES = 1 << 16
 
 
 class HttpError(HaError):
@@ -42,7 +42,7 @@ class HttpError(HaError):
     """
 
     def __init__(self, kind: str, url: str, reason: str) -> None:
-        super().__init__(f"{masked(url)} gave no answer: {reason}")
+        super().__init__(f"{mask_url(url)} gave no answer: {reason}")
         self.kind, self.reason = kind, reason
 
 
@@ -78,7 +78,7 @@ def request(
     *,
     json_body: t.Any = None,
     timeout: float,
-    most: int = MAX_BYTES,
+    max_bytes: int = MAX_BYTES,
     headers: Mapping[str, str] | None = None,
 ) -> Reply:
     """Send a GET, or a POST if there is a body, and return the reply; ``timeout`` limits the whole request.
@@ -93,7 +93,7 @@ def request(
         port = parts.port or (443 if parts.scheme == "https" else 80)
         with _connection(parts.hostname, port, deadline, encrypted=parts.scheme == "https") as link:
             connection = http.client.HTTPConnection(parts.hostname, port)
-            connection.sock = t.cast("socket.socket", _Stream(link, deadline, most))
+            connection.sock = t.cast("socket.socket", _Stream(link, deadline, max_bytes))
             target = urllib.parse.urlunsplit(("", "", parts.path or "/", parts.query, ""))
             all_headers = {"Connection": "close", **_authorization(parts), **(headers or {})}
             if json_body is None:
@@ -101,7 +101,7 @@ def request(
             else:
                 all_headers["Content-Type"] = "application/json"
                 connection.request("POST", target, body=json.dumps(json_body).encode(), headers=all_headers)
-            return _read(connection.getresponse())
+            return _read_reply(connection.getresponse())
     except (socket.timeout, TimeoutError) as exc:
         raise HttpError("timeout", url, f"no answer within {timeout:g} s") from exc
     except ConnectionRefusedError as exc:
@@ -109,12 +109,12 @@ def request(
     except (http.client.RemoteDisconnected, ConnectionResetError, BrokenPipeError) as exc:
         raise HttpError("empty", url, "connection closed without an answer") from exc
     except _TooLongError:
-        raise HttpError("bad_answer", url, f"the response is larger than {most} bytes") from None
+        raise HttpError("bad_answer", url, f"the response is larger than {max_bytes} bytes") from None
     except (OSError, ValueError, http.client.HTTPException) as exc:
         raise HttpError("bad_answer", url, printable(str(exc) or repr(exc))) from exc
 
 
-def masked(url: str) -> str:
+def mask_url(url: str) -> str:
     """Return a URL as it may be shown, without the account and the password before the host."""
     return printable(str(without_secrets("", url)))
 
@@ -130,17 +130,17 @@ class _Stream(io.RawIOBase):
         self._link, self._deadline, self._remaining_bytes = link, deadline, most
 
     def sendall(self, data: bytes) -> None:
-        self._link.settimeout(_remaining(self._deadline))
+        self._link.settimeout(_remaining_s(self._deadline))
         self._link.sendall(data)
 
     def makefile(self, *_mode: t.Any) -> io.BufferedReader:
-        return io.BufferedReader(self, _PIECE)
+        return io.BufferedReader(self, _CHUNK_BYTES)
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: t.Any) -> int:
-        self._link.settimeout(_remaining(self._deadline))
+        self._link.settimeout(_remaining_s(self._deadline))
         count = self._link.recv_into(buffer)
         self._remaining_bytes -= count
         if self._remaining_bytes < 0:
@@ -151,7 +151,7 @@ class _Stream(io.RawIOBase):
         """Leave the socket open: ``http.client`` closes it before the body is read."""
 
 
-def _remaining(deadline: float) -> float:
+def _remaining_s(deadline: float) -> float:
     seconds = deadline - time.monotonic()
     if seconds <= 0:
         raise socket.timeout
@@ -164,17 +164,17 @@ def _connection(host: str, port: int, deadline: float, *, encrypted: bool) -> It
         if not encrypted:
             yield link
             return
-        link.settimeout(_remaining(deadline))
+        link.settimeout(_remaining_s(deadline))
         with ssl.create_default_context().wrap_socket(link, server_hostname=host) as wrapped:
             yield wrapped
 
 
 def _connect(host: str, port: int, deadline: float) -> socket.socket:
     failure = OSError(f"{host} has no address")
-    for family, kind, protocol, _name, address in addresses(host, port, deadline):
+    for family, kind, protocol, _name, address in resolve_host(host, port, deadline):
         link = socket.socket(family, kind, protocol)
         try:
-            link.settimeout(_remaining(deadline))
+            link.settimeout(_remaining_s(deadline))
             link.connect(address)
             return link
         except OSError as exc:
@@ -183,7 +183,7 @@ def _connect(host: str, port: int, deadline: float) -> socket.socket:
     raise failure
 
 
-def addresses(host: str, port: int, deadline: float) -> list[t.Any]:
+def resolve_host(host: str, port: int, deadline: float) -> list[t.Any]:
     """Return what ``getaddrinfo`` does for TCP, by a deadline of the monotonic clock."""
     try:
         return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
@@ -200,7 +200,7 @@ def addresses(host: str, port: int, deadline: float) -> list[t.Any]:
 
     threading.Thread(target=resolve, daemon=True).start()
     try:
-        reply = replies.get(timeout=_remaining(deadline))
+        reply = replies.get(timeout=_remaining_s(deadline))
     except queue.Empty:
         raise socket.timeout from None
     if isinstance(reply, Exception):
@@ -215,10 +215,10 @@ def _authorization(parts: urllib.parse.SplitResult) -> dict[str, str]:
     return {"Authorization": f"Basic {base64.b64encode(account.encode()).decode()}"}
 
 
-def _read(response: http.client.HTTPResponse) -> Reply:
+def _read_reply(response: http.client.HTTPResponse) -> Reply:
     pieces = []
     # In pieces: http.client would allocate as much memory as the reply announces.
-    while piece := response.read(_PIECE):
+    while piece := response.read(_CHUNK_BYTES):
         pieces.append(piece)
     if response.length:
         raise http.client.IncompleteRead(b"", response.length)

@@ -21,9 +21,9 @@ from .._system.as_user import AsUserError, UserRunner, run_as, temporary_home
 from .._system.errors import printable
 
 # Directories in which the tools' installers and packages put them.
-_PLACES = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
+_SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
 _NOBODY = "nobody"
-_LIMIT = 15.0
+_TIMEOUT_S = 15.0
 _TOOLS = {"aws": "aws", "gcp": "gcloud"}
 # The name comes from evnode.yaml, which the node's account may write, and aws would read a file:// or http:// URL.
 _NAMES = {
@@ -42,7 +42,7 @@ class Key(t.NamedTuple):
     credentials_file: str = ""
 
 
-def argv(key: Key) -> list[str]:
+def public_key_command(key: Key) -> list[str]:
     """Return the command that reads the public key, empty for a provider without a known tool."""
     if key.provider == "aws":
         flags = {"--key-id": key.key, "--region": key.region, "--profile": key.profile}
@@ -56,7 +56,7 @@ def argv(key: Key) -> list[str]:
     return []
 
 
-def access(key: Key, user: str, *, run: UserRunner = run_as, places: str = _PLACES) -> dict[str, t.Any]:
+def check_access(key: Key, user: str, *, run: UserRunner = run_as, search_path: str = _SEARCH_PATH) -> dict[str, t.Any]:
     """Return ``command`` (to repeat the check by hand), the ``user`` that ran it, ``readable`` and ``reason``.
 
     ``readable`` is None if the check could not run. The account ``nobody`` runs it instead of root, and instead of a
@@ -67,10 +67,10 @@ def access(key: Key, user: str, *, run: UserRunner = run_as, places: str = _PLAC
     if pattern and not pattern.fullmatch(key.key):
         reason = f"{key.key!r} is not a key id, ARN, alias or resource name; correct signer.kms"
         return {**result, "readable": False, "reason": reason}
-    command = argv(key)
+    command = public_key_command(key)
     result["command"] = shlex.join(command)
     tool = _TOOLS.get(key.provider, "")
-    tool_path = shutil.which(tool, path=places) if tool else None
+    tool_path = shutil.which(tool, path=search_path) if tool else None
     if tool_path is None:
         return {**result, "reason": f"{tool} is not installed" if tool else f"no tool is known for {key.provider!r}"}
     command[command.index(tool)] = tool_path
@@ -82,10 +82,10 @@ def access(key: Key, user: str, *, run: UserRunner = run_as, places: str = _PLAC
     try:
         if key.provider == "gcp":  # it keeps logs below its home
             with temporary_home(account.pw_name) as home:
-                done = run(command, account.pw_name, home=home, timeout=_LIMIT)
+                done = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
         else:
             home = account.pw_dir if os.path.isdir(account.pw_dir) else "/"
-            done = run(command, account.pw_name, home=home, timeout=_LIMIT)
+            done = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
     except AsUserError as exc:
         return {**result, "readable": False, "reason": exc.message}
     if done.rc == 0:

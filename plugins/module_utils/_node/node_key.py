@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 _KEY = os.path.join("config", "node_key.json")
 
 
-def existing(node: t.Mapping[str, t.Any]) -> str | None:
+def read_peer_id(node: t.Mapping[str, t.Any]) -> str | None:
     """Return the peer id of the existing key, None if there is no key, or no service account yet."""
     owner = service_account(node, may_be_missing=True)
     return with_account(owner, os.path.join(node["home"], _KEY), peer_id_in)
@@ -37,7 +37,7 @@ def create(
     ``init`` would also write a genesis of its own, a random DA namespace and a file that turns a sequencer's production
     off; so it runs in a temporary home, and only the key is copied from there.
     """
-    existing_id = existing(node)
+    existing_id = read_peer_id(node)
     if existing_id is not None:
         return existing_id
     owner = service_account(node)

@@ -22,10 +22,10 @@ if t.TYPE_CHECKING:
     from collections.abc import Callable
 
 _APPEND_ENTRIES, _REQUEST_VOTE, _TIMEOUT_NOW, _PRE_VOTE = 0, 1, 3, 4
-_LONG = 1 << 62
+_HUGE_TERM = 1 << 62
 """A term and an index that no log reaches."""
 _NUMBERS = {0xCC: ">B", 0xCD: ">H", 0xCE: ">I", 0xCF: ">Q"}
-_LONGEST_TEXT = 4096
+_MAX_TEXT_BYTES = 4096
 
 
 class RaftProbeError(HaError):
@@ -41,7 +41,7 @@ class RaftMember(t.NamedTuple):
     last_index: int = 0
 
 
-def ask(address: str, *, asker: str = "", asker_address: str = "", timeout: float = 1.0) -> RaftMember:
+def query_member(address: str, *, asker: str = "", asker_address: str = "", timeout: float = 1.0) -> RaftMember:
     """Return the Raft member that answers at ``address`` (host:port) within ``timeout`` seconds, unchanged.
 
     The request is an AppendEntries of term 0, which a member refuses before it reads the entries. A member that has no
@@ -58,19 +58,19 @@ def ask(address: str, *, asker: str = "", asker_address: str = "", timeout: floa
     return RaftMember(*(answer[name] for name in field_types))
 
 
-def stand_for_election(address: str, *, timeout: float = 1.0, has_log: bool = False) -> None:
+def trigger_election(address: str, *, timeout: float = 1.0, has_log: bool = False) -> None:
     """Have the member at ``address`` stand for election at once, instead of after its heartbeat time-out.
 
     For a follower whose Raft log is level with the others': otherwise another member wins. A leader steps down on this
     request, which ends its process. A member without a membership would never recover, so it gets no request;
     ``has_log`` says that the caller has just seen entries in its log.
     """
-    if not has_log and ask(address, timeout=timeout).last_index == 0:
+    if not has_log and query_member(address, timeout=timeout).last_index == 0:
         raise RaftProbeError(f"The Raft log at {address} is empty and has no membership yet; try again later")
     _call(address, _TIMEOUT_NOW, {}, timeout)
 
 
-def stand_again(address: str, term: int, *, timeout: float = 1.0) -> None:
+def retrigger_election(address: str, term: int, *, timeout: float = 1.0) -> None:
     """Have a member stand for election once more, whose first requests for votes were lost.
 
     hashicorp/raft sends each request once, also over a connection that the other side has closed since, and a candidate
@@ -88,7 +88,12 @@ def has_leader(address: str, leader_id: str, leader_address: str, *, timeout: fl
 
     It is asked whether it would vote for that one. A member with a leader would vote for nobody else.
     """
-    question: dict[str, str | int] = {"ID": leader_id, "Addr": leader_address, "Term": _LONG, "LastLogTerm": _LONG}
+    question: dict[str, str | int] = {
+        "ID": leader_id,
+        "Addr": leader_address,
+        "Term": _HUGE_TERM,
+        "LastLogTerm": _HUGE_TERM,
+    }
     return _call(address, _PRE_VOTE, question, timeout).get("Granted") is True
 
 
@@ -119,14 +124,14 @@ def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float)
 
     try:
         with socket.create_connection(socket_address, timeout=timeout) as link:
-            link.sendall(message(kind, fields))
-            error = _read(take)
+            link.sendall(encode_message(kind, fields))
+            error = _read_value(take)
             if error:
                 raise RaftProbeError(f"The Raft member at {address} refused the request: {printable(str(error))}")
             (count,) = take(1)
             if count & 0xF0 != 0x80:
                 raise ValueError
-            return {str(_read(take)): _read(take) for _field in range(count & 0x0F)}
+            return {str(_read_value(take)): _read_value(take) for _field in range(count & 0x0F)}
     except ValueError:
         raise RaftProbeError(f"{address} answered with something that is not Raft") from None
     except socket.timeout as exc:
@@ -135,24 +140,24 @@ def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float)
         raise RaftProbeError(f"{address} cannot be reached: {exc.strerror or exc}") from exc
 
 
-def message(kind: int, fields: dict[str, str | int]) -> bytes:
+def encode_message(kind: int, fields: dict[str, str | int]) -> bytes:
     """Encode a message with up to fourteen fields."""
-    out = bytes([kind, 0x81 + len(fields)]) + _text("ProtocolVersion") + b"\x03"
+    out = bytes([kind, 0x81 + len(fields)]) + _encode_text("ProtocolVersion") + b"\x03"
     for name, value in fields.items():
-        out += _text(name) + (_number(value) if isinstance(value, int) else _text(value))
+        out += _encode_text(name) + (_encode_number(value) if isinstance(value, int) else _encode_text(value))
     return out
 
 
-def _number(value: int) -> bytes:
+def _encode_number(value: int) -> bytes:
     return bytes([value]) if value < 0x80 else struct.pack(">BQ", 0xCF, value)
 
 
-def _text(value: str) -> bytes:
+def _encode_text(value: str) -> bytes:
     raw = value.encode()
     return (bytes([0xA0 | len(raw)]) if len(raw) < 32 else struct.pack(">BH", 0xDA, len(raw))) + raw
 
 
-def _read(take: Callable[[int], bytes]) -> str | int | None:
+def _read_value(take: Callable[[int], bytes]) -> str | int | None:
     """Read one value: a text, a number, yes or no, or None; ValueError for what no answer has in it."""
     (kind,) = take(1)
     if kind <= 0x7F:
@@ -164,6 +169,6 @@ def _read(take: Callable[[int], bytes]) -> str | int | None:
     if kind & 0xE0 != 0xA0 and kind != 0xDA:
         raise ValueError
     length = struct.unpack(">H", take(2))[0] if kind == 0xDA else kind & 0x1F
-    if length > _LONGEST_TEXT:
+    if length > _MAX_TEXT_BYTES:
         raise ValueError
     return take(length).decode(errors="replace")

@@ -17,7 +17,7 @@ import time
 import typing as t
 
 from .._system.errors import HaError
-from .._system.files import FileError, open_plain
+from .._system.files import FileError, open_regular
 from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
@@ -31,11 +31,11 @@ _META = struct.Struct("<IIIIQQQQQ")
 _LEAF = struct.Struct("<IIII")
 _BRANCH = struct.Struct("<IIQ")
 _BUCKET = struct.Struct("<QQ")
-_FARTHEST_META = (1 << 16) + _PAGE.size + _META.size
+_MAX_META_END = (1 << 16) + _PAGE.size + _META.size
 _IS_BRANCH, _IS_LEAF = 0x01, 0x02
-_DEEPEST = 32
+_MAX_DEPTH = 32
 # A page holds at least two entries whole, and an entry one block.
-_LARGEST_PAGE = 256 << 20
+_MAX_PAGE_BYTES = 256 << 20
 # hashicorp/raft writes an entry as a msgpack map, its keys in order; type 0 is a command, and ev-node's commands are
 # blocks: protobuf with the height as its first field, JSON in old versions.
 _COMMAND = b"\xa4Type\x00"
@@ -45,7 +45,7 @@ _TIME = re.compile(  # after the height: two heights of the DA layer, and the ha
     re.DOTALL,
 )
 _TERM = re.compile(rb"\xa4Term(?:([\x00-\x7f])|\xcc(.)|\xcd(..)|\xce(.{4})|\xcf(.{8}))\xa4Type.\Z", re.DOTALL)
-_LONGEST_TERM = 32
+_MAX_TERM_BYTES = 32
 _ATTEMPTS = 5
 _TICKS_NS = 50_000_000
 """Several ticks of any kernel."""
@@ -60,7 +60,7 @@ class RaftStoreError(HaError):
     """A Raft directory's files cannot be read."""
 
 
-class Newest(t.NamedTuple):
+class LogTail(t.NamedTuple):
     """The end of a Raft log: the entries of its newest term, and the newest block."""
 
     term: int = 0
@@ -75,7 +75,7 @@ class Newest(t.NamedTuple):
 
 def last_index(path: TrustedPath) -> int:
     """Return the greatest index in a ``raft-log.db``; 0 where there is no file or no entry."""
-    return next((int.from_bytes(key, "big") for key, _entry in _newest_first(path)), 0)
+    return next((int.from_bytes(key, "big") for key, _entry in _read_newest_first(path)), 0)
 
 
 def newest_block(path: TrustedPath) -> int:
@@ -85,38 +85,38 @@ def newest_block(path: TrustedPath) -> int:
 
 def blocks(path: TrustedPath) -> Iterator[tuple[int, int]]:
     """Yield height and time, in nanoseconds since 1970, of each block in a ``raft-log.db``, the newest first."""
-    for _key, entry in _newest_first(path):
+    for _key, entry in _read_newest_first(path):
         if entry.endswith(_COMMAND):
-            yield _height(path, entry), _time_ns(entry)
+            yield _parse_height(path, entry), _parse_time_ns(entry)
 
 
-def newest_term(path: TrustedPath) -> Newest:
+def read_tail(path: TrustedPath) -> LogTail:
     """Return what a ``raft-log.db`` has at its end, also while the node writes it.
 
     Raises RaftStoreError if the node writes faster than the log can be read.
     """
     for _attempt in range(_ATTEMPTS):
-        before = changes(path)
+        before = last_transaction(path)
         try:
-            newest = _newest_term(path)
+            newest = _read_tail(path)
         except RaftStoreError:
             # A page that was replaced meanwhile looks like a damaged one.
-            if changes(path) == before:
+            if last_transaction(path) == before:
                 raise
             continue
-        if changes(path) == before:
+        if last_transaction(path) == before:
             return newest
     raise RaftStoreError(f"{path} changed during each of {_ATTEMPTS} reads")
 
 
-def changes(path: TrustedPath) -> int:
+def last_transaction(path: TrustedPath) -> int:
     """Return the number of the last transaction in a ``raft-log.db``; 0 where there is no file.
 
     The pages of a transaction stay as they are until the next one is complete. So what was read between two equal
     numbers is what the log held.
     """
-    with _opened(path) as log:
-        return _root(os.pread(log.fileno(), _FARTHEST_META, 0))[2] if log else 0
+    with _open_log(path) as log:
+        return _read_meta(os.pread(log.fileno(), _MAX_META_END, 0))[2] if log else 0
 
 
 def last_write(path: str) -> tuple[int, int, int] | None:
@@ -132,37 +132,37 @@ def last_write(path: str) -> tuple[int, int, int] | None:
     return None if is_recent else (status.st_ino, status.st_size, status.st_mtime_ns)
 
 
-def _newest_term(path: TrustedPath) -> Newest:
-    newest = Newest()
-    for key, entry in _newest_first(path):
-        index, term = int.from_bytes(key, "big"), _term(path, entry)
+def _read_tail(path: TrustedPath) -> LogTail:
+    newest = LogTail()
+    for key, entry in _read_newest_first(path):
+        index, term = int.from_bytes(key, "big"), _parse_term(path, entry)
         if not newest.term:
-            newest = Newest(term, index, index)
+            newest = LogTail(term, index, index)
         is_block = entry.endswith(_COMMAND)
         if term == newest.term:
             newest = newest._replace(first_index=index)
             if is_block:
-                return newest._replace(first_index=0, has_block=True, height=_height(path, entry))
+                return newest._replace(first_index=0, has_block=True, height=_parse_height(path, entry))
         elif is_block:
-            return newest._replace(height=_height(path, entry))
+            return newest._replace(height=_parse_height(path, entry))
     return newest
 
 
-def _term(path: str, entry: bytes) -> int:
-    match = _TERM.search(entry[-_LONGEST_TERM:])
+def _parse_term(path: str, entry: bytes) -> int:
+    match = _TERM.search(entry[-_MAX_TERM_BYTES:])
     if not match:
         raise RaftStoreError(f"{path} has an entry without a term")
     return int.from_bytes(next(group for group in match.groups() if group is not None), "big")
 
 
-def _height(path: str, entry: bytes) -> int:
+def _parse_height(path: str, entry: bytes) -> int:
     match = _HEIGHT.search(entry)
     if not match:
         raise RaftStoreError(f"{path} has an entry that is not an ev-node block")
     return int(match["json"]) if match["json"] else _varint(match["varint"])
 
 
-def _time_ns(entry: bytes) -> int:
+def _parse_time_ns(entry: bytes) -> int:
     """Return the time of a block, 0 for one in an old version's JSON."""
     match = _TIME.search(entry)
     return _varint(match[1]) if match else 0
@@ -187,20 +187,20 @@ def holds_blocks(raft_dir: TrustedPath) -> bool:
     return last_index(join(raft_dir, LOG)) > 1 or bool(snapshots(raft_dir))
 
 
-def _newest_first(path: TrustedPath) -> Iterator[tuple[bytes, bytes]]:
+def _read_newest_first(path: TrustedPath) -> Iterator[tuple[bytes, bytes]]:
     """Yield key and value of each log entry, the newest first."""
     # Python closes a generator that is not read to its end, and the file with it.
     # pylint: disable-next=contextmanager-generator-missing-cleanup
-    with _opened(path) as log:
+    with _open_log(path) as log:
         if log:
-            yield from _entries(log.fileno())
+            yield from _read_entries(log.fileno())
 
 
 @contextlib.contextmanager
-def _opened(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
+def _open_log(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
     """Open a log, None where there is none or an empty one; what is no log raises RaftStoreError."""
     try:
-        with open_plain(path) as log:
+        with open_regular(path) as log:
             yield log if os.fstat(log.fileno()).st_size else None
     except FileNotFoundError:
         yield None
@@ -208,18 +208,18 @@ def _opened(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
         raise RaftStoreError(f"{path} is not a readable Raft log: {exc}") from exc
 
 
-def _entries(fd: int) -> Iterator[tuple[bytes, bytes]]:
-    size, root, _transaction = _root(os.pread(fd, _FARTHEST_META, 0))
+def _read_entries(fd: int) -> Iterator[tuple[bytes, bytes]]:
+    size, root, _transaction = _read_meta(os.pread(fd, _MAX_META_END, 0))
     visited: set[int] = set()
-    bucket = next((value for key, value in _leaves(fd, size, root, 0, visited) if key == b"logs"), None)
+    bucket = next((value for key, value in _walk_leaves(fd, size, root, 0, visited) if key == b"logs"), None)
     if bucket is None:
         return
     (page, _sequence) = _BUCKET.unpack_from(bucket)
     # A bucket this small lives inside its parent's value, as a page of its own after the header.
-    yield from _leaves(fd, size, page, 0, visited) if page else _items(bucket[_BUCKET.size :])
+    yield from _walk_leaves(fd, size, page, 0, visited) if page else _read_leaf_items(bucket[_BUCKET.size :])
 
 
-def _root(data: bytes) -> tuple[int, int, int]:
+def _read_meta(data: bytes) -> tuple[int, int, int]:
     """Return page size, root page and transaction of the newer of the two meta pages."""
     best = (-1, 0, 0)
     sizes = [1 << power for power in range(9, 17)]
@@ -234,25 +234,25 @@ def _root(data: bytes) -> tuple[int, int, int]:
     return best[1], best[2], best[0]
 
 
-def _leaves(fd: int, size: int, number: int, depth: int, visited: set[int]) -> Iterator[tuple[bytes, bytes]]:
+def _walk_leaves(fd: int, size: int, number: int, depth: int, visited: set[int]) -> Iterator[tuple[bytes, bytes]]:
     """Yield key and value of each item below a page, the greatest key first."""
-    if depth > _DEEPEST or number in visited:
+    if depth > _MAX_DEPTH or number in visited:
         raise ValueError("the page tree is too deep or has a cycle")
     visited.add(number)
     _id, flags, count, overflow = _PAGE.unpack(os.pread(fd, _PAGE.size, number * size))
-    if (overflow + 1) * size > _LARGEST_PAGE:
+    if (overflow + 1) * size > _MAX_PAGE_BYTES:
         raise ValueError(f"a page is too large: {overflow + 1} times {size} bytes")
     if not flags & _IS_BRANCH:
-        yield from _items(os.pread(fd, min((overflow + 1) * size, os.fstat(fd).st_size), number * size))
+        yield from _read_leaf_items(os.pread(fd, min((overflow + 1) * size, os.fstat(fd).st_size), number * size))
         return
     # Without the keys, so that only one large page is in memory at a time.
     page = os.pread(fd, _PAGE.size + count * _BRANCH.size, number * size)
     for index in reversed(range(count)):
         _pos, _ksize, child = _BRANCH.unpack_from(page, _PAGE.size + index * _BRANCH.size)
-        yield from _leaves(fd, size, child, depth + 1, visited)
+        yield from _walk_leaves(fd, size, child, depth + 1, visited)
 
 
-def _items(page: bytes) -> Iterator[tuple[bytes, bytes]]:
+def _read_leaf_items(page: bytes) -> Iterator[tuple[bytes, bytes]]:
     _id, flags, count, _overflow = _PAGE.unpack_from(page)
     if not flags & _IS_LEAF:
         raise ValueError(f"a page with flags {flags:#x} where a leaf should be")

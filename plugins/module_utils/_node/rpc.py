@@ -30,7 +30,7 @@ _STORE = "/evnode.v1.StoreService/"
 _P2P = "/evnode.v1.P2PService/"
 _CONFIG = "/evnode.v1.ConfigService/"
 _NUMBER = re.compile(r"[0-9]{1,20}")
-_LONGEST_TEXT = 500
+_MAX_TEXT_LENGTH = 500
 
 
 class RpcError(HaError):
@@ -45,7 +45,7 @@ class RpcError(HaError):
         self.kind = kind
 
 
-def _checked(method: Method) -> Method:
+def _validate_reply(method: Method) -> Method:
     """Raise RpcError for a reply with an unexpected structure."""
 
     @functools.wraps(method)
@@ -69,16 +69,16 @@ class NodeClient:
         url = f"http://{join_address(*split_address(address))}"
         self._server = http_client.Server(url, timeout=timeout, total=total)
 
-    @_checked
+    @_validate_reply
     def state(self) -> dict[str, t.Any]:
         state = self._call(_STORE + "GetState", {}).get("state", {})
         return {
-            "chain_id": _text(state.get("chainId")),
-            "height": _number(state.get("lastBlockHeight")),
-            "next_proposer": _text(state.get("nextProposerAddress")),
+            "chain_id": _parse_text(state.get("chainId")),
+            "height": _parse_uint64(state.get("lastBlockHeight")),
+            "next_proposer": _parse_text(state.get("nextProposerAddress")),
         }
 
-    @_checked
+    @_validate_reply
     def block(self, height: int) -> dict[str, t.Any]:
         """Return a block as ``height``, ``time_ns``, ``parent`` (hex), ``header`` (whole), ``txs`` (list of bytes).
 
@@ -89,21 +89,21 @@ class NodeClient:
         signed = block.get("header", {})
         header = signed.get("header", {})
         return {
-            "height": _number(header.get("height")),
-            "time_ns": _number(header.get("time")),
-            "parent": to_hex(_text(header.get("lastHeaderHash"))),
-            "proposer": _text(header.get("proposerAddress")),
+            "height": _parse_uint64(header.get("height")),
+            "time_ns": _parse_uint64(header.get("time")),
+            "parent": to_hex(_parse_text(header.get("lastHeaderHash"))),
+            "proposer": _parse_text(header.get("proposerAddress")),
             "header": signed,
             "txs": [base64.b64decode(tx) for tx in block.get("data", {}).get("txs", [])],
         }
 
-    @_checked
+    @_validate_reply
     def p2p_head(self) -> dict[str, t.Any]:
         """Return ``height`` and ``hash`` (hex) of the header store's head; the hash is the block's own."""
         for store in self._call(_STORE + "GetP2PStoreInfo", {}).get("stores", []):
             if store.get("label") == "Header Store":
                 head = store.get("head", {})
-                return {"height": _number(head.get("height")), "hash": hash_text(_text(head.get("hash")))}
+                return {"height": _parse_uint64(head.get("height")), "hash": hash_text(_parse_text(head.get("hash")))}
         return {"height": 0, "hash": None}
 
     def hash_of(self, height: int) -> str | None:
@@ -116,7 +116,7 @@ class NodeClient:
         head = self.p2p_head()
         return head["hash"] if head["height"] == height else None
 
-    @_checked
+    @_validate_reply
     def metadata(self, key: str) -> int | None:
         """Return a metadata value of eight little-endian bytes as a number, None where the node has none."""
         try:
@@ -127,22 +127,25 @@ class NodeClient:
             raise
         return int.from_bytes(base64.b64decode(value)[:8], "little")
 
-    @_checked
+    @_validate_reply
     def net_info(self) -> dict[str, t.Any]:
         """Return the peer ID as ``id``, and an address on which the node listens for peers as ``address``."""
         info = self._call(_P2P + "GetNetInfo", {}).get("netInfo", {})
-        return {"id": _text(info.get("id")), "address": _text(next(iter(info.get("listenAddresses", [])), None))}
+        return {
+            "id": _parse_text(info.get("id")),
+            "address": _parse_text(next(iter(info.get("listenAddresses", [])), None)),
+        }
 
-    @_checked
+    @_validate_reply
     def namespaces(self) -> dict[str, t.Any]:
         """Return the DA namespaces in use, ``header`` and ``data`` (hex)."""
         reply = self._call(_CONFIG + "GetNamespace", {})
         return {
-            "header": bare_hex(_text(reply.get("headerNamespace"))),
-            "data": bare_hex(_text(reply.get("dataNamespace"))),
+            "header": bare_hex(_parse_text(reply.get("headerNamespace"))),
+            "data": bare_hex(_parse_text(reply.get("dataNamespace"))),
         }
 
-    @_checked
+    @_validate_reply
     def raft_node(self) -> dict[str, t.Any] | None:
         """Return ``is_leader`` and ``node_id``; None where Raft is off (the node closes without an answer)."""
         try:
@@ -151,7 +154,7 @@ class NodeClient:
             if exc.kind in ("empty", "not_found"):
                 return None
             raise
-        return {"is_leader": member.get("is_leader") is True, "node_id": _text(member.get("node_id"))}
+        return {"is_leader": member.get("is_leader") is True, "node_id": _parse_text(member.get("node_id"))}
 
     def ready(self) -> tuple[bool, str]:
         """Return whether the node reports that it is ready, and the text of its reply."""
@@ -188,7 +191,7 @@ class NodeClient:
         return parsed
 
 
-def _number(value: t.Any) -> int:
+def _parse_uint64(value: t.Any) -> int:
     """Return an uint64, which is a text in JSON; one that is left out is 0."""
     if value is None:
         return 0
@@ -197,9 +200,9 @@ def _number(value: t.Any) -> int:
     return int(value)
 
 
-def _text(value: t.Any) -> str | None:
+def _parse_text(value: t.Any) -> str | None:
     """Return a name or a hash. Those of many blocks are kept, so none may be as long as a whole reply."""
-    if value is not None and not (isinstance(value, str) and len(value) <= _LONGEST_TEXT):
+    if value is not None and not (isinstance(value, str) and len(value) <= _MAX_TEXT_LENGTH):
         raise ValueError(f"{str(value)[:40]!r} is not a valid name or hash")
     return value
 

@@ -60,7 +60,7 @@ def address_of(content: bytes | None, path: str) -> str:
     return base64.b64encode(hashlib.sha256(public).digest()).decode()
 
 
-def prove(
+def verify_passphrase(
     signer: Signer,
     *,
     run: UserRunner = run_as,
@@ -88,7 +88,7 @@ def prove(
         raise SignerError(f"{signer.passphrase_file} is empty. Copy the signing key's passphrase there")
     with home_for(signer.user) as scratch:
         # A link: the key file is not copied, and the service user has to be able to read the real one.
-        as_account(user, lambda: _link(path, os.path.join(scratch, "config")))
+        as_account(user, lambda: _link_signer(path, os.path.join(scratch, "config")))
         flag = f"--evnode.signer.passphrase_file={signer.passphrase_file}"
         command = [signer.binary, "keys", "export", "--home", scratch, flag]
         done = run(command, signer.user, home=scratch, keep_output=False, rights=user)
@@ -100,6 +100,6 @@ def prove(
     return address
 
 
-def _link(path: str, config: str) -> None:
+def _link_signer(path: str, config: str) -> None:
     os.mkdir(config, 0o755)
     os.symlink(path, os.path.join(config, "signer.json"))

@@ -14,7 +14,7 @@ import typing as t
 from .._system.as_account import with_account
 from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError
-from .._system.files import open_plain
+from .._system.files import open_regular
 from .._system.trusted_path import TrustedPath
 
 if t.TYPE_CHECKING:
@@ -41,10 +41,10 @@ def read(binary: str, user: str, account: Account, run: UserRunner = run_as) -> 
     """
     required, is_replaced = None, False
     with contextlib.suppress(HaError, OSError):
-        required, is_replaced = with_account(account, binary, _dependency)
+        required, is_replaced = with_account(account, binary, _read_dependency)
     if required and not is_replaced:
         return str(required)
-    return _stamp(binary, user, run) or (required if required and is_newer(required) else None)
+    return _read_stamp(binary, user, run) or (required if required and is_newer(required) else None)
 
 
 def is_newer(version: str) -> bool:
@@ -68,17 +68,17 @@ def _is_version(text: str) -> bool:
     return _VERSION.fullmatch(text) is not None and _sort_key(text)[:3] != (0, 0, 0)
 
 
-def _dependency(binary: TrustedPath) -> list[t.Any]:
+def _read_dependency(binary: TrustedPath) -> list[t.Any]:
     """Return the version of ev-node that the binary's go.mod requires, and whether it replaces that module."""
     # mmap raises ValueError for an empty file.
-    with open_plain(binary) as file, contextlib.suppress(ValueError):
+    with open_regular(binary) as file, contextlib.suppress(ValueError):
         match = _DEPENDENCY.search(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ))
         if match and _is_version(match[1].decode()):
             return [match[1].decode(), bool(match[2])]
     return [None, False]
 
 
-def _stamp(binary: str, user: str, run: UserRunner) -> str | None:
+def _read_stamp(binary: str, user: str, run: UserRunner) -> str | None:
     try:
         with temporary_home(user) as home:
             match = _STAMP.search(run([binary, "version"], user, home=home, timeout=10).stdout)

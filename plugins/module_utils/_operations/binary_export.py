@@ -21,7 +21,7 @@ import typing as t
 
 from .._system.as_account import with_account
 from .._system.errors import HaError
-from .._system.files import LARGEST_PROGRAM, open_plain, remove_files, sha256_file, write_atomic
+from .._system.files import MAX_BINARY_BYTES, open_regular, remove_files, sha256_file, write_atomic
 from .._system.trust import exposure
 from .._system.trusted_path import TrustedPath, join, require_trusted
 
@@ -83,7 +83,7 @@ def install(path: str, account: Account | None, sha256: str, *, unit: str) -> No
     _require_plain_path(path)
     upload = upload_path(unit)
     try:
-        with open_plain(upload) as file:
+        with open_regular(upload) as file:
             content = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if os.path.getsize(upload) else b""
         if hashlib.sha256(content).hexdigest() != sha256:
             raise ExportError(f"The copy of {path} was changed on its way to this host. Run the playbook again.")
@@ -127,7 +127,7 @@ def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: in
         export = join(EXPORT_DIR, os.path.basename(name))
         try:
             write(fd)
-            sha256 = sha256_file(export, most=2 * LARGEST_PROGRAM)
+            sha256 = sha256_file(export, max_bytes=2 * MAX_BINARY_BYTES)
             os.fchown(fd, reader_uid, -1)
         except BaseException:
             remove_files([export])
@@ -145,10 +145,10 @@ def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: in
 def _copy(path: TrustedPath, fd: int) -> str:
     """Copy a regular file to a descriptor in chunks, and return its SHA-256."""
     digest = hashlib.sha256()
-    with open_plain(path) as source, open(fd, "wb", closefd=False) as target:
+    with open_regular(path) as source, open(fd, "wb", closefd=False) as target:
         for chunk in iter(lambda: source.read(1 << 20), b""):
-            if source.tell() > LARGEST_PROGRAM:
-                raise ExportError(f"{path} is larger than {LARGEST_PROGRAM >> 20} MiB. Check that it is the binary.")
+            if source.tell() > MAX_BINARY_BYTES:
+                raise ExportError(f"{path} is larger than {MAX_BINARY_BYTES >> 20} MiB. Check that it is the binary.")
             digest.update(chunk)
             target.write(chunk)
     return digest.hexdigest()

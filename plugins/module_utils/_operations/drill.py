@@ -10,9 +10,9 @@ import shlex
 import typing as t
 
 from .._system import systemd
-from .._system.intake import table_name
+from .._system.nftables import table_name
 from .._system.process import run as _run
-from .._system.systemd import UnitError, later
+from .._system.systemd import UnitError, run_after
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -38,7 +38,7 @@ def way_back(unit: str) -> str:
 def begin(member: Member, kind: str, *, run: Runner = _run) -> None:
     """Inject the fault. The timer that ends it is armed first, so the fault always has a limit."""
     service = member.service
-    later(f"evnode-drill-{member.unit}", _SECONDS, ["/bin/sh", "-c", way_back(member.unit)], run=run)
+    run_after(f"evnode-drill-{member.unit}", _SECONDS, ["/bin/sh", "-c", way_back(member.unit)], run=run)
     if kind == "stopped":
         systemd.stop(service, run=run)
     elif kind == "cut off":

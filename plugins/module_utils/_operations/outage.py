@@ -15,7 +15,7 @@ import typing as t
 
 from .._handover.settings import under_way
 from .._member import mode as _mode
-from .._member.half_copy import checkpoint_service, marker_path
+from .._member.incomplete_copy import checkpoint_service, marker_path
 from .._member.raft_record import highest_indexes
 from .._member.seal import record_path
 from .._node.raft_store import LOG, last_index
@@ -46,7 +46,7 @@ def report(
     facts = systemd.show(f"{unit}.service", ["ActiveState", "LoadState"], run=run)
     exists = facts.get("LoadState") != "not-found"
     return {
-        "mode": _mode.seen(config_dir, unit, exists=exists, state_dir=state_dir),
+        "mode": _mode.detect(config_dir, unit, exists=exists, state_dir=state_dir),
         "runs": facts.get("ActiveState") not in _STOPPED,
         "cluster": _mode.cluster_number(unit, state_dir=state_dir),
         "log": _raft_log(unit, state_dir),

@@ -20,12 +20,12 @@ import typing as t
 
 from .._facts.protections import nft_problem, raft_rules_path, raft_table
 from .._member.mode import current, link_path
-from .._node.raft_probe import RaftProbeError, ask
+from .._node.raft_probe import RaftProbeError, query_member
 from .._system import files as _files
 from .._system import systemd, unit_writer
 from .._system.errors import HaError, printable
 from .._system.host_port import host_of, port_number
-from .._system.intake import delete_table, load_rules, opening, replacing
+from .._system.nftables import delete_table, delete_table_command, load_rules, replace_table_script
 from .._system.paths import CONFIG_DIR, MARK, UNITS
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, PROC, tcp_sockets
@@ -202,7 +202,7 @@ def call(port: RaftPort, peers: Iterable[Peer], *, run: Runner = _run) -> None:
         "ProtectSystem": "strict",
         "ProtectHome": "yes",
     }
-    systemd.launch(systemd.Transient(calls_unit(port.unit), argv, _CALLS_S, properties), run=run)
+    systemd.launch(systemd.TransientUnit(calls_unit(port.unit), argv, _CALLS_S, properties), run=run)
 
 
 def calls_unit(unit: str) -> str:
@@ -260,7 +260,7 @@ def close(
 def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
     """Load the rules, and return what they have broken, if anything; a timer removes them in any case."""
     systemd.stop(f"{_undo(port)}.timer", run=run)  # of a run that was killed
-    systemd.later(_undo(port), _UNDO_S, opening(port.table), run=run)
+    systemd.run_after(_undo(port), _UNDO_S, delete_table_command(port.table), run=run)
     earlier = {(sock.peer_ip, sock.peer_port) for sock in _connections(rules.port, proc)}
     load_rules(_script(port, rules), run=run)
     missing = _missing(rules.port, rules.members, earlier, clock, proc)
@@ -269,8 +269,8 @@ def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc
 
     def behind() -> str:
         try:
-            newest = max(ask(peer.raft_address).last_index for peer in rules.members)
-            index = ask(me.raft_address).last_index
+            newest = max(query_member(peer.raft_address).last_index for peer in rules.members)
+            index = query_member(me.raft_address).last_index
         except RaftProbeError as exc:
             return exc.message
         return "" if index >= newest else f"its Raft log ends at index {index}, while another member is at {newest}"
@@ -364,7 +364,7 @@ def _script(port: RaftPort, rules: Rules) -> str:
     ):
         if addresses:
             lines.append(f"tcp dport {rules.port} {family} saddr {{ {', '.join(addresses)} }} accept")
-    return replacing(port.table, [*lines, f"tcp dport {rules.port} reject with tcp reset"])
+    return replace_table_script(port.table, [*lines, f"tcp dport {rules.port} reject with tcp reset"])
 
 
 def _texts(port: RaftPort, rules: Rules) -> dict[TrustedPath, str]:

@@ -9,8 +9,8 @@ from __future__ import annotations
 import os
 import typing as t
 
-from .._member import half_copy, mode
-from .._member.apart import data_in_home
+from .._member import incomplete_copy, mode
+from .._member.isolated_node import data_in_home
 from .._member.store import member_path
 from .._node.rpc import NodeClient, RpcError
 from .._system import disk, files, journal, systemd
@@ -51,7 +51,7 @@ def move_data_aside(
     owner, marker = service_account(member.profile), join(member.state, _MARKER)
     store = member_path(str(member.profile["db_path"]))
     if mode.current(member.config_dir, member.unit) != "raft" and not os.path.exists(marker):
-        is_empty = bool(half_copy.unfinished(member.state)) or not with_account(owner, store, _has_files)
+        is_empty = bool(incomplete_copy.list_directories(member.state)) or not with_account(owner, store, _has_files)
         if is_empty and not check:
             systemd.stop(member.service, run=run)
         return Emptied({}, is_empty)
@@ -104,7 +104,7 @@ def _find_obstacle(path: TrustedPath) -> str | None:
         return f"{directory} is a mount point, which cannot be renamed. Replace the host with evnode_wiped instead"
     if not os.access(above, os.W_OK | os.X_OK):
         return f"the node's account cannot rename {directory}. Let it write to {above}"
-    needed, free = disk.real_bytes(directory) or 0, disk.free_bytes(above)
+    needed, free = disk.allocated_bytes(directory) or 0, disk.free_bytes(above)
     if free is not None and free < needed:
         return (
             f"a second copy of {directory} needs {needed >> 20} MiB, but only {free >> 20} MiB are free. Free up disk "

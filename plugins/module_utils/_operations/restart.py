@@ -8,16 +8,16 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from .._facts import dead_end
-from .._member import fence, pause, program
+from .._facts import unrecoverable
+from .._member import binary_upgrade, fence, pause
 from .._member.mode import current, restart_reason
-from .._node.raft_probe import RaftProbeError, ask
+from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
-from .._system.intake import close_intake, intake_table, open_intake, opening
+from .._system.nftables import close_intake, delete_table_command, intake_table, open_intake
 from .._system.process import run as _run
-from .._system.systemd import later
+from .._system.systemd import run_after
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import guard_check
 
@@ -56,7 +56,7 @@ def peer_indexes(member: Member) -> list[int]:
     indexes = []
     for peer in _expected_peers(member):
         try:
-            indexes.append(ask(peer["raft_address"], timeout=2.0).last_index)
+            indexes.append(query_member(peer["raft_address"], timeout=2.0).last_index)
         except RaftProbeError:
             continue
     return indexes
@@ -90,9 +90,9 @@ def guard(member: Member, clock: Clock) -> list[int]:
     return t.cast("list[int]", waited.last)
 
 
-def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, program.Upgrade | None]:
+def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, binary_upgrade.Upgrade | None]:
     """Return why the member needs a restart, empty if it needs none, and an upgrade that is due or unfinished."""
-    upgrade = program.upgrade(member) if member.program_sha256 else None
+    upgrade = binary_upgrade.plan_upgrade(member) if member.program_sha256 else None
     if upgrade and upgrade.is_due:
         return "a new binary is staged", upgrade
     reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
@@ -192,7 +192,7 @@ def _start_again(member: Member, active: bool, run: Runner, clock: Clock) -> Non
 
 
 @contextlib.contextmanager
-def _with_new_program(upgrade: program.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
+def _with_new_program(upgrade: binary_upgrade.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
     """Install the new program; if the member does not come up with it, restore the old one and restart."""
     if upgrade.is_due:
         upgrade.swap()
@@ -222,10 +222,10 @@ def clients_kept_out(member: Member, node: NodeClient, run: Runner, clock: Clock
         systemd.stop(f"{timer}.timer", run=run)
 
     try:
-        later(timer, _LONGEST, opening(table), run=run)
+        run_after(timer, _LONGEST, delete_table_command(table), run=run)
     except systemd.UnitError:
         let_in()  # a run that was killed less than a minute ago has left its timer
-        later(timer, _LONGEST, opening(table), run=run)
+        run_after(timer, _LONGEST, delete_table_command(table), run=run)
     try:
         url = str((member.profile.get("execution") or {}).get("eth_url") or "")
         close_intake(member.intake_ports, table, client_url=url, run=run)
@@ -262,7 +262,7 @@ def await_growth(member: Member, target_index: int, node: NodeClient, run: Runne
         try:
             height = int(node.state()["height"])
             raft = node.raft_node()
-            raft_index = ask(member.me["raft_address"], timeout=1.0).last_index
+            raft_index = query_member(member.me["raft_address"], timeout=1.0).last_index
         except (RpcError, RaftProbeError) as exc:
             return 0, 0, f"unit {systemd.active_state(member.service, run=run)}, {exc.message}"
         if raft is None:
@@ -285,6 +285,6 @@ def await_growth(member: Member, target_index: int, node: NodeClient, run: Runne
 def _obstacle(member: Member, run: Runner) -> str:
     """Return what the node's log says of a member that does not come back, with the remedy where it is known."""
     lines = systemd.unit_log(member.service, lines=100, run=run)
-    if reason := dead_end.of_log(lines):
+    if reason := unrecoverable.reason_from_log(lines):
         return f"{reason}. Rebuild the member with --tags rebuild -e evnode_rebuild={member.name}"
-    return f"last log lines: {systemd.essence(lines)}"
+    return f"last log lines: {systemd.error_summary(lines)}"

@@ -15,7 +15,7 @@ import typing as t
 from .._facts import client_unit, discovery
 from .._member import pause
 from .._member.file_pair import Ownership, ownership_after_write
-from .._node.client_flags import JWT_FLAG, flags_of
+from .._node.client_flags import JWT_FLAG, parse_flags
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
@@ -102,7 +102,7 @@ def client_file(client: Client) -> tuple[str, Account]:
     if raw["properties"].get("LoadState") != "loaded":
         raise JwtError(f"evnode_execution_service names {client.service}, but there is no such unit. Correct it")
     path, path_by_root = (
-        next((flag.value for flag in reversed(flags_of(raw[key])) if flag.name == JWT_FLAG), None)
+        next((flag.value for flag in reversed(parse_flags(raw[key])) if flag.name == JWT_FLAG), None)
         for key in ("arguments", "arguments_by_root")
     )
     if path != path_by_root:
@@ -111,7 +111,7 @@ def client_file(client: Client) -> tuple[str, Account]:
             "into ExecStart= of the unit"
         )
     if path is None:
-        described = client_unit.described(client.unit, raw)
+        described = client_unit.describe(client.unit, raw)
         path = os.path.join(described.root, "jwtsecret" if described.kind == "geth" else "jwt.hex")
     return client_unit.resolve_path(client.unit, raw, JWT_FLAG, path), discovery.rights_of(raw["account"])
 

@@ -11,7 +11,7 @@ import typing as t
 
 from .._member import file_pair
 from .._member.mode import current
-from .._node.signer import Signer, SignerError, address_of, prove
+from .._node.signer import Signer, SignerError, address_of, verify_passphrase
 from .._system import disk
 from .._system.as_account import read_file
 from .._system.process import run as _run
@@ -49,7 +49,7 @@ def rotate(member: Member, key: bytes, passphrase: bytes, *, check: bool = False
 
     file_pair.require_replaceable(paths, account)
     for path in paths:
-        if disk.file_system(os.path.dirname(path), run) in ("tmpfs", "ramfs"):
+        if disk.file_system_type(os.path.dirname(path), run) in ("tmpfs", "ramfs"):
             raise SignerError(
                 f"{path} is on a file system in memory, so whatever creates it at boot would restore the old content. "
                 "Move it to a disk"
@@ -58,7 +58,9 @@ def rotate(member: Member, key: bytes, passphrase: bytes, *, check: bool = False
         refuse_secret_in_environment(member.service, old_passphrase, "passphrase", run=run)
 
     def verify(staged: list[str]) -> None:
-        prove(Signer(member.profile["binary"], staged[0], staged[1], member.profile["user"], address, account))
+        verify_passphrase(
+            Signer(member.profile["binary"], staged[0], staged[1], member.profile["user"], address, account)
+        )
 
     if not check:
         file_pair.replace({key_path: key, passphrase_path: passphrase}, account, verify)

@@ -11,7 +11,7 @@ import typing as t
 from .._system import systemd
 from .._system.errors import HaError, printable
 from .._system.files import read_bytes
-from .._system.paths import written_by_us
+from .._system.paths import is_managed_unit
 from .._system.trusted_path import TrustedPath, join, require_trusted
 
 if t.TYPE_CHECKING:
@@ -29,7 +29,7 @@ def refuse_secret_in_environment(service: str, secret: bytes, description: str, 
     """
     properties = systemd.show(service, ["MainPID", "FragmentPath"], run=run)
     pid, unit_file = properties.get("MainPID") or "0", properties.get("FragmentPath")
-    if unit_file and written_by_us(require_trusted(unit_file)):
+    if unit_file and is_managed_unit(require_trusted(unit_file)):
         return
     for variable in (read_bytes(join(TrustedPath("/proc"), pid, "environ")) or b"").split(b"\0"):
         name, _equals, value = variable.partition(b"=")

@@ -48,7 +48,7 @@ def prepared(member: Member, check: bool) -> Done:
     states = create_account(node["user"], node["group"], os.path.dirname(home), check=check)
     owner = service_account(node, may_be_missing=check)
     has_program = _checksum(program, owner) == node["binary_sha256"]
-    refused = directory_refusals(node, member.raft_dir, owner) + file_refusals(node, owner, has_program=has_program)
+    refused = directory_refusals(node, member.raft_dir, owner) + file_refusals(node, owner, has_binary=has_program)
     if refused:
         raise HaError(". ".join(map(str, refused)))
     for path, mode in directories(node, member.raft_dir).items():
@@ -73,13 +73,13 @@ def installed(member: Member, check: bool) -> Done:
 
     On members, and on the sequencer, only the configuration of the cluster finds the store afterwards.
     """
-    from .._member.unit import put
+    from .._member.unit import install
     from .store_link import link_store
 
     is_new = member.role == "sequencer" and _mode.current(member.config_dir, member.unit) == _mode.ABSENT
     if is_new and not check:
         _mode.switch(member.config_dir, member.unit, "single")
-    outcome = put(member, check=check)
+    outcome = install(member, check=check)
     changes = [f"write {diff['after_header']}" for diff in outcome.diffs] + (["set mode single"] if is_new else [])
     changes += _reload(member, check, outcome.reload)
     results: dict[str, t.Any] = {}
@@ -155,11 +155,11 @@ def _switch_to_raft(member: Member, check: bool) -> _mode.Change:
 
 def inspected(member: Member, check: bool) -> Done:
     """Warn if the new binary has an untested ev-node version. The running node and its binary are not changed."""
-    from .._member import program
+    from .._member import binary_upgrade
     from .._node import version
     from .._system.service_account import service_account
 
-    upgrade = None if check else program.upgrade(member)
+    upgrade = None if check else binary_upgrade.plan_upgrade(member)
     if not upgrade or not upgrade.is_due:
         return Done([])
     with upgrade.staged() as binary:
@@ -391,14 +391,14 @@ def _reload(member: Member, check: bool, changed: bool) -> list[str]:
 
 def _node_key(member: Member, check: bool) -> tuple[list[str], str | None]:
     """Create the node key if it is missing; return the changes and the peer ID."""
-    from .._node.node_key import create, existing
-    from .._system import own_libraries
+    from .._node.node_key import create, read_peer_id
+    from .._system import bundled_libraries
     from .._system.service_account import service_account
 
     node = member.profile
     if not check:
-        own_libraries.receive(str(node["binary"]), service_account(node).gid)
-    peer_id = existing(node)
+        bundled_libraries.receive(str(node["binary"]), service_account(node).gid)
+    peer_id = read_peer_id(node)
     if peer_id or check:
         return ([] if peer_id else ["generate a node key"]), peer_id
     installed_sha256 = _checksum(node["binary"], service_account(node))
@@ -413,7 +413,7 @@ def _node_key(member: Member, check: bool) -> tuple[list[str], str | None]:
 
 def _label_binary(member: Member, check: bool) -> list[str]:
     """Let systemd execute the node's binary, and its own dynamic loader if it has one, under SELinux."""
-    from .._system import own_libraries, selinux
+    from .._system import bundled_libraries, selinux
     from .._system.service_account import service_account
     from .._system.trust import exposure
 
@@ -421,7 +421,7 @@ def _label_binary(member: Member, check: bool) -> list[str]:
         return []
     binary = str(member.profile["binary"])
     changes = selinux.label_binary(binary, service_account(member.profile, may_be_missing=check), check=check)
-    libraries = own_libraries.folder_of(binary)
+    libraries = bundled_libraries.library_dir(binary)
     return changes + (selinux.label_binaries(libraries, check=check) if exposure(libraries, None) is None else [])
 
 

@@ -13,11 +13,11 @@ import typing as t
 
 from .._facts.protections import RERUN, Problem, store_link_problem_path
 from .._member import mode as _mode
-from .._member.apart import data_in_home
-from .._member.store import Store, StoreError, member_path, provide, yaml_copy_path
+from .._member.isolated_node import data_in_home
+from .._member.store import Store, StoreError, ensure_member_path, member_path, yaml_copy_path
 from .._system import systemd
 from .._system.as_account import NOBODY, Account, with_rights_for
-from .._system.files import FileError, make_dirs, open_plain, read_bytes, remove_files, write_atomic
+from .._system.files import FileError, make_dirs, open_regular, read_bytes, remove_files, write_atomic
 from .._system.process import run as _run
 from .._system.procfs import PROC
 from .._system.service_account import service_account
@@ -77,7 +77,7 @@ def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem 
         return [], problem
     if not check:
         try:
-            provide(path, store.owner)
+            ensure_member_path(path, store.owner)
             store.link(open_in)
         except StoreError as exc:
             return [], Problem(exc.reason, f"{exc.remedy}, then {RERUN}")
@@ -108,7 +108,7 @@ def _start_command_problem(member: Member, run: Runner) -> Problem | None:
 
 def _start_commands(member: Member, run: Runner) -> list[list[str]]:
     """Return the commands that have to succeed for the unit to start, without the node's own."""
-    properties = systemd.everything(member.service, run=run)
+    properties = systemd.all_properties(member.service, run=run)
     commands = [command for name in _COMMANDS for command in properties.get(name) or []]
     return [argv for _program, argv, may_fail, *_times in commands if not may_fail]
 
@@ -125,7 +125,7 @@ def uses(argv: Sequence[str], path: str, account: Account = NOBODY) -> bool:
 def _script(path: TrustedPath) -> bytes:
     """Return the beginning of a script; empty for other files."""
     try:
-        with open_plain(path) as file:
+        with open_regular(path) as file:
             return file.read(_LONGEST_SCRIPT) if file.read(2) == b"#!" else b""
     except (OSError, FileError):
         return b""
@@ -152,7 +152,7 @@ def _store(member: Member) -> Store:
 
 def _opened_by_the_old_path(member: Member, run: Runner) -> list[str]:
     """Return the mode of the running node if it was started with the operator's path of the store."""
-    mode = _mode.seen(member.config_dir, member.unit, exists=True)
+    mode = _mode.detect(member.config_dir, member.unit, exists=True)
     pid = systemd.show(member.service, ["MainPID"], run=run).get("MainPID", "0")
     arguments = (read_bytes(join(PROC, str(pid), "cmdline")) or b"").split(b"\0") if pid != "0" else []
     own = member_path(str(member.profile["db_path"])).encode()

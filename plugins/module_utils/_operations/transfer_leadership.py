@@ -11,7 +11,7 @@ import math
 import shutil
 import typing as t
 
-from .._node.raft_probe import RaftProbeError, ask, stand_for_election
+from .._node.raft_probe import RaftProbeError, query_member, trigger_election
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
@@ -84,8 +84,8 @@ def _call_election(member: Member, address: str, node: NodeClient, clock: Clock)
         newest, now = int(node.state()["height"]), clock.monotonic()
         if newest != height:
             height, grown_at = newest, now if height else grown_at  # the first one may be of any age
-        index = ask(member.me["raft_address"]).last_index
-        lag = index - ask(address).last_index
+        index = query_member(member.me["raft_address"]).last_index
+        lag = index - query_member(address).last_index
         is_idle = now - max(grown_at, began_at) > _IDLE_BLOCK_TIMES * block_time_s
         return lag <= 0 and (is_idle or now - grown_at < block_time_s / 2)
 
@@ -97,7 +97,7 @@ def _call_election(member: Member, address: str, node: NodeClient, clock: Clock)
                 f"{member.name} is still the leader. Wait until {member.successor} has caught up, and run the "
                 "playbook again."
             )
-        stand_for_election(address)
+        trigger_election(address)
     except (RpcError, RaftProbeError) as exc:
         raise LeadError(
             f"Cannot transfer leadership from {member.name} to {member.successor}: {exc.message}. Check the cluster "
@@ -107,7 +107,7 @@ def _call_election(member: Member, address: str, node: NodeClient, clock: Clock)
     def is_replaced() -> bool:
         """Tell whether a member has added an entry as the next leader, which this one must not precede."""
         with contextlib.suppress(RaftProbeError):
-            return not _leads(node) and ask(address).last_index > index
+            return not _leads(node) and query_member(address).last_index > index
         return False
 
     if not wait_until(is_replaced, bool, timeout=_ELECTION_S, interval=0.1, clock=clock).ok:

@@ -87,7 +87,7 @@ def wait_for_http(member: Member, run: Runner, clock: Clock) -> None:
 
     def find_error() -> str | None:
         try:
-            reply = request(url, timeout=2, most=1 << 16).body
+            reply = request(url, timeout=2, max_bytes=1 << 16).body
         except HttpError as exc:
             return exc.reason
         return None if reply in (b"leader\n", b"not the leader\n") else "another process responds on that port"

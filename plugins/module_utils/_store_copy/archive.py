@@ -28,11 +28,11 @@ if t.TYPE_CHECKING:
 
     from .._system.wait import Clock
 
-FOLDER = ".evnode-checkpoint"
+CHECKPOINT_DIR = ".evnode-checkpoint"
 """Where the checkpoint lies in the store: on the same disk, and writable for the account."""
 
 NEVER_COPIED = (
-    *("LOCK", "lock", "mdbx.lck", "*.ipc", "lost+found", FOLDER),
+    *("LOCK", "lock", "mdbx.lck", "*.ipc", "lost+found", CHECKPOINT_DIR),
     *("node_key.json", "evnode.yaml", "signer.json", "jwt.hex", "jwtsecret", "discovery-secret", "known-peers.json"),
 )
 """Locks, secrets and what else belongs to one host, at any depth: never sent, written or removed.
@@ -40,14 +40,14 @@ NEVER_COPIED = (
 ``lost+found`` is there where a store is a file system of its own, and only root can read it.
 """
 
-NAMES = ".evnode-names"
+FILE_LIST = ".evnode-names"
 """First file in an archive of what has changed: size and name of every file in the store, each ended by NUL."""
 
 # As much as a pipe holds.
-_BUFFER = 1 << 16
+_BUFFER_BYTES = 1 << 16
 # Limits on the memory that a source can make this host use. 32 MiB are the names of half a million files.
-_MOST_NAMES, _MOST_MEMORY = 32 << 20, 1 << 30
-_SILENCE_S = 600
+_MAX_FILE_LIST_BYTES, _MAX_MEMORY_BYTES = 32 << 20, 1 << 30
+_IDLE_TIMEOUT_S = 600
 
 
 class StoreError(HaError):
@@ -82,11 +82,11 @@ class Stream:
         self._clock, self._started = clock, clock.monotonic()
 
     def read(self, size: int) -> bytes:
-        seconds = min(self._limit - self._elapsed(), _SILENCE_S)
+        seconds = min(self._limit - self._elapsed(), _IDLE_TIMEOUT_S)
         if seconds <= 0 or not select.select([self._descriptor], [], [], seconds)[0]:
             raise StoreError(
                 f"The copy timed out after {self._elapsed():.0f} s and {self.bytes} bytes (limits: {self._limit:g} s "
-                f"in total, {_SILENCE_S} s without data). Check the disk of the source host, or raise "
+                f"in total, {_IDLE_TIMEOUT_S} s without data). Check the disk of the source host, or raise "
                 "evnode_copy_timeout."
             )
         data = os.read(self._descriptor, size)
@@ -101,7 +101,7 @@ class Stream:
 
 def receive(stream: Stream, kept: Sequence[str], *, changed: bool) -> int | None:
     """Call ``update`` with limited memory, and return None if the archive is not complete."""
-    resource.setrlimit(resource.RLIMIT_DATA, (_MOST_MEMORY, _MOST_MEMORY))
+    resource.setrlimit(resource.RLIMIT_DATA, (_MAX_MEMORY_BYTES, _MAX_MEMORY_BYTES))
     try:
         return update(stream, kept, changed=changed)
     except tarfile.TarError:
@@ -110,10 +110,10 @@ def receive(stream: Stream, kept: Sequence[str], *, changed: bool) -> int | None
 
 def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
     """Make the current directory equal to the archive, except for what is ``kept``, and return the bytes read."""
-    with tarfile.open(fileobj=t.cast("t.IO[bytes]", stream), mode="r|", bufsize=_BUFFER) as files:
-        files.copybufsize = _BUFFER  # type: ignore[attr-defined]
+    with tarfile.open(fileobj=t.cast("t.IO[bytes]", stream), mode="r|", bufsize=_BUFFER_BYTES) as files:
+        files.copybufsize = _BUFFER_BYTES  # type: ignore[attr-defined]
         sizes = _read_sizes(files) if changed else {}
-        _remove_others("", sizes, kept)
+        _remove_stale_files("", sizes, kept)
         while (member := files.next()) is not None:
             files.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             name = os.path.normpath(f"/{member.name}").lstrip("/")
@@ -131,7 +131,7 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
                 os.unlink(name)
             files.makefile(member, name)
             os.chmod(name, member.mode & 0o755)
-        while stream.read(_BUFFER):
+        while stream.read(_BUFFER_BYTES):
             """The rest is padding."""
     for name, size in sizes.items():
         received = os.path.getsize(name) if os.path.exists(name) else "no such file"
@@ -145,26 +145,27 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
 def _read_sizes(files: tarfile.TarFile) -> dict[str, int]:
     """Return the size of each file that the store has, from the first file of an archive of what has changed."""
     member = files.next()
-    if member is None or member.name != NAMES:
+    if member is None or member.name != FILE_LIST:
         raise tarfile.ReadError("the file list is missing")
-    if member.size > _MOST_NAMES:
+    if member.size > _MAX_FILE_LIST_BYTES:
         raise StoreError(
-            f"The file list from the source host has {member.size} bytes, more than the limit of {_MOST_NAMES}. The "
-            "copy was aborted. Check the data directory on the source host, or set evnode_seed: follow."
+            f"The file list from the source host has {member.size} bytes, more than the limit of "
+            f"{_MAX_FILE_LIST_BYTES}. The copy was aborted. Check the data directory on the source host, or set "
+            "evnode_seed: follow."
         )
     content = t.cast("t.IO[bytes]", files.extractfile(member)).read()
     entries = (entry.split(" ", 1) for entry in os.fsdecode(content).split("\0") if entry)
     return {name: int(size) for size, name in entries}
 
 
-def _remove_others(folder: str, sizes: Mapping[str, int], kept: Sequence[str]) -> None:
+def _remove_stale_files(folder: str, sizes: Mapping[str, int], kept: Sequence[str]) -> None:
     """Remove the files that are not in ``sizes``; where that is empty, the directories too."""
     for entry in list(os.scandir(folder or ".")):
         name = os.path.join(folder, entry.name)
         if is_kept(entry.name, kept):
             continue
         if entry.is_dir(follow_symlinks=False):
-            _remove_others(name, sizes, kept)
+            _remove_stale_files(name, sizes, kept)
             if not sizes:
                 with contextlib.suppress(OSError):  # there are files left in it
                     os.rmdir(name)

@@ -21,7 +21,7 @@ import sys
 import time
 import typing as t
 
-from .._member import half_copy, pause
+from .._member import incomplete_copy, pause
 from .._member.member import Client
 from .._system import as_account, disk, systemd
 from .._system.errors import HaError
@@ -29,7 +29,7 @@ from .._system.files import read_bytes, remove_files, write_atomic
 from .._system.packed import pack
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, from_unit, join, with_suffix
-from .archive import FOLDER, NAMES, Directory, StoreError, is_kept
+from .archive import CHECKPOINT_DIR, FILE_LIST, Directory, StoreError, is_kept
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -38,15 +38,15 @@ if t.TYPE_CHECKING:
 
 _STOPPED = ("inactive", "failed")
 # Disk space that stays free for the node, which goes on writing.
-_RESERVE = 256 << 20
+_RESERVED_BYTES = 256 << 20
 # Margin for time stamps: those of files are up to 10 ms old, and the clock may be set.
 _MARGIN_NS = 2 * 10**9
 # Time limits for the copy before the stop, and for the start of the node after it.
-_COPY_S, _START_S = 3600, 300
+_COPY_TIMEOUT_S, _START_TIMEOUT_S = 3600, 300
 
 
 def take(
-    stores: Sequence[Directory], limit: int, *, client: Client | None = None, folder: TrustedPath, run: Runner = _run
+    stores: Sequence[Directory], limit: int, *, client: Client | None = None, directory: TrustedPath, run: Runner = _run
 ) -> float:
     """Make the checkpoint in a transient unit and return for how many seconds the node was stopped, at most ``limit``.
 
@@ -54,18 +54,20 @@ def take(
     """
     unit = stores[0].unit
     try:
-        since = os.stat(os.path.join(folder, "send")).st_mtime_ns
+        since = os.stat(os.path.join(directory, "send")).st_mtime_ns
     except FileNotFoundError:
         raise StoreError(
             f"The temporary SSH server that serves the block store of {unit} has exited. Run the playbook again."
         ) from None
-    program = join(folder, "checkpoint")
+    program = join(directory, "checkpoint")
     write_atomic(program, pack("_store_copy.checkpoint"), mode=0o600)
     # "-": if the process has ended the pause itself, this unit does not exist any more.
     way_back = f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
     task_file, result_file = with_suffix(program, ".task"), with_suffix(program, ".result")
-    service, argv = half_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
-    transient = systemd.Transient(service, argv, _COPY_S + limit + _START_S, {"ExecStopPost": way_back})
+    service, argv = incomplete_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
+    transient = systemd.TransientUnit(
+        service, argv, _COPY_TIMEOUT_S + limit + _START_TIMEOUT_S, {"ExecStopPost": way_back}
+    )
     # Not in the command line: the client's URL may hold a password.
     write_atomic(task_file, json.dumps([stores, since, limit, client]).encode(), mode=0o600)
     remove_files([result_file])
@@ -73,7 +75,7 @@ def take(
         systemd.launch(transient, wait=True, run=run)
         result = read_bytes(result_file)
     except systemd.UnitError as exc:
-        raise StoreError(f"{exc.message}. Last log lines: {systemd.last_words(service, run=run)}") from exc
+        raise StoreError(f"{exc.message}. Last log lines: {systemd.log_summary(service, run=run)}") from exc
     finally:
         remove_files([task_file, result_file])
     outcome = json.loads(result) if result else f"{service} was stopped before the checkpoint was complete. Run again."
@@ -113,7 +115,7 @@ def make(
     # The second copy has only what changed during the first one, so it takes as long as the copy during the stop.
     for _turn in range(2):
         stamp = time.time_ns() - _MARGIN_NS
-        seconds = sum(each(_copy_while_running, _COPY_S))
+        seconds = sum(each(_copy_while_running, _COPY_TIMEOUT_S))
         since = max(stamp, since)
     if seconds > limit / 2:
         raise StoreError(
@@ -136,20 +138,25 @@ def make(
         pause.resume(unit, client=client, run=run)
     seconds = time.monotonic() - begin
     # Without its names nobody can read a checkpoint.
-    each(lambda store, _since: os.rename(*(os.path.join(store.path, FOLDER, name) for name in ("new", NAMES))), 60)
+    each(
+        lambda store, _since: os.rename(
+            *(os.path.join(store.path, CHECKPOINT_DIR, name) for name in ("new", FILE_LIST))
+        ),
+        60,
+    )
     return seconds
 
 
 def _copy_while_running(store: Directory, since: int) -> float:
     """Copy the changed files, which may change or vanish meanwhile, and return how many seconds that took."""
-    size = sum(status.st_blocks * 512 for _name, status in _files(store, since))
+    size = sum(status.st_blocks * 512 for _name, status in _walk_files(store, since))
     free = disk.free_bytes(store.path) or 0
-    if size + _RESERVE > free and not disk.shares_blocks(store.path):
+    if size + _RESERVED_BYTES > free and not disk.supports_reflinks(store.path):
         raise StoreError(
-            f"A checkpoint needs {size + _RESERVE} bytes free at {store.path}, but only {free} are free. The node was "
-            "not stopped. Free some disk space."
+            f"A checkpoint needs {size + _RESERVED_BYTES} bytes free at {store.path}, but only {free} are free. The "
+            "node was not stopped. Free some disk space."
         )
-    _run(["sync", "--file-system", store.path], timeout=_COPY_S)
+    _run(["sync", "--file-system", store.path], timeout=_COPY_TIMEOUT_S)
     begin = time.monotonic()
     _copy(store, since)
     return time.monotonic() - begin
@@ -160,22 +167,22 @@ def _copy_changed(store: Directory, since: int) -> None:
     failure = _copy(store, since)
     if failure:
         raise StoreError(f"Cannot create a local checkpoint of {store.path}: {failure}")
-    with open(os.path.join(FOLDER, "new"), "wb") as names:
-        names.writelines(b"%d %s\0" % (status.st_size, os.fsencode(name)) for name, status in _files(store))
+    with open(os.path.join(CHECKPOINT_DIR, "new"), "wb") as names:
+        names.writelines(b"%d %s\0" % (status.st_size, os.fsencode(name)) for name, status in _walk_files(store))
 
 
 def _copy(store: Directory, since: int) -> str:
     """Copy the changed files into the checkpoint and return why that failed, empty if it did not."""
     os.chdir(store.path)
-    target = os.path.join(FOLDER, "files")
+    target = os.path.join(CHECKPOINT_DIR, "files")
     os.makedirs(target, mode=0o700, exist_ok=True)
-    names = "\0".join(name for name, _status in _files(store, since))
+    names = "\0".join(name for name, _status in _walk_files(store, since))
     copy = ["cp", "--dereference", "--parents", "--force", "--reflink=auto", "--sparse=always", "-t", target]
-    done = _run(["xargs", "--null", "--no-run-if-empty", *copy, "--"], stdin=names, timeout=_COPY_S)
+    done = _run(["xargs", "--null", "--no-run-if-empty", *copy, "--"], stdin=names, timeout=_COPY_TIMEOUT_S)
     return done.stderr.strip() or f"exit code {done.rc}" if done.rc else ""
 
 
-def _files(store: Directory, since: int = 0) -> Iterator[tuple[str, os.stat_result]]:
+def _walk_files(store: Directory, since: int = 0) -> Iterator[tuple[str, os.stat_result]]:
     """Return the files of the chain that have changed since a time, with their names below the store."""
     for folder, folders, names in os.walk(store.path, followlinks=True):
         folders[:] = [name for name in folders if not is_kept(name, store.kept)]

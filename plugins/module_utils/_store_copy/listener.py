@@ -35,7 +35,7 @@ def connect(address: str, port: int, source_address: str, *, timeout: float = 10
     return connection
 
 
-def server(address: str, port: int) -> socket.socket:
+def create_server(address: str, port: int) -> socket.socket:
     """Return a socket that listens at ``port``, or at a free port if that is 0."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     return socket.create_server((address, port), family=family, backlog=1024)
@@ -44,7 +44,7 @@ def server(address: str, port: int) -> socket.socket:
 def listen(address: str, port: int, readers: Sequence[str], sshd: Sequence[str]) -> t.NoReturn:
     """Start ``sshd`` for each connection from root on a reader's address, and close all others."""
     allowed = {str(ipaddress.ip_address(reader)) for reader in readers}
-    with server(address, port) as listener:
+    with create_server(address, port) as listener:
         while True:
             with contextlib.suppress(OSError):  # accept(2) reports errors of a connection that has ended already
                 connection, peer = listener.accept()

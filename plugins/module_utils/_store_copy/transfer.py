@@ -25,8 +25,8 @@ import tempfile
 import typing as t
 
 from .._facts import client_unit as _client_unit
-from .._member import half_copy
-from .._member.store import location
+from .._member import incomplete_copy
+from .._member.store import locate
 from .._system import as_account, systemd
 from .._system.errors import HaError
 from .._system.files import make_dirs, read_bytes, remove_files, write_atomic
@@ -37,7 +37,7 @@ from .._system.trusted_path import TrustedPath, join, parent, with_suffix
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import archive as store_files
 from . import listener
-from .archive import FOLDER, Directory, StoreError
+from .archive import CHECKPOINT_DIR, Directory, StoreError
 
 if t.TYPE_CHECKING:
     from collections.abc import Sequence
@@ -48,10 +48,10 @@ if t.TYPE_CHECKING:
 RUN_DIR = TrustedPath("/run")
 _STOPPED = ("inactive", "failed")
 # tar's exit code where files changed or vanished while it read them.
-_CHANGED = 1
+_TAR_FILES_CHANGED = 1
 # Time limit for writing what is left when all data have come.
-_WRITE_S = 600
-_LONGEST_MESSAGE = 4096
+_WRITE_TIMEOUT_S = 600
+_MAX_LOG_BYTES = 4096
 
 
 class Source(t.NamedTuple):
@@ -65,7 +65,7 @@ class Source(t.NamedTuple):
 
 def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
     """Return the store of the node, and that of its execution client if a unit is named, as configured on this host."""
-    stores = [Directory(node["unit"], location(node["db_path"]), node["user"], node["group"])]
+    stores = [Directory(node["unit"], locate(node["db_path"]), node["user"], node["group"])]
     if client:
         unit = _client_unit.read(client)
         stores.append(Directory(unit.unit, unit.root, unit.user, unit.group, unit.exclude))
@@ -108,11 +108,11 @@ def serve(
     if not sshd:
         raise StoreError("sshd is not installed on the source host of the copy. Install the OpenSSH server.")
     if not port:
-        with listener.server(address, 0) as free:
+        with listener.create_server(address, 0) as free:
             port = free.getsockname()[1]
-    folder, service = folder_of(directory.unit), _service_of(directory.unit)
+    folder, service = server_directory(directory.unit), _service_of(directory.unit)
     cleanup = write_cleanup(directory, state_dir)
-    host_key = _write_files(directory, readers, run)
+    host_key = _write_server_files(directory, readers, run)
     # This host may connect too, to check that sshd answers.
     addresses = ",".join([address, *(reader for _key, reader in readers)])
     listen = [sys.executable, "-I", f"{folder}/listen", "listen", address, str(port), addresses]
@@ -130,7 +130,7 @@ def serve(
         "ExecStopPost": f"+/bin/sh {cleanup}",
     }
     argv = [*listen, sshd, "-i", "-e", "-f", f"{folder}/sshd_config"]
-    systemd.launch(systemd.Transient(service, argv, lifetime, properties), run=run)
+    systemd.launch(systemd.TransientUnit(service, argv, lifetime, properties), run=run)
 
     def answers() -> bool:
         with contextlib.suppress(OSError), listener.connect(address, port, address, timeout=1) as probe:
@@ -142,28 +142,28 @@ def serve(
 
     wait_until(lambda: answers() or has_ended(), bool, timeout=10, interval=0.05, clock=clock)
     if not answers():
-        log = systemd.last_words(service, run=run)
-        systemd.end(service, run=run)
+        log = systemd.log_summary(service, run=run)
+        systemd.stop_and_reset(service, run=run)
         raise StoreError(f"The temporary sshd does not respond on {address} port {port}. Last log lines: {log}")
     return Source(address, port, directory.user, host_key)
 
 
 def write_cleanup(directory: Directory, state_dir: TrustedPath) -> str:
     """Write the script that removes the checkpoint and the server's files, and return its path."""
-    account, path = directory.account, join(state_dir, _service_of(directory.unit) + half_copy.CLEANUP)
-    checkpoint = shlex.quote(os.path.join(directory.path, FOLDER))
+    account, path = directory.account, join(state_dir, _service_of(directory.unit) + incomplete_copy.CLEANUP)
+    checkpoint = shlex.quote(os.path.join(directory.path, CHECKPOINT_DIR))
     commands = f"""\
 setpriv --reuid={account.uid} --regid={account.gid} --clear-groups rm -rf -- {checkpoint}
-rm -rf -- {shlex.join([folder_of(directory.unit), path])}
+rm -rf -- {shlex.join([server_directory(directory.unit), path])}
 """
     make_dirs(state_dir, mode=0o700)
     write_atomic(path, commands.encode(), mode=0o600)
     return path
 
 
-def _write_files(directory: Directory, readers: Sequence[tuple[str, str]], run: Runner) -> str:
+def _write_server_files(directory: Directory, readers: Sequence[tuple[str, str]], run: Runner) -> str:
     """Write what the server needs, and return its public host key."""
-    account, folder = directory.account, folder_of(directory.unit)
+    account, folder = directory.account, server_directory(directory.unit)
     make_dirs(folder, mode=0o755)
     host_key = make_key(join(folder, "host_key"), run=run)
     os.chown(f"{folder}/host_key", 0, account.gid)
@@ -178,7 +178,7 @@ def _write_files(directory: Directory, readers: Sequence[tuple[str, str]], run: 
         "sshd_config": _SSHD.format(folder=folder).encode(),
         "authorized_keys": "".join(keys).encode(),
         "passwd": passwd.encode(),
-        "send": script(directory).encode(),
+        "send": render_send_script(directory).encode(),
         "listen": pack("_store_copy.listener"),
     }
     for name, content in files.items():
@@ -199,15 +199,17 @@ def _service_of(unit: str) -> str:
     return f"evnode-share-{unit}.service"
 
 
-def folder_of(unit: str) -> TrustedPath:
+def server_directory(unit: str) -> TrustedPath:
     """Return the directory of the server's files, which the service account can enter."""
     return join(RUN_DIR, f"evnode-share-{unit}")
 
 
-def script(directory: Directory) -> str:
+def render_send_script(directory: Directory) -> str:
     """Return the script that sshd runs for a reader: it sends the whole directory, or the checkpoint."""
     excludes = " ".join(f"--exclude={shlex.quote(name)}" for name in directory.kept)
-    return _SEND.format(path=shlex.quote(directory.path), but=excludes, checkpoint=FOLDER, names=store_files.NAMES)
+    return _SEND.format(
+        path=shlex.quote(directory.path), but=excludes, checkpoint=CHECKPOINT_DIR, names=store_files.FILE_LIST
+    )
 
 
 # As root, sshd insists on privilege separation. And root's store may be below another user's home directory.
@@ -263,11 +265,15 @@ def copy(
     First everything is copied, and then with ``changed`` the checkpoint of what has changed since. From the first byte
     until the end of the checkpoint the directory is marked as incomplete, and no node starts on it.
     """
-    _check_stopped(directory, run)
-    half_copy.mark(state_dir, directory.path)
+    _require_stopped(directory, run)
+    incomplete_copy.mark(state_dir, directory.path)
     with tempfile.TemporaryFile() as log:
         # The source decides how much ssh writes to the log.
-        argv = ["prlimit", f"--fsize={MAX_OUTPUT}", *_ssh(source, address, key, "changed" if changed else "everything")]
+        argv = [
+            "prlimit",
+            f"--fsize={MAX_OUTPUT}",
+            *_ssh_command(source, address, key, "changed" if changed else "everything"),
+        ]
         with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log) as ssh:
             try:
                 size = _receive(directory, t.cast("t.IO[bytes]", ssh.stdout), limit, bandwidth, changed)
@@ -276,18 +282,18 @@ def copy(
             finally:
                 ssh.kill()
         log.seek(0)
-        messages = log.read(_LONGEST_MESSAGE).decode(errors="replace").splitlines()
-    if size is None or ssh.returncode not in ((0,) if changed else (0, _CHANGED)):
+        messages = log.read(_MAX_LOG_BYTES).decode(errors="replace").splitlines()
+    if size is None or ssh.returncode not in ((0,) if changed else (0, _TAR_FILES_CHANGED)):
         reason = next(filter(str.strip, messages), "the archive is not complete").strip()
         raise StoreError(f"{directory.path} could not be read on {source.address}: {reason}")
-    _check_stopped(directory, run)
+    _require_stopped(directory, run)
     if changed:
         os.sync()
-        half_copy.unmark(state_dir, directory.path)
+        incomplete_copy.unmark(state_dir, directory.path)
     return size
 
 
-def _check_stopped(directory: Directory, run: Runner) -> None:
+def _require_stopped(directory: Directory, run: Runner) -> None:
     service = f"{directory.unit}.service"
     if systemd.active_state(service, run=run) not in _STOPPED:
         raise StoreError(f"Cannot write the chain data while {service} is running. Run the playbook again.")
@@ -301,7 +307,7 @@ def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth
             return as_account.as_account(
                 directory.account,
                 lambda: store_files.receive(stream, directory.kept, changed=changed),
-                limit=limit + _WRITE_S,
+                limit=limit + _WRITE_TIMEOUT_S,
                 root=directory.path,
                 stream=archive.fileno(),
             )
@@ -310,7 +316,7 @@ def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth
         raise StoreError(f"{directory.path} could not be written: {reason}") from exc
 
 
-def _ssh(source: Source, address: str, key: TrustedPath, command: str) -> list[str]:
+def _ssh_command(source: Source, address: str, key: TrustedPath, command: str) -> list[str]:
     """Return a command line that goes by nothing but its options: not by this host's configuration of ssh."""
     write_atomic(with_suffix(key, ".connect"), pack("_store_copy.listener"), mode=0o600)
     write_atomic(with_suffix(key, ".hosts"), f"source {source.host_key}\n".encode(), mode=0o600)

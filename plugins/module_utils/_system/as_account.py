@@ -150,9 +150,9 @@ def with_rights_for(path: str, account: Account, work: t.Callable[[TrustedPath],
     return with_account(rights_for(path, account), path, work, limit=limit)
 
 
-def read_file(account: Account, path: str, *, max_bytes: int = files.LARGEST) -> bytes | None:
+def read_file(account: Account, path: str, *, max_bytes: int = files.MAX_FILE_BYTES) -> bytes | None:
     """Return the content of a regular file of at most ``max_bytes``, or None if it is missing. Raises FileError."""
-    return with_account(account, path, lambda trusted_path: files.read_bytes(trusted_path, most=max_bytes))
+    return with_account(account, path, lambda trusted_path: files.read_bytes(trusted_path, max_bytes=max_bytes))
 
 
 def read_inside(account: Account, root: str, path: str) -> bytes | None:
@@ -390,7 +390,7 @@ def _switch_and_run(account: Account, work: t.Callable[[], t.Any], root: str | N
             os.makedirs(root, exist_ok=True)
             os.chdir(root)
             os.seteuid(os.getuid())
-            files.keep_descriptors()
+            files.pin_proc_fd_dir()
             if is_root:
                 os.chroot(".")
             # Python imports some modules on first use, such as codecs, and would now find them in this directory.

@@ -24,14 +24,14 @@ _PAGE = b"\0" * 4096
 
 def free_bytes(path: str) -> int | None:
     """Return the bytes that unprivileged users can still write at ``path``, which need not exist yet."""
-    stats = _stat_of(path)
+    stats = _statvfs(path)
     return None if stats is None else stats.f_bavail * stats.f_frsize
 
 
 def free_bytes_if_separate(path: str, other: str) -> int | None:
     """Return ``free_bytes`` of ``path`` if it is on a different file system than ``other``, otherwise None."""
     try:
-        is_separate = os.stat(_existing(path)).st_dev != os.stat(_existing(other)).st_dev
+        is_separate = os.stat(_nearest_existing(path)).st_dev != os.stat(_nearest_existing(other)).st_dev
     except OSError:
         return None
     return free_bytes(path) if is_separate else None
@@ -39,30 +39,30 @@ def free_bytes_if_separate(path: str, other: str) -> int | None:
 
 def free_inodes(path: str) -> int | None:
     """Return the inodes left for unprivileged users at ``path``; None if the file system has no fixed number."""
-    stats = _stat_of(path)
+    stats = _statvfs(path)
     return None if stats is None or not stats.f_files else stats.f_favail
 
 
 def device_of(path: str) -> int:
     """Return the device number of the file system that ``path`` is on, or would be on."""
-    return os.stat(_existing(path)).st_dev
+    return os.stat(_nearest_existing(path)).st_dev
 
 
-def _stat_of(path: str) -> os.statvfs_result | None:
+def _statvfs(path: str) -> os.statvfs_result | None:
     """Return statvfs(3) of the file system that ``path`` is on, or would be on; None if it cannot be read."""
     try:
-        return os.statvfs(_existing(path))
+        return os.statvfs(_nearest_existing(path))
     except OSError:
         return None
 
 
-def mounted_with(path: str, flag: int) -> bool:
+def is_mounted_with(path: str, flag: int) -> bool:
     """Tell whether the file system of ``path`` has a flag of statvfs(3)."""
-    stats = _stat_of(path)
+    stats = _statvfs(path)
     return stats is not None and bool(stats.f_flag & flag)
 
 
-def real_bytes(folder: str) -> int | None:
+def allocated_bytes(folder: str) -> int | None:
     """Return the disk space of the files below a directory, without holes; None if there is no file."""
     total, has_files = 0, False
     for directory, _folders, names in os.walk(folder):
@@ -81,10 +81,10 @@ def checkpoint_bytes(folder: str, age_s: float = 3600) -> int:
             with contextlib.suppress(FileNotFoundError):
                 status = os.lstat(os.path.join(directory, name))
                 total += status.st_blocks * 512 if status.st_mtime > recent else 0
-    return 0 if total and shares_blocks(folder) else total
+    return 0 if total and supports_reflinks(folder) else total
 
 
-def shares_blocks(folder: str) -> bool:
+def supports_reflinks(folder: str) -> bool:
     """Tell whether a copy of a file in this directory takes no space until one of the two is written to."""
     try:
         with contextlib.ExitStack() as stack:
@@ -98,9 +98,9 @@ def shares_blocks(folder: str) -> bool:
     return True
 
 
-def file_system(path: str, run: Runner = _run) -> str | None:
+def file_system_type(path: str, run: Runner = _run) -> str | None:
     """Return the type of the file system that ``path`` is on, or would be on."""
-    done = run(["findmnt", "--noheadings", "--first-only", "--output=FSTYPE", f"--target={_existing(path)}"])
+    done = run(["findmnt", "--noheadings", "--first-only", "--output=FSTYPE", f"--target={_nearest_existing(path)}"])
     return done.stdout.strip() or None
 
 
@@ -111,7 +111,7 @@ def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> f
     """
     times: list[float] = []
     with contextlib.suppress(OSError):
-        file = os.open(_existing(path), os.O_TMPFILE | os.O_WRONLY, 0o600)
+        file = os.open(_nearest_existing(path), os.O_TMPFILE | os.O_WRONLY, 0o600)
         try:
             begin = time.monotonic()
             while len(times) < samples and time.monotonic() - begin < limit_s:
@@ -124,7 +124,7 @@ def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> f
     return round(sorted(times)[-2:][0] * 1000, 2) if times else None
 
 
-def _existing(path: str) -> str:
+def _nearest_existing(path: str) -> str:
     """Return ``path``, or its nearest parent directory that exists."""
     while not os.path.exists(path) and path not in ("", "/"):
         path = os.path.dirname(path)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 
-LEAST_PYTHON = (3, 9)
+MIN_PYTHON = (3, 9)
 
 
 class HaError(Exception):
@@ -24,13 +24,13 @@ class HaError(Exception):
 
 def python_problem(version: tuple[int, ...] = sys.version_info[:3]) -> str:
     """Return why this Python cannot run the collection's modules; empty if it can."""
-    if version[:2] >= LEAST_PYTHON:
+    if version[:2] >= MIN_PYTHON:
         return ""
-    least, current = (".".join(map(str, numbers)) for numbers in (LEAST_PYTHON, version))
+    least, current = (".".join(map(str, numbers)) for numbers in (MIN_PYTHON, version))
     return f"Expected Python {least} or newer, found Python {current}"
 
 
-def printable(text: str, most: int = 300) -> str:
+def printable(text: str, max_length: int = 300) -> str:
     """Return untrusted text as one line for a message: no control characters, and at most ``most`` characters."""
-    line = "".join(char if char.isprintable() else " " for char in text.strip()[: most + 1])
-    return line if len(line) <= most else f"{line[:most]}…"
+    line = "".join(char if char.isprintable() else " " for char in text.strip()[: max_length + 1])
+    return line if len(line) <= max_length else f"{line[:max_length]}…"

@@ -25,12 +25,12 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
 
-LARGEST = 64 << 20
+MAX_FILE_BYTES = 64 << 20
 """Bytes of a file that is read into memory. Configurations, keys and tables of the kernel are far smaller."""
-LARGEST_PROGRAM = 4 << 30
+MAX_BINARY_BYTES = 4 << 30
 """Bytes of a file that is only hashed."""
 # Limits every mode: no file gets set-user-ID or the like, or write access for group and others.
-_MOST_RIGHTS = 0o755
+_MODE_MASK = 0o755
 
 
 _Data = t.Union[bytes, mmap.mmap]
@@ -41,16 +41,16 @@ class FileError(HaError):
 
 
 # The directory of this process's descriptors, once it has changed its root directory: /proc may be missing there.
-_descriptors: list[int] = []
+_proc_fd_dir: list[int] = []
 
 
-def keep_descriptors() -> None:
+def pin_proc_fd_dir() -> None:
     """Let ``open_plain`` work in this process after a change of its root directory."""
-    _descriptors[:] = [os.open("/proc/self/fd", os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)]
+    _proc_fd_dir[:] = [os.open("/proc/self/fd", os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)]
 
 
 @contextlib.contextmanager
-def open_plain(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.BinaryIO]:
+def open_regular(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.BinaryIO]:
     """Open a regular file for reading. Anything else is not opened: some devices act when they are."""
     place = os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))
     try:
@@ -67,24 +67,24 @@ def _reopen(place: int, path: str) -> int:
     """Open for reading what a descriptor of O_PATH stands for, whatever is at its path by now."""
     flags = os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY | os.O_CLOEXEC
     try:
-        if _descriptors:
-            return os.open(str(place), flags, dir_fd=_descriptors[0])
+        if _proc_fd_dir:
+            return os.open(str(place), flags, dir_fd=_proc_fd_dir[0])
         return os.open(f"/proc/self/fd/{place}", flags)
     except OSError as exc:
         raise OSError(exc.errno, exc.strerror, path) from None
 
 
-def read_bytes(path: TrustedPath, *, most: int = LARGEST, follow_link: bool = True) -> bytes | None:
+def read_bytes(path: TrustedPath, *, max_bytes: int = MAX_FILE_BYTES, follow_link: bool = True) -> bytes | None:
     """Return the content of a plain file of at most ``most`` bytes, None where there is none; FileError otherwise."""
     try:
-        with open_plain(path, follow_link=follow_link) as handle:
-            content = handle.read(most + 1)
+        with open_regular(path, follow_link=follow_link) as handle:
+            content = handle.read(max_bytes + 1)
     except FileNotFoundError:
         return None
     except OSError as exc:
         raise FileError(f"{path} cannot be read: {exc.strerror}") from exc
-    if len(content) > most:
-        raise FileError(f"{path} is larger than the limit of {most} bytes. Check that it is the right file")
+    if len(content) > max_bytes:
+        raise FileError(f"{path} is larger than the limit of {max_bytes} bytes. Check that it is the right file")
     return content
 
 
@@ -105,7 +105,7 @@ def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None =
     A symbolic link at ``path`` is replaced, not followed. Set-user-ID and the like, and rights of others to write, are
     left out.
     """
-    remove_unfinished(path)
+    remove_temp_files(path)
     if not needs_write(path, data, mode=mode, uid=uid, gid=gid):
         return False
     owner = (os.geteuid() if uid is None else uid, os.getegid() if gid is None else gid)
@@ -116,11 +116,11 @@ def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None =
             handle.write(data)
             handle.flush()
             os.fchown(fd, *owner)
-            os.fchmod(fd, mode & _MOST_RIGHTS)
+            os.fchmod(fd, mode & _MODE_MASK)
             os.fsync(fd)
 
     try:
-        _put_in_place(path, write)
+        _replace_atomically(path, write)
     except OSError as exc:
         raise FileError(f"{path} cannot be written: {exc.strerror}") from exc
     return True
@@ -128,7 +128,7 @@ def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None =
 
 def needs_write(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
     """Tell whether ``write_atomic`` with the same arguments would change anything."""
-    expected = (os.geteuid() if uid is None else uid, os.getegid() if gid is None else gid, mode & _MOST_RIGHTS)
+    expected = (os.geteuid() if uid is None else uid, os.getegid() if gid is None else gid, mode & _MODE_MASK)
     try:
         present = os.lstat(path)
     except FileNotFoundError:
@@ -136,7 +136,7 @@ def needs_write(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = 
     if not stat.S_ISREG(present.st_mode) or present.st_size != len(data):
         return True
     attributes = (present.st_uid, present.st_gid, stat.S_IMODE(present.st_mode))
-    return attributes != expected or read_bytes(path, most=len(data)) != data
+    return attributes != expected or read_bytes(path, max_bytes=len(data)) != data
 
 
 def switch_link(link: TrustedPath, target: str) -> bool:
@@ -144,28 +144,28 @@ def switch_link(link: TrustedPath, target: str) -> bool:
     if read_link(link) == target:
         return False
     try:
-        _put_in_place(link, lambda temporary: os.symlink(target, temporary))
+        _replace_atomically(link, lambda temporary: os.symlink(target, temporary))
     except OSError as exc:
         raise FileError(f"{link} cannot be pointed at {target}: {exc.strerror}") from exc
     return True
 
 
-def _put_in_place(path: TrustedPath, make: t.Callable[[str], None]) -> None:
+def _replace_atomically(path: TrustedPath, make: t.Callable[[str], None]) -> None:
     """Have ``make`` create a temporary file beside ``path``, and rename it to ``path``."""
     folder = parent(path) or TrustedPath(".")
     temporary = join(folder, f".{os.path.basename(path)}.{os.getpid()}.new")
     try:
-        _forget(temporary)  # left by a killed process that had the same id
+        _unlink_if_exists(temporary)  # left by a killed process that had the same id
         make(temporary)
         os.rename(temporary, path)
     except BaseException:
         with contextlib.suppress(FileError):
-            _forget(temporary)
+            _unlink_if_exists(temporary)
         raise
     fsync_dir(folder)
 
 
-def unfinished(path: TrustedPath) -> list[TrustedPath]:
+def find_temp_files(path: TrustedPath) -> list[TrustedPath]:
     """Return the temporary files that killed processes have left beside ``path``: they may hold a secret.
 
     Their names contain the process id: with a shared name one process could rename the half-written file of another.
@@ -180,9 +180,9 @@ def unfinished(path: TrustedPath) -> list[TrustedPath]:
         raise FileError(f"{folder} cannot be listed: {exc.strerror}") from exc
 
 
-def remove_unfinished(path: TrustedPath) -> list[TrustedPath]:
+def remove_temp_files(path: TrustedPath) -> list[TrustedPath]:
     """Remove ``unfinished(path)``, and return it."""
-    return remove_files(unfinished(path))
+    return remove_files(find_temp_files(path))
 
 
 def read_link(link: str) -> str | None:
@@ -193,29 +193,31 @@ def read_link(link: str) -> str | None:
         return None
 
 
-def sha256_file(path: TrustedPath, *, most: int = LARGEST_PROGRAM) -> str:
+def sha256_file(path: TrustedPath, *, max_bytes: int = MAX_BINARY_BYTES) -> str:
     """Return the checksum of a plain file of at most ``most`` bytes; FileError where there is none."""
     digest, size = hashlib.sha256(), 0
     try:
-        with open_plain(path) as handle:
+        with open_regular(path) as handle:
             for piece in iter(lambda: handle.read(1 << 20), b""):
                 digest.update(piece)
                 size += len(piece)
-                if size > most:
-                    raise FileError(f"{path} is larger than the limit of {most} bytes. Check that it is the right file")
+                if size > max_bytes:
+                    raise FileError(
+                        f"{path} is larger than the limit of {max_bytes} bytes. Check that it is the right file"
+                    )
     except OSError as exc:
         raise FileError(f"{path} cannot be read: {exc.strerror}") from exc
     return digest.hexdigest()
 
 
-def _named(path: TrustedPath) -> TrustedPath:
+def _strip_trailing_slash(path: TrustedPath) -> TrustedPath:
     # With a slash at the end the kernel follows a link in spite of O_NOFOLLOW.
     return TrustedPath(path.rstrip("/") or "/")
 
 
 def make_dirs(path: TrustedPath, *, mode: int, uid: int = 0, gid: int = 0) -> bool:
     """Create a directory, and missing parents (0755, owned by the caller); True if it was created."""
-    path = _named(path)
+    path = _strip_trailing_slash(path)
     if os.path.isdir(path):
         return False
     above = parent(path)
@@ -258,10 +260,10 @@ def rename(path: TrustedPath, new_path: TrustedPath) -> None:
 
 def remove_files(paths: Iterable[TrustedPath]) -> list[TrustedPath]:
     """Remove the files (or links) that exist, and return their names."""
-    return [path for path in paths if _forget(path)]
+    return [path for path in paths if _unlink_if_exists(path)]
 
 
-def _forget(path: TrustedPath) -> bool:
+def _unlink_if_exists(path: TrustedPath) -> bool:
     try:
         os.unlink(path)
     except FileNotFoundError:

@@ -23,7 +23,7 @@ _RESERVED = frozenset({"at", "run", "event"})
 
 def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
     """Append one entry, fsync it, and return it; facts must be JSON and must not hold a secret."""
-    entry = entry_of(path, run, event, facts)
+    entry = build_entry(path, run, event, facts)
     folder = parent(path)
     make_dirs(folder, mode=0o700)
     new = not os.path.exists(path)
@@ -31,7 +31,7 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
         fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600)
         try:
             # A line that a power cut has truncated must not join with this one.
-            start = b"" if new or _ends_whole(path) else b"\n"
+            start = b"" if new or _ends_with_newline(path) else b"\n"
             line = start + json.dumps(entry).encode() + b"\n"
             # One write(2) on O_APPEND: two writers never mix their lines.
             if os.write(fd, line) != len(line):
@@ -46,7 +46,7 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
     return entry
 
 
-def entry_of(path: str, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
+def build_entry(path: str, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
     """Return the entry that ``append`` with the same arguments would write now."""
     clash = _RESERVED.intersection(facts or {})
     if clash:
@@ -57,7 +57,7 @@ def entry_of(path: str, run: str, event: str, facts: Mapping[str, t.Any] | None 
     return entry
 
 
-def _ends_whole(path: str) -> bool:
+def _ends_with_newline(path: str) -> bool:
     with open(path, "rb") as handle:
         if handle.seek(0, os.SEEK_END) == 0:
             return True

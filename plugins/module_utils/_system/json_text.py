@@ -23,7 +23,9 @@ def parse_json(body: bytes) -> t.Any:
     if sum(map(body.count, (b",", b"[", b"{"))) > _MAX_VALUES:
         raise ValueError(f"it has more than {_MAX_VALUES} values")
     try:
-        value = json.loads(body.decode("utf-8"), parse_int=_int, parse_float=_float, parse_constant=_float)
+        value = json.loads(
+            body.decode("utf-8"), parse_int=_parse_int, parse_float=_parse_float, parse_constant=_parse_float
+        )
     except RecursionError:
         raise ValueError(f"it is nested more than {MAX_DEPTH} levels deep") from None
     level: list[t.Any] = [value]
@@ -44,13 +46,13 @@ def parse_json(body: bytes) -> t.Any:
     raise ValueError(f"it is nested more than {MAX_DEPTH} levels deep")
 
 
-def _int(digits: str) -> int:
+def _parse_int(digits: str) -> int:
     if len(digits) > _MAX_DIGITS:
         raise ValueError(f"it has a number of {len(digits)} digits")
     return int(digits)
 
 
-def _float(digits: str) -> float:
+def _parse_float(digits: str) -> float:
     value = float(digits)
     if not math.isfinite(value):
         raise ValueError(f"{digits[:_MAX_DIGITS]} is not a valid number")

@@ -25,7 +25,7 @@ from .wait import SYSTEM_CLOCK, Clock, wait_until
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
-_GUARD_S = 30
+_FLOCK_TIMEOUT_S = 30
 """Most seconds to wait for another process that uses the lock file, which takes some milliseconds."""
 
 
@@ -33,42 +33,42 @@ class LockError(HaError):
     """The lock cannot be read or written."""
 
 
-class Taken(t.NamedTuple):
+class LockResult(t.NamedTuple):
     """``mine``: whether the caller holds the lock now. ``holder``: the other run that has or had it, empty if none."""
 
     mine: bool
     holder: dict[str, t.Any]
 
 
-def take(
+def acquire(
     path: TrustedPath,
     requester: Mapping[str, t.Any],
     *,
     over: bool = False,
     proc: TrustedPath = PROC,
     clock: Clock = SYSTEM_CLOCK,
-) -> Taken:
+) -> LockResult:
     """Take the lock for a run, unless another run holds it whose controller is still connected to this host.
 
     ``requester`` has ``run``, ``controller`` (an identifier that is unique to one process on one controller), ``user``
     and ``host``. With ``over`` the lock is taken even if the other run's controller is still connected.
     """
-    with _guarded(path, clock):
+    with _flock(path, clock):
         held = read(path)
-        if _same(held, requester):
-            return Taken(True, {})
-        if held and not over and _there(held, proc):
-            return Taken(False, held)
+        if _is_same_run(held, requester):
+            return LockResult(True, {})
+        if held and not over and _is_holder_active(held, proc):
+            return LockResult(False, held)
         now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         record = {**requester, "since": now, "connection": connection_of(os.getpid(), proc)}
         write_atomic(path, (json.dumps(record, sort_keys=True) + "\n").encode(), mode=0o600)
-        return Taken(True, held)
+        return LockResult(True, held)
 
 
 def release(path: TrustedPath, requester: Mapping[str, t.Any]) -> bool:
     """Release the lock; False if the caller does not hold it."""
-    with _guarded(path):
-        if not _same(read(path), requester):
+    with _flock(path):
+        if not _is_same_run(read(path), requester):
             return False
         remove_files([path])
         return True
@@ -98,10 +98,10 @@ def connection_of(pid: int, proc: TrustedPath = PROC) -> str:
     return ""
 
 
-def runs_controller(controller: str, proc: TrustedPath = PROC) -> bool:
+def is_local_controller(controller: str, proc: TrustedPath = PROC) -> bool:
     """Tell whether the process that a controller's identifier names runs on this host, in a container too."""
     fields = controller.split()
-    boot_id = (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), most=64) or b"").decode().strip()
+    boot_id = (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), max_bytes=64) or b"").decode().strip()
     if len(fields) != 4 or fields[1] != boot_id:
         return False
     for pid in filter(str.isdigit, os.listdir(proc)):
@@ -112,7 +112,7 @@ def runs_controller(controller: str, proc: TrustedPath = PROC) -> bool:
     return False
 
 
-def established(connection: str, proc: TrustedPath = PROC) -> bool:
+def is_connected(connection: str, proc: TrustedPath = PROC) -> bool:
     """Tell whether the client's end of an ssh connection is connected to this host."""
     fields = connection.split()
     if len(fields) != 4 or not fields[1].isdigit():
@@ -122,18 +122,18 @@ def established(connection: str, proc: TrustedPath = PROC) -> bool:
     return any(connected.state == ESTABLISHED and connected.peer_port == port for connected in tcp_sockets(proc))
 
 
-def _there(held: Mapping[str, t.Any], proc: TrustedPath) -> bool:
+def _is_holder_active(held: Mapping[str, t.Any], proc: TrustedPath) -> bool:
     connection = str(held.get("connection") or "")
     # Without an ssh connection nothing shows that the run has ended, so it counts as active.
-    return established(connection, proc) if connection else True
+    return is_connected(connection, proc) if connection else True
 
 
-def _same(held: Mapping[str, t.Any], requester: Mapping[str, t.Any]) -> bool:
+def _is_same_run(held: Mapping[str, t.Any], requester: Mapping[str, t.Any]) -> bool:
     return bool(held) and all(held.get(name) == requester[name] for name in ("run", "controller"))
 
 
 @contextlib.contextmanager
-def _guarded(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
+def _flock(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     """Hold an exclusive flock(2), so that no other process reads or writes the lock file meanwhile."""
     make_dirs(parent(path), mode=0o700)
     guard = f"{path}.guard"
@@ -150,10 +150,10 @@ def _guarded(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
         return True
 
     try:
-        if not wait_until(is_ours, bool, timeout=_GUARD_S, interval=0.05, clock=clock).ok:
+        if not wait_until(is_ours, bool, timeout=_FLOCK_TIMEOUT_S, interval=0.05, clock=clock).ok:
             raise LockError(
-                f"Another process still holds {guard} after {_GUARD_S} s. Find it with 'fuser {guard}', stop it, and "
-                "run the playbook again"
+                f"Another process still holds {guard} after {_FLOCK_TIMEOUT_S} s. Find it with 'fuser {guard}', stop "
+                "it, and run the playbook again"
             )
         yield
     finally:

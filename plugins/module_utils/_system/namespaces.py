@@ -24,13 +24,13 @@ class NamespaceError(HaError):
 
 
 @contextlib.contextmanager
-def new(kind: str, purpose: str) -> Iterator[None]:
+def unshare(kind: str, purpose: str) -> Iterator[None]:
     """Have this thread in a new namespace, ``net`` or ``pid``; with ``pid`` only the processes that it starts.
 
     The first process in a ``pid`` namespace is its init: the kernel ends all others when it ends, wherever they went.
     """
     with open(f"/proc/self/ns/{kind}", "rb") as before:
-        _call("unshare", f"{purpose} cannot be created", _FLAGS[kind])
+        _call_libc("unshare", f"{purpose} cannot be created", _FLAGS[kind])
         try:
             yield
         finally:
@@ -38,9 +38,9 @@ def new(kind: str, purpose: str) -> Iterator[None]:
 
 
 def enter(kind: str, fd: int, subject: str) -> None:
-    _call("setns", f"{subject} cannot be entered", fd, _FLAGS[kind])
+    _call_libc("setns", f"{subject} cannot be entered", fd, _FLAGS[kind])
 
 
-def _call(name: str, failure: str, *arguments: int) -> None:
+def _call_libc(name: str, failure: str, *arguments: int) -> None:
     if getattr(ctypes.CDLL(None, use_errno=True), name)(*arguments) != 0:
         raise NamespaceError(f"{failure}: {os.strerror(ctypes.get_errno())}; run this with become")

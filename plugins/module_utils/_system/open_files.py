@@ -26,18 +26,20 @@ if t.TYPE_CHECKING:
 _MOUNT_ID = re.compile(rb"^mnt_id:\s*(\d+)", re.MULTILINE)
 
 
-def holders(folders: Iterable[str], *, pids: Iterable[int] | None = None, proc: TrustedPath = PROC) -> list[int]:
+def find_holders(folders: Iterable[str], *, pids: Iterable[int] | None = None, proc: TrustedPath = PROC) -> list[int]:
     """Return the processes, except this one, that have one of the directories or a file in it open."""
     mounts = _Mounts(proc)
     contents: dict[bytes, set[tuple[int, int]]] = {}
     for folder in folders:
-        for device, entry in _content(folder, mounts):
+        for device, entry in _walk_inodes(folder, mounts):
             contents.setdefault(device, set()).add(entry)
     if not contents:
         return []
     processes = sorted(int(name) for name in os.listdir(proc) if name.isdigit()) if pids is None else pids
     return [
-        pid for pid in processes if pid != os.getpid() and any(_is_in(file, contents) for file in _files(pid, mounts))
+        pid
+        for pid in processes
+        if pid != os.getpid() and any(_is_in(file, contents) for file in _list_open_files(pid, mounts))
     ]
 
 
@@ -52,7 +54,7 @@ def _is_in(file: tuple[bytes, str], contents: dict[bytes, set[tuple[int, int]]])
     return (status.st_dev, status.st_ino) in contents[device]
 
 
-def _content(folder: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, int]]]:
+def _walk_inodes(folder: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, int]]]:
     """Yield the directory and all that is in it: the device of its mount, and its own device and inode."""
     try:
         top = os.open(os.path.realpath(folder), os.O_RDONLY | os.O_DIRECTORY)
@@ -64,19 +66,19 @@ def _content(folder: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, i
             status = os.fstat(directory)
             if status.st_dev not in devices:  # the directory itself, or a mount in it
                 devices[status.st_dev] = mounts.device(mounts.id_of(f"/proc/self/fdinfo/{directory}"), "self")
-            for entry in (status, *_statuses(names, directory)):
+            for entry in (status, *_stat_entries(names, directory)):
                 yield devices[status.st_dev], (entry.st_dev, entry.st_ino)
     finally:
         os.close(top)
 
 
-def _statuses(names: Iterable[str], directory: int) -> Iterator[os.stat_result]:
+def _stat_entries(names: Iterable[str], directory: int) -> Iterator[os.stat_result]:
     for name in names:
         with contextlib.suppress(OSError):  # a running node removes files all the time
             yield os.stat(name, dir_fd=directory, follow_symlinks=False)
 
 
-def _files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:
+def _list_open_files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:
     """Yield the device of each open file of a process, and a path at which stat(2) finds it."""
     base = f"{mounts.proc}/{pid}"
     try:

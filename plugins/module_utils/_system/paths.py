@@ -25,9 +25,11 @@ ORIGINAL_CONFIG = "original-config.json"
 """The record, in a member's state directory, of the sequencer's configuration before the migration."""
 APPLIED_CONFIG = "applied-config.json"
 """The record of the configuration that the collection wrote last, against which drift is detected."""
-PATIENCE_S = 5
+FIRST_ELECTION_TIMEOUT_S = 5
 """Seconds without a leader after which members stand for election, at most three times that, until ``finalize``."""
-ELECTED_S = 5 * PATIENCE_S  # Longest time until the other members have elected a leader, a second attempt included.
+MAX_FIRST_ELECTION_S = (
+    5 * FIRST_ELECTION_TIMEOUT_S
+)  # Longest time until the other members have elected a leader, a second attempt included.
 FIRST_START = "# For the first start of the cluster, until the stage finalize has run."
 """Comment in the evnode.yaml of every member until then."""
 RETURNS_LATE = "# The first leader,"
@@ -47,7 +49,7 @@ Units of earlier versions look for the comments above instead, so these are writ
 """
 
 
-def written_by_us(path: TrustedPath) -> bool:
+def is_managed_unit(path: TrustedPath) -> bool:
     """Tell whether a unit file, or a drop-in, is one of this collection's."""
     return (read_bytes(path) or b"").startswith(MARK.encode())
 

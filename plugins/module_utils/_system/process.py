@@ -24,7 +24,7 @@ if t.TYPE_CHECKING:
 
 MAX_OUTPUT = 16 << 20
 """How much a command may write, both streams together."""
-_KILL_S = 5.0
+_KILL_TIMEOUT_S = 5.0
 
 
 class ProcessError(HaError):
@@ -81,12 +81,12 @@ def run_bounded(
     deadline = time.monotonic() + timeout
     stream = subprocess.PIPE if keep_output else subprocess.DEVNULL
     options: dict[str, t.Any] = {"stdout": stream, "stderr": stream, **popen_options}
-    scope = containment() if contained else contextlib.nullcontext()
-    with scope, _input(stdin) as source:
+    scope = new_pid_namespace() if contained else contextlib.nullcontext()
+    with scope, _stdin_file(stdin) as source:
         process = subprocess.Popen(list(argv), stdin=source, start_new_session=True, **options)
     try:
-        stdout, stderr = _read(process, deadline)
-        _await_exit(process.pid, deadline)
+        stdout, stderr = _read_output(process, deadline)
+        _wait_for_exit(process.pid, deadline)
     except TimeoutError:
         raise ProcessError(f"{' '.join(argv[:3])} timed out after {timeout:g} s") from None
     except OverflowError:
@@ -99,21 +99,21 @@ def run_bounded(
             if pipe:
                 pipe.close()
         with contextlib.suppress(subprocess.TimeoutExpired):
-            process.wait(_KILL_S)
+            process.wait(_KILL_TIMEOUT_S)
     return Result(process.returncode, stdout.decode(errors="replace"), stderr.decode(errors="replace"))
 
 
-def containment() -> contextlib.AbstractContextManager[None]:
+def new_pid_namespace() -> contextlib.AbstractContextManager[None]:
     """Have the kernel end all that a program has started when the program ends; only root can do so.
 
     The program is to be started within. It has the process id 1, and so no signal ends it that it does not handle,
     but SIGKILL.
     """
-    return namespaces.new("pid", "A PID namespace") if os.geteuid() == 0 else contextlib.nullcontext()
+    return namespaces.unshare("pid", "A PID namespace") if os.geteuid() == 0 else contextlib.nullcontext()
 
 
 @contextlib.contextmanager
-def _input(text: str | None) -> Iterator[t.Any]:
+def _stdin_file(text: str | None) -> Iterator[t.Any]:
     """Yield the text as a file in memory: a pipe would have to be written to while the output is read."""
     if text is None:
         yield subprocess.DEVNULL
@@ -124,7 +124,7 @@ def _input(text: str | None) -> Iterator[t.Any]:
         yield file
 
 
-def _read(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, bytes]:
+def _read_output(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, bytes]:
     """Return both streams once all processes have closed them."""
     pieces: dict[t.Any, list[bytes]] = {process.stdout: [], process.stderr: []}
     size = 0
@@ -147,22 +147,22 @@ def _read(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, byt
     return b"".join(pieces[process.stdout]), b"".join(pieces[process.stderr])
 
 
-def end_group(process: subprocess.Popen[bytes], patience_s: float) -> None:
+def terminate_group(process: subprocess.Popen[bytes], timeout: float) -> None:
     """Ask a program and its process group to end, and after some seconds end what is left; collect the program."""
     if process.returncode is not None:
         return  # it was collected, so another process may have its id
     with contextlib.suppress(OSError):
         os.killpg(process.pid, signal.SIGTERM)
     with contextlib.suppress(TimeoutError, ChildProcessError):
-        _await_exit(process.pid, time.monotonic() + patience_s)
+        _wait_for_exit(process.pid, time.monotonic() + timeout)
     with contextlib.suppress(OSError):
         os.killpg(process.pid, signal.SIGKILL)
     with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(_KILL_S)
+        process.wait(_KILL_TIMEOUT_S)
 
 
 @contextlib.contextmanager
-def limited_file() -> Iterator[t.BinaryIO]:
+def capped_output_file() -> Iterator[t.BinaryIO]:
     """Yield a file in memory for the output of a program, which cannot write more than ``MAX_OUTPUT`` to it."""
     with open(os.memfd_create("output", os.MFD_CLOEXEC | os.MFD_ALLOW_SEALING), "w+b", buffering=0) as file:
         file.truncate(MAX_OUTPUT)
@@ -170,7 +170,7 @@ def limited_file() -> Iterator[t.BinaryIO]:
         yield t.cast("t.BinaryIO", file)
 
 
-def written_to(file: t.BinaryIO) -> bytes:
+def read_capped_output(file: t.BinaryIO) -> bytes:
     """Return what programs have written to a ``limited_file``."""
     size = file.tell()  # they share its position
     return os.pread(file.fileno(), size, 0)
@@ -179,11 +179,11 @@ def written_to(file: t.BinaryIO) -> bytes:
 def reap(pid: int) -> None:
     """Collect a child that was killed. One that the kernel cannot end yet is left, and not waited for any longer."""
     with contextlib.suppress(TimeoutError, ChildProcessError):
-        _await_exit(pid, time.monotonic() + _KILL_S)
+        _wait_for_exit(pid, time.monotonic() + _KILL_TIMEOUT_S)
         os.waitpid(pid, 0)
 
 
-def _await_exit(pid: int, deadline: float) -> None:
+def _wait_for_exit(pid: int, deadline: float) -> None:
     """Wait until a process has ended, and leave it to be reaped."""
     pause = 0.0005
     while os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:

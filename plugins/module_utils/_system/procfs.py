@@ -55,15 +55,15 @@ class TcpSocket(t.NamedTuple):
     @property
     def ip(self) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
         """The address; one of IPv4 also where the socket is of IPv6."""
-        return _ip(self.address)
+        return _parse_ip(self.address)
 
     @property
     def peer_ip(self) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
         """The address of the other end, as ``ip``."""
-        return _ip(self.peer_address)
+        return _parse_ip(self.peer_address)
 
 
-def _ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
+def _parse_ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
     numbers = [int(address[at : at + 8], 16) for at in range(0, len(address), 8)]
     parsed = ipaddress.ip_address(b"".join(number.to_bytes(4, sys.byteorder) for number in numbers))
     return getattr(parsed, "ipv4_mapped", None) or parsed
@@ -89,7 +89,7 @@ def listening_sockets(proc: TrustedPath = PROC) -> dict[int, set[str]]:
     return inodes
 
 
-def having_open(inodes: Collection[str], proc: TrustedPath = PROC) -> Iterator[tuple[int, str]]:
+def find_socket_holders(inodes: Collection[str], proc: TrustedPath = PROC) -> Iterator[tuple[int, str]]:
     """Yield the processes that have one of these sockets open, with its inode."""
     names = {f"socket:[{inode}]": inode for inode in inodes}
     for pid in filter(str.isdigit, os.listdir(proc) if names else ()):
@@ -99,7 +99,7 @@ def having_open(inodes: Collection[str], proc: TrustedPath = PROC) -> Iterator[t
         yield from ((int(pid), names[name]) for name in sorted(names.keys() & found))
 
 
-def listening_at(pid: int | str, proc: TrustedPath = PROC) -> list[TcpSocket]:
+def listening_sockets_of(pid: int | str, proc: TrustedPath = PROC) -> list[TcpSocket]:
     """Return the sockets at which a process listens, in its own network namespace."""
     inodes = set()
     with contextlib.suppress(OSError):  # it has ended
@@ -165,8 +165,8 @@ def children_of(proc: TrustedPath = PROC) -> dict[int, list[int]]:
     return children
 
 
-def below(pid: int, children: Mapping[int, Sequence[int]]) -> Iterator[int]:
+def walk_process_tree(pid: int, children: Mapping[int, Sequence[int]]) -> Iterator[int]:
     """Yield a process and all below it."""
     yield pid
     for child in sorted(children.get(pid, ())):
-        yield from below(child, children)
+        yield from walk_process_tree(child, children)

@@ -54,7 +54,7 @@ def show_each(units: Sequence[str], properties: Sequence[str], *, run: Runner = 
     return each + [{} for _unit in units[len(each) :]]
 
 
-def everything(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
+def all_properties(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
     """Return all properties of a unit as systemd has parsed them: a command line is a list."""
     escaped = "".join(char if re.fullmatch(r"[A-Za-z0-9]", char) else f"_{ord(char):02x}" for char in unit)
     bus_object = ["org.freedesktop.systemd1", f"/org/freedesktop/systemd1/unit/{escaped}"]
@@ -76,7 +76,7 @@ def active_state(unit: str, *, run: Runner = _run) -> str:
 
 def start(*units: str, timeout: float = 90, run: Runner = _run) -> None:
     """Start units and wait until systemd calls them started (for Type=simple: executed, not ready)."""
-    _verb(["systemctl", "start", "--", *units], ", ".join(units), timeout, run)
+    _run_systemctl(["systemctl", "start", "--", *units], ", ".join(units), timeout, run)
 
 
 def stop(*units: str, timeout: float = 90, run: Runner = _run) -> None:
@@ -85,11 +85,11 @@ def stop(*units: str, timeout: float = 90, run: Runner = _run) -> None:
     A unit that is not loaded has none: systemd unloads a transient unit when it ends, which may be right before the
     stop.
     """
-    _verb(["systemctl", "stop", "--", *units], ", ".join(units), timeout, run, accepted=(0, _NOT_LOADED))
+    _run_systemctl(["systemctl", "stop", "--", *units], ", ".join(units), timeout, run, accepted=(0, _NOT_LOADED))
 
 
 def restart(*units: str, timeout: float = 90, run: Runner = _run) -> None:
-    _verb(["systemctl", "restart", "--", *units], ", ".join(units), timeout, run)
+    _run_systemctl(["systemctl", "restart", "--", *units], ", ".join(units), timeout, run)
 
 
 def enable(*units: str, run: Runner = _run) -> None:
@@ -98,13 +98,15 @@ def enable(*units: str, run: Runner = _run) -> None:
     The reload is not optional: from systemd 255 on, enabling any unit sets NeedDaemonReload on all units until the
     next reload, and the handover refuses a node whose unit has that flag.
     """
-    _verb(["systemctl", "enable", "--quiet", "--", *units], ", ".join(units), 90, run)
+    _run_systemctl(["systemctl", "enable", "--quiet", "--", *units], ", ".join(units), 90, run)
 
 
 def disable(*units: str, run: Runner = _run) -> None:
     """Stop units, and no longer start them at boot; ``daemon_reload`` has to follow once their files are removed."""
     if units:
-        _verb(["systemctl", "disable", "--quiet", "--now", "--no-reload", "--", *units], ", ".join(units), 90, run)
+        _run_systemctl(
+            ["systemctl", "disable", "--quiet", "--now", "--no-reload", "--", *units], ", ".join(units), 90, run
+        )
 
 
 def reset_failed(unit: str, *, run: Runner = _run) -> None:
@@ -113,7 +115,7 @@ def reset_failed(unit: str, *, run: Runner = _run) -> None:
 
 
 def daemon_reload(*, run: Runner = _run) -> None:
-    _verb(["systemctl", "daemon-reload"], "the unit files", 90, run)
+    _run_systemctl(["systemctl", "daemon-reload"], "the unit files", 90, run)
 
 
 def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
@@ -122,21 +124,23 @@ def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
     return done.stdout.splitlines() if done.rc == 0 else []
 
 
-def program_output(identifier: str, *, run: Runner = _run) -> list[str]:
+def read_process_output(identifier: str, *, run: Runner = _run) -> list[str]:
     """Return the last lines logged under a ``SyslogIdentifier=``, which leaves out systemd's own messages."""
     run(["journalctl", "--sync"])  # the program may have exited before journald has read its output
     done = run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--lines=100", f"--identifier={identifier}"])
     return done.stdout.splitlines() if done.rc == 0 else []
 
 
-def _verb(argv: Sequence[str], subject: str, timeout: float, run: Runner, accepted: Sequence[int] = (0,)) -> None:
+def _run_systemctl(
+    argv: Sequence[str], subject: str, timeout: float, run: Runner, accepted: Sequence[int] = (0,)
+) -> None:
     done = run(argv, timeout=timeout)
     if done.rc not in accepted:
         verb = argv[1]
         raise UnitError(f"systemctl {verb} failed for {subject}: {done.stderr.strip() or f'exit code {done.rc}'}")
 
 
-class Transient(t.NamedTuple):
+class TransientUnit(t.NamedTuple):
     """A transient unit; systemd stops it after ``limit`` seconds, even if the process that started it is gone."""
 
     unit: str
@@ -145,7 +149,7 @@ class Transient(t.NamedTuple):
     properties: Mapping[str, str] = {}
 
 
-def _identity(unit: str) -> list[str]:
+def _name_options(unit: str) -> list[str]:
     """Return the options that name a transient unit.
 
     The default description is the command line. systemd logs it, and systemd 247 writes its line breaks into the unit
@@ -154,7 +158,7 @@ def _identity(unit: str) -> list[str]:
     return [f"--unit={unit}", f"--description=Temporary unit of evnode.sequencer_ha ({unit})"]
 
 
-def launch(transient: Transient, *, wait: bool = False, run: Runner = _run) -> None:
+def launch(transient: TransientUnit, *, wait: bool = False, run: Runner = _run) -> None:
     """Start the unit and return once its program is executed; an earlier unit of that name is stopped first.
 
     With ``wait``, return when the program has exited, and raise UnitError if it failed. It continues if this process
@@ -171,7 +175,7 @@ def launch(transient: Transient, *, wait: bool = False, run: Runner = _run) -> N
             "--quiet",
             "--collect",
             *(["--wait"] if wait else []),
-            *_identity(transient.unit),
+            *_name_options(transient.unit),
             *transient_properties(settings),
             "--",
             *transient_command(transient.argv),
@@ -182,7 +186,7 @@ def launch(transient: Transient, *, wait: bool = False, run: Runner = _run) -> N
         raise UnitError(f"systemd-run of {transient.unit} failed: {done.stderr.strip() or f'exit code {done.rc}'}")
 
 
-def later(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -> None:
+def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -> None:
     """Have systemd run a command after some seconds, even if the caller is gone, unless ``unit``.timer is stopped.
 
     It serves to undo a temporary change: armed before the change is made, it limits it from the first moment.
@@ -191,7 +195,7 @@ def later(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -
         [
             "systemd-run",
             "--quiet",
-            *_identity(unit),
+            *_name_options(unit),
             f"--on-active={seconds}s",
             "--timer-property=AccuracySec=100ms",
             "--collect",
@@ -204,26 +208,26 @@ def later(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -
         )
 
 
-def end(unit: str, *, timeout: float = 60, run: Runner = _run) -> None:
+def stop_and_reset(unit: str, *, timeout: float = 60, run: Runner = _run) -> None:
     """Stop the unit if it runs, and reset its failures; the unit need not exist."""
     if active_state(unit, run=run) not in ("inactive", "failed"):
         stop(unit, timeout=timeout, run=run)
     reset_failed(unit, run=run)
 
 
-def last_words(unit: str, *, run: Runner = _run) -> str:
+def log_summary(unit: str, *, run: Runner = _run) -> str:
     """Return the last lines of the unit's log, for an error message."""
-    return essence(unit_log(unit, lines=100, run=run))
+    return error_summary(unit_log(unit, lines=100, run=run))
 
 
-def words_at_end(unit: str, *, run: Runner = _run) -> str:
+def last_exit_summary(unit: str, *, run: Runner = _run) -> str:
     """Return what the unit's program wrote last before it ended, also if systemd has started it again since."""
     log = unit_log(unit, lines=200, run=run)
     ends = [number for number, line in enumerate(log) if line.startswith(f"{unit}: Main process exited")]
-    return essence(log[: ends[-1]] if ends else log)
+    return error_summary(log[: ends[-1]] if ends else log)
 
 
-def essence(log: Sequence[str]) -> str:
+def error_summary(log: Sequence[str]) -> str:
     """Return the line with the error in a program's log, without the usage text after it, or else the last lines."""
     lines = [line for line in log if line.strip()]
     errors = [line for line in lines if line.startswith(("Error:", "Fatal:"))]
@@ -233,7 +237,7 @@ def essence(log: Sequence[str]) -> str:
 @contextlib.contextmanager
 def isolated_network(address: str) -> Iterator[None]:
     """Enter a new network namespace without links, where ``address`` is local; processes started there stay in it."""
-    with namespaces.new("net", "An isolated network namespace"):
+    with namespaces.unshare("net", "An isolated network namespace"):
         for step in (["link", "set", "lo", "up"], ["address", "add", address, "dev", "lo"]):
             done = _run(["ip", *step])
             if done.rc != 0:

@@ -27,14 +27,14 @@ from .trusted_path import TrustedPath
 if t.TYPE_CHECKING:
     from collections.abc import Collection, Iterator
 
-_MOST_LEVELS = 100
+_MAX_DEPTH = 100
 # Opened so, an entry needs no right to read it, and a device or a pipe does not notice.
 _OPEN_ENTRY = os.O_PATH | os.O_NOFOLLOW | os.O_CLOEXEC
 # acl(5) as the kernel stores it. What is created in a directory inherits the second one.
-_ACCESS_LISTS = ("system.posix_acl_access", "system.posix_acl_default")
-_HAS_NO_LIST = (errno.ENODATA, errno.EOPNOTSUPP)
+_ACL_XATTRS = ("system.posix_acl_access", "system.posix_acl_default")
+_NO_ACL_ERRORS = (errno.ENODATA, errno.EOPNOTSUPP)
 # ioctl_iflags(2): files that chattr(1) has made immutable or append-only.
-_GET_FLAGS, _FIXED = 0x80086601, 0x10 | 0x20
+_GET_FLAGS, _IMMUTABLE_FLAGS = 0x80086601, 0x10 | 0x20
 
 
 class TreeError(HaError):
@@ -55,7 +55,7 @@ class Entry(t.NamedTuple):
 
 
 @contextlib.contextmanager
-def parent(path: str) -> Iterator[tuple[int, str]]:
+def open_parent(path: str) -> Iterator[tuple[int, str]]:
     """Open the directory that holds ``path``, without following a link on the way; yield it with the last name.
 
     It is opened with O_PATH, for calls that take a ``dir_fd``.
@@ -72,72 +72,70 @@ def parent(path: str) -> Iterator[tuple[int, str]]:
         os.close(fd)
 
 
-def entries(path: str) -> Iterator[Entry]:
+def walk(path: str) -> Iterator[Entry]:
     """Yield a directory and everything below it, each directory before its entries are read.
 
     ``lost+found``, which root has in every ext4 file system, is left out.
     """
-    with parent(path) as (folder, name):
-        yield from _entries(folder, name, path, _MOST_LEVELS)
+    with open_parent(path) as (folder, name):
+        yield from _walk(folder, name, path, _MAX_DEPTH)
 
 
-def _entries(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
+def _walk(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
     try:
         fd = os.open(name, _OPEN_ENTRY, dir_fd=folder)
     except FileNotFoundError:
         return  # a running node removes files all the time
     try:
         status = os.fstat(fd)
-        if name == "lost+found" and levels == _MOST_LEVELS - 1 and status.st_uid == 0:
+        if name == "lost+found" and levels == _MAX_DEPTH - 1 and status.st_uid == 0:
             return
         yield Entry(path, fd, status)
         if not stat.S_ISDIR(status.st_mode):
             return
         if not levels:
-            raise TreeError(
-                f"The directories in {path} are nested more than {_MOST_LEVELS} levels deep. Move them away"
-            )
+            raise TreeError(f"The directories in {path} are nested more than {_MAX_DEPTH} levels deep. Move them away")
         readable = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=fd)
         try:
             names = os.listdir(readable)
         finally:
             os.close(readable)
         for inner in sorted(names):
-            yield from _entries(fd, inner, os.path.join(path, inner), levels - 1)
+            yield from _walk(fd, inner, os.path.join(path, inner), levels - 1)
     finally:
         os.close(fd)
 
 
-def unsuitable_entry(path: str, owners: Collection[int] = ()) -> str:
+def find_unsuitable_entry(path: str, owners: Collection[int] = ()) -> str:
     """Return what ``hand_over`` would refuse in a directory tree, with the remedy; empty if it would accept all.
 
     ``owners`` are the accounts whose entries are accepted, by default the owner of ``path``.
     """
-    examiner = _Examiner(path, owners)
-    for entry in entries(path):
-        trouble = examiner.trouble(entry) or _fixed(entry)
+    examiner = _EntryChecker(path, owners)
+    for entry in walk(path):
+        trouble = examiner.trouble(entry) or _immutable_problem(entry)
         if trouble:
             return trouble
     return ""
 
 
-def hand_over(path: str, uid: int, gid: int, *, former: Collection[int] = (), keeps_unsuitable: bool = False) -> None:
+def chown_tree(path: str, uid: int, gid: int, *, former: Collection[int] = (), keeps_unsuitable: bool = False) -> None:
     """Give a directory tree to an account, and take it from all others. TreeError names an entry that is refused.
 
     An entry of a third account would give the new one what is not the tree's. ``former`` are the accounts whose entries
     are accepted, by default the owner of ``path``; an interrupted call left entries of both. With ``keeps_unsuitable``
     entries that would be refused stay as they are.
     """
-    examiner = _Examiner(path, {*former, uid} if former else ())
-    for entry in entries(path):
+    examiner = _EntryChecker(path, {*former, uid} if former else ())
+    for entry in walk(path):
         trouble = examiner.trouble(entry)
         if trouble and not keeps_unsuitable:
             raise TreeError(f"Cannot change the owner of {path}, because it contains {trouble}")
         if not trouble:
-            _give(entry, uid, gid)
+            _chown_entry(entry, uid, gid)
 
 
-def _give(entry: Entry, uid: int, gid: int) -> None:
+def _chown_entry(entry: Entry, uid: int, gid: int) -> None:
     """Make the account the owner, before the former owner's lists are removed: an owner could set them again."""
     status = entry.status
     if (status.st_uid, status.st_gid) != (uid, gid):
@@ -146,26 +144,26 @@ def _give(entry: Entry, uid: int, gid: int) -> None:
         return  # it has neither a mode nor a list
     mode = stat.S_IMODE(status.st_mode)
     # With a list, the rights of the group are the limit of its entries, and not the group's own.
-    rights = mode & (stat.S_IRWXU if _remove_lists(entry) else stat.S_IRWXU | stat.S_IRWXG)
+    rights = mode & (stat.S_IRWXU if _remove_acls(entry) else stat.S_IRWXU | stat.S_IRWXG)
     if rights != mode:
         os.chmod(entry.open_path, rights)
 
 
-def _remove_lists(entry: Entry) -> bool:
+def _remove_acls(entry: Entry) -> bool:
     """Remove the access control lists of a file or directory; True if there was one for itself."""
     had_lists = []
-    for name in _ACCESS_LISTS if stat.S_ISDIR(entry.status.st_mode) else _ACCESS_LISTS[:1]:
+    for name in _ACL_XATTRS if stat.S_ISDIR(entry.status.st_mode) else _ACL_XATTRS[:1]:
         try:
             os.getxattr(entry.open_path, name)  # to remove one where there is none succeeds, too
             os.removexattr(entry.open_path, name)
             had_lists.append(name)
         except OSError as exc:
-            if exc.errno not in _HAS_NO_LIST:
+            if exc.errno not in _NO_ACL_ERRORS:
                 raise
-    return _ACCESS_LISTS[0] in had_lists
+    return _ACL_XATTRS[0] in had_lists
 
 
-class _Examiner:
+class _EntryChecker:
     """Finds entries that cannot be moved with a tree, or would give its next owner more than the tree."""
 
     def __init__(self, top: str, owners: Collection[int] = ()) -> None:
@@ -208,7 +206,7 @@ def _mount_points() -> frozenset[str]:
     )
 
 
-def _fixed(entry: Entry) -> str:
+def _immutable_problem(entry: Entry) -> str:
     """Return why not even root can change an entry; empty if it can, or if the file system does not tell."""
     if not stat.S_ISDIR(entry.status.st_mode) and not stat.S_ISREG(entry.status.st_mode):
         return ""
@@ -218,6 +216,6 @@ def _fixed(entry: Entry) -> str:
             flags = int.from_bytes(fcntl.ioctl(fd, _GET_FLAGS, bytes(8))[:4], "little")
         finally:
             os.close(fd)
-        if flags & _FIXED:
+        if flags & _IMMUTABLE_FLAGS:
             return f"an immutable entry ({entry.path}); run chattr -i -a {entry.path}"
     return ""

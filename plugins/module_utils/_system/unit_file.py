@@ -85,7 +85,7 @@ def service_settings(text: str) -> list[tuple[str, str]]:
     return settings
 
 
-def listed(settings: Sequence[tuple[str, str]], name: str) -> list[str]:
+def list_values(settings: Sequence[tuple[str, str]], name: str) -> list[str]:
     """Return the values of a setting that may be repeated, since the last empty one, which resets the list."""
     values = [value for key, value in settings if key == name]
     resets = [index for index, value in enumerate(values, 1) if not value]

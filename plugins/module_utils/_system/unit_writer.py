@@ -49,10 +49,10 @@ class Command(t.NamedTuple):
         if not str(program).startswith("/"):
             # systemd would look for it in directories, or take its first character for a prefix such as +.
             raise UnitFileError(f"{str(program)[:200]!r} is not the absolute path of a binary")
-        words = [self.prefix + _quoted(_escaped(str(program)))]
+        words = [self.prefix + _quote_word(_escape_specifiers(str(program)))]
         for word in others:
             text, name = word if isinstance(word, Variable) else (word, "")
-            words.append(_quoted(_escaped(text).replace("$", "$$") + (f"${{{name}}}" if name else "")))
+            words.append(_quote_word(_escape_specifiers(text).replace("$", "$$") + (f"${{{name}}}" if name else "")))
         return " ".join([*words, *([f"${self.arguments_from}"] if self.arguments_from else [])])
 
 
@@ -62,7 +62,7 @@ class Words(t.NamedTuple):
     words: Iterable[str]
 
     def written(self) -> str:
-        return " ".join(_quoted(_escaped(word)) for word in self.words)
+        return " ".join(_quote_word(_escape_specifiers(word)) for word in self.words)
 
 
 class Units(t.NamedTuple):
@@ -78,7 +78,7 @@ class Units(t.NamedTuple):
         return " ".join(names)
 
 
-class AsFound(t.NamedTuple):
+class Verbatim(t.NamedTuple):
     """A value in systemd's own syntax, read from a unit that only root can write."""
 
     text: str
@@ -87,7 +87,7 @@ class AsFound(t.NamedTuple):
         return self.text
 
 
-Value = t.Union[str, Command, Words, Units, AsFound]
+Value = t.Union[str, Command, Words, Units, Verbatim]
 """A ``str`` is one literal text or path: systemd replaces nothing in it."""
 
 
@@ -100,7 +100,7 @@ def unit(sections: Mapping[str, Sequence[tuple[str, Value]]], *, comments: Seque
         _refuse_control_characters(comment, "the comment")
     text = "".join(f"{comment}\n" for comment in comments)
     blocks = [
-        "".join([f"[{section}]\n", *(f"{_line(name, value)}\n" for name, value in settings)])
+        "".join([f"[{section}]\n", *(f"{_format_line(name, value)}\n" for name, value in settings)])
         for section, settings in sections.items()
     ]
     return text + "\n".join(blocks)
@@ -108,7 +108,7 @@ def unit(sections: Mapping[str, Sequence[tuple[str, Value]]], *, comments: Seque
 
 def transient_properties(settings: Mapping[str, str]) -> list[str]:
     """Return the arguments with which ``systemd-run`` sets properties of a transient unit."""
-    return [f"--property={_line(name, value, literal=False)}" for name, value in settings.items()]
+    return [f"--property={_format_line(name, value, literal=False)}" for name, value in settings.items()]
 
 
 def transient_command(arguments: Sequence[str]) -> list[str]:
@@ -142,14 +142,14 @@ def arguments_file(arguments: Sequence[str]) -> str:
 
     Raises UnitFileError for an argument with a control character.
     """
-    line = " ".join(_quoted_in_variable(argument) for argument in arguments)
+    line = " ".join(_quote_in_variable(argument) for argument in arguments)
     return environment_file({ARGUMENTS_VARIABLE: line, "LIBP2P_TCP_REUSEPORT": "false"})
 
 
-def _line(name: str, value: Value, *, literal: bool = True) -> str:
+def _format_line(name: str, value: Value, *, literal: bool = True) -> str:
     if not _SETTING_NAME.match(name):
         raise UnitFileError(f"{name[:40]!r} is not a valid name for a systemd setting, so the unit cannot be written")
-    text = (_escaped(value) if literal else value) if isinstance(value, str) else value.written()
+    text = (_escape_specifiers(value) if literal else value) if isinstance(value, str) else value.written()
     _refuse_control_characters(text, f"{name}=")
     # systemd strips blanks, and joins a line that ends with a backslash with the next one.
     if text != text.strip() or text.endswith("\\"):
@@ -171,12 +171,12 @@ def _refuse_control_characters(text: str, name: str) -> None:
         )
 
 
-def _escaped(text: str) -> str:
+def _escape_specifiers(text: str) -> str:
     """Write text so that systemd expands no specifier in it."""
     return text.replace("%", "%%")
 
 
-def _quoted(word: str) -> str:
+def _quote_word(word: str) -> str:
     """Write one word, in which specifiers are escaped, so that a list of words has it unchanged."""
     escaped = word.replace("\\", "\\\\")
     if escaped and not any(char in escaped for char in " \t'\"\\;"):
@@ -186,7 +186,7 @@ def _quoted(word: str) -> str:
     return '"' + escaped.replace('"', '\\"') + '"'
 
 
-def _quoted_in_variable(argument: str) -> str:
+def _quote_in_variable(argument: str) -> str:
     """Write one argument so that ``split_variable`` returns it unchanged."""
     if _CONTROL_CHARACTER.search(argument):
         name = argument.partition("=")[0]

@@ -19,7 +19,7 @@ import logging
 import math
 import typing as t
 
-from .._node.raft_probe import ask, has_leader, has_no_leader, stand_again, stand_for_election
+from .._node.raft_probe import has_leader, has_no_leader, query_member, retrigger_election, trigger_election
 from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
 
@@ -130,15 +130,15 @@ class FailoverMonitor:
         self._gone = self._find_gone_leader(now)
         # Probed twice, because a single packet can get lost.
         if not self._gone or self._gone != gone_before:
-            self._term = ask(self._own_address).term if self._gone else 0
+            self._term = query_member(self._own_address).term if self._gone else 0
             return
         if not self._is_best_candidate():
             return
         self._disconnect(self._gone)
         self._holdoff_until = now + _HOLDOFF_AFTER_ELECTION_S
         # A leader that is asked to start an election steps down and exits. A new term means that Raft was faster.
-        if ask(self._own_address).term == self._term:
-            stand_for_election(self._own_address, has_log=True)
+        if query_member(self._own_address).term == self._term:
+            trigger_election(self._own_address, has_log=True)
             logger.warning(
                 "The leader %s does not respond and no block was produced, so this member started an election.",
                 self._gone,
@@ -153,7 +153,7 @@ class FailoverMonitor:
         """
         if self._gone or now < self._pre_votes_until:
             return True
-        term = ask(self._own_address).term
+        term = query_member(self._own_address).term
         unresponsive = {other for other in self._rtts_s if not self._is_responsive(other)}
         has_changed = unresponsive != self._known_unresponsive or self._known_term not in (None, term)
         self._known_term, self._known_unresponsive = term, unresponsive
@@ -175,7 +175,7 @@ class FailoverMonitor:
             if not self._is_leaderless():
                 return
             if self._is_best_candidate():
-                stand_again(self._own_address, ask(self._own_address).term + 1)
+                retrigger_election(self._own_address, query_member(self._own_address).term + 1)
             timeout_s *= 2
 
     def _unblock_shutdown(self, now: float) -> None:
@@ -192,7 +192,7 @@ class FailoverMonitor:
 
     def _measure_rtts(self, now: float) -> None:
         """Measure each member's response time. A member that has never responded never counts as gone."""
-        self._index = self._index or ask(self._own_address).last_index
+        self._index = self._index or query_member(self._own_address).last_index
         is_due = now - self._measured_at >= _RTT_INTERVAL_S
         for other, address in self._others.items():
             if is_due or other not in self._rtts_s:
@@ -248,11 +248,13 @@ class FailoverMonitor:
         """
         if self._logged_height() > self._height + _MAX_MISSING_BLOCKS:
             return False
-        logs = {self._node_id: ask(self._own_address).last_index}
+        logs = {self._node_id: query_member(self._own_address).last_index}
         for other, address in self._others.items():
             if other != self._gone:
                 with contextlib.suppress(HaError):
-                    logs[other] = ask(address, timeout=self._scale_timeout(other, _MIN_INDEX_TIMEOUT_S)).last_index
+                    logs[other] = query_member(
+                        address, timeout=self._scale_timeout(other, _MIN_INDEX_TIMEOUT_S)
+                    ).last_index
         has_quorum = 2 * len(logs) > len(self._others) + 1
         is_first = min(logs, key=lambda member: (-logs[member], member)) == self._node_id
         return has_quorum and is_first and logs[self._node_id] >= self._index
@@ -261,7 +263,7 @@ class FailoverMonitor:
 def _responds(address: str, timeout_s: float) -> bool:
     """Return whether a member responds in time. A frozen process still accepts connections."""
     try:
-        ask(address, timeout=timeout_s)
+        query_member(address, timeout=timeout_s)
     except HaError:
         return False
     return True

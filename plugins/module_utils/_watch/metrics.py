@@ -15,7 +15,7 @@ from .._da_monitor import daemon as da_monitor
 from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
 from .._node.da_progress import included_height, submitted_height
 from .._node.execution import ExecutionClient
-from .._node.raft_probe import ask
+from .._node.raft_probe import query_member
 from .._node.rpc import NodeClient
 from .._system.daemon import VERSION
 from .._system.errors import HaError, printable
@@ -97,7 +97,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
         return da_monitor.read_metrics(da_monitor.runtime_directory(config.unit))
 
     def raft() -> dict[str, t.Any]:
-        member = ask(config.raft_address)
+        member = query_member(config.raft_address)
         return {"raft_term": member.term, "raft_index": member.last_index}
 
     def guard() -> dict[str, t.Any]:

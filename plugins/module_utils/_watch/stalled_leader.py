@@ -17,7 +17,7 @@ import math
 import typing as t
 
 from .._node.execution import ExecutionClient
-from .._node.raft_probe import ask, stand_for_election
+from .._node.raft_probe import query_member, trigger_election
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
@@ -123,7 +123,7 @@ class StalledLeaderMonitor:
         details = f": {cause}" if cause else ""
         reason = f"This member has led for {stalled_s:.0f} s without producing a block{details}."
         try:
-            stand_for_election(successor)
+            trigger_election(successor)
         except HaError as exc:
             logger.error("%s Leadership transfer to %s failed: %s", reason, successor, exc.message)
         else:
@@ -155,5 +155,5 @@ class StalledLeaderMonitor:
         indexes = {}
         for address in self._cluster.others:
             with contextlib.suppress(HaError):
-                indexes[address] = ask(address).last_index
+                indexes[address] = query_member(address).last_index
         return max(indexes, key=lambda address: indexes[address], default=None)

@@ -16,9 +16,9 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_f
     LISTENERS,
     PEERS_PORT,
     Flag,
-    flags_of,
+    parse_flags,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import program_root, unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import image_root, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Command, Units, Words
@@ -154,9 +154,9 @@ class _Planner:
 
     def client(self, rpc_port: int) -> Client:
         process = self._origin["process"]
-        flags = [self._with_host_path(flag) for flag in flags_of(process["arguments"][1:])]
+        flags = [self._with_host_path(flag) for flag in parse_flags(process["arguments"][1:])]
         # The migration trusts the unit, so it must find no value there that was not checked above.
-        if flags_of(word for flag in flags for word in flag.arguments) != [flag for flag in flags if flag.arguments]:
+        if parse_flags(word for flag in flags for word in flag.arguments) != [flag for flag in flags if flag.arguments]:
             raise ClientStaysError(
                 "the unit cannot use its --log.file, and without that flag the next argument would become the value "
                 "of another flag"
@@ -170,7 +170,7 @@ class _Planner:
         )
         helpers = [self._helper(helper, number) for number, helper in enumerate(self._facts["helpers"], 1)]
         helper_ports = {port for helper in self._facts["helpers"] for port in helper["ports"]}
-        root = program_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
+        root = image_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
         binary = self._origin["program"]  # its path inside that root directory
         if not root:
             binary = f"/usr/local/lib/{self._unit}/{os.path.basename(binary)}"
@@ -200,7 +200,7 @@ class _Planner:
         process, container = facts["origin"]["process"], facts["origin"]["container"]
         unit = f"{self._unit}-{container['compose_service'] or facts['name']}"
         arguments, variables = replace_secrets(process["arguments"], f"HELPER{number}_SECRET")
-        binary, root = facts["origin"]["program"], program_root.root_of(unit)
+        binary, root = facts["origin"]["program"], image_root.root_of(unit)
         environment_file = f"/etc/{unit}.env" if facts["variables"] or variables else ""
         if self._network:
             self._ports.update({port: self._network.published_at(port) for port in facts["ports"]})
@@ -248,7 +248,7 @@ class _Planner:
                     ("TimeoutStopSec", "10"),
                     ("NoNewPrivileges", "yes"),
                     *self._ip_filter(facts["ports"]),
-                    *program_root.settings(root, [], [], own=["hosts"] if self._network else []),
+                    *image_root.unit_settings(root, [], [], own=["hosts"] if self._network else []),
                 ],
             },
             comments=["# It runs as in the container that it was moved from. Change it as you like."],
@@ -355,7 +355,7 @@ class _Planner:
                     ("TimeoutStopSec", "10min"),  # a client that is killed may lose blocks
                     ("LimitNOFILE", "1048576"),
                     ("NoNewPrivileges", "yes"),
-                    *program_root.settings(root, [self._home], [f"-{self._files_dir}"]),
+                    *image_root.unit_settings(root, [self._home], [f"-{self._files_dir}"]),
                 ],
                 "Install": [("WantedBy", "multi-user.target")],
             },

@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import at_member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import rewrite_for_member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import execution_client
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import holds_address
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import contains_address
 
 from .._model.verdicts import BLOCK, OK, Verdict, rule
 from .client import Clients
@@ -48,7 +48,7 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
     urls = {str(sequencer_client[key]) for key in ("eth_url", "engine_url")}
     own_address = next((member["address"] for member in evidence.members if member["name"] == source), "")
     shared = sorted(
-        url for url in urls if not is_loopback(endpoint(url).hostname or "") and not holds_address(url, own_address)
+        url for url in urls if not is_loopback(endpoint(url).hostname or "") and not contains_address(url, own_address)
     )
     if shared:
         expected = "a client on the sequencer's own host: members get the same URL, with their own address"
@@ -71,7 +71,7 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
             if is_copied and (host.get("client") or {}).get("half_copied"):
                 # An interrupted run stopped this client. The next run completes the copy and starts it.
                 continue
-            url = at_member(str(sequencer_client["eth_url"]), name, evidence.members)
+            url = rewrite_for_member(str(sequencer_client["eth_url"]), name, evidence.members)
             remedy = f"start an execution client with the chain's genesis on this host, listening at {url}"
             if new_clients.reason:
                 remedy += f". This run cannot install it from {source}: {new_clients.reason}"
@@ -197,7 +197,7 @@ def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> It
             continue
         member_client = execution_client([str(flag) for flag in flags]) or {}
         expected_client = {
-            key: at_member(str(value), name, evidence.members) for key, value in sequencer_client.items()
+            key: rewrite_for_member(str(value), name, evidence.members) for key, value in sequencer_client.items()
         }
         differing = {
             key: value

@@ -177,7 +177,7 @@ def _check_values(
 
 def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str] | None:
     """Return the problem of a value and its remedy, None if it is valid; ``kind``: its type in the program's help."""
-    shown, correct = f"{key}: {flags.shown(key, value)!r}", "correct it in evnode_config_overrides"
+    shown, correct = f"{key}: {flags.mask_setting(key, value)!r}", "correct it in evnode_config_overrides"
     try:
         if kind == "duration":
             if isinstance(value, (int, float)) and not isinstance(value, bool) and value:

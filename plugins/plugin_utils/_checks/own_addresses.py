@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import (
-    for_host,
-    holds_address,
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import (
+    contains_address,
+    rewrite_for_host,
     shared_services,
 )
 
@@ -53,13 +53,13 @@ def own_addresses(evidence: Evidence) -> Iterator[Verdict]:
     overrides = evidence.options.get("overrides") or {}
     settings = [f"{key}={value(evidence.sequencer, key) or ''}" for key in _LISTENERS if key not in overrides]
     for address in others:
-        elsewhere = for_host([*settings, *flags], address, "")
+        elsewhere = rewrite_for_host([*settings, *flags], address, "")
         changed = [word for word, new in zip([*settings, *flags], elsewhere, strict=True) if word != new]
         if changed:
             yield OTHER_LISTENER(name, f"no listener at {address}, which only this host has", ", ".join(changed))
     services = shared_services(flags, member, "") if member else []
     da_address = str(value(evidence.sequencer, "da.address") or "")
-    if member and "da.address" not in overrides and holds_address(da_address, member):
+    if member and "da.address" not in overrides and contains_address(da_address, member):
         services.append(f"da.address={da_address}")
     # Without the path of a URL, which may hold a key from the unit's environment.
     services = [re.sub(r"(://[^/?#]*).*", r"\1", service) for service in services]

@@ -10,7 +10,7 @@ import shlex
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import for_host
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import split_variable
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import variables_from
@@ -202,7 +202,7 @@ def _flag_values(arguments: Sequence[str]) -> dict[str, str]:
 
 
 def _variable_drift(original: Original, inputs: Inputs, address: str, on_disk: OnDisk) -> Iterator[str]:
-    adapted = variables_from(for_host(original.environment, original.address, address))
+    adapted = variables_from(rewrite_for_host(original.environment, original.address, address))
     for name in differing_keys(original.variables, on_disk["variables"]):
         value = on_disk["variables"].get(name)
         # A variable that holds flags is reported as an edit to the command line.

@@ -11,7 +11,7 @@ import json
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import for_host
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
 
 from . import effective, node_yaml
 from .member_files import override_problems
@@ -67,7 +67,7 @@ def desired(original: Original, inputs: Inputs, address: str) -> Snapshot:
     line = flags.parse(original.arguments)
     settings = {**effective.file_settings(line.flags), **inputs.overrides}
     text = node_yaml.dump(node_yaml.with_settings(node_yaml.load(original.yaml), settings))
-    application = inputs.application_flags or list(for_host(line.application, original.address, address))
+    application = inputs.application_flags or list(rewrite_for_host(line.application, original.address, address))
     return Snapshot(text.encode(), ["start", *application], inputs.environment)
 
 

@@ -20,18 +20,18 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.mode import MODES
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import member_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.own_address import (
-    for_host,
-    holds_address,
-    with_address,
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import (
+    contains_address,
+    replace_address,
+    rewrite_for_host,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import join_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
-    ELECTED_S,
+    FIRST_ELECTION_TIMEOUT_S,
     LEASE_S,
-    PATIENCE_S,
+    MAX_FIRST_ELECTION_S,
 )
 
 from . import effective as _effective
@@ -51,7 +51,7 @@ if t.TYPE_CHECKING:
 T = t.TypeVar("T")
 
 # Heartbeat and election timeout of the other members at the first start, so that the sequencer wins the election.
-FIRST_ELECTION_TIMEOUT = f"{PATIENCE_S}s"
+FIRST_ELECTION_TIMEOUT = f"{FIRST_ELECTION_TIMEOUT_S}s"
 # Settings that the node's binary must support to be a member. ev-node silently ignores settings that it does not know.
 RAFT_SETTINGS = frozenset(
     f"raft.{name}"
@@ -311,7 +311,7 @@ class _Builder:
         """Return the application's flags: those that the operator chose for this member, or the sequencer's."""
         if self.request.application_flags is not None:
             return list(self.request.application_flags)
-        return list(for_host(self.line.application, self.origin, self.me.address))
+        return list(rewrite_for_host(self.line.application, self.origin, self.me.address))
 
     def _signer_flags(self) -> list[str]:
         path = self.request.profile.get("passphrase_file") or self.line.flags.get(flags.PASSPHRASE_FLAG)
@@ -351,7 +351,7 @@ class _Builder:
         election = _timings.timings(self.request.round_trip_ms, self.request.overrides)[_timings.ELECTION]
         longest_ms = max([*self.request.leases_ms.values(), _timings.duration_ms(election)])
         is_short = self.request.stage == "final" and longest_ms <= LEASE_S * 1000
-        return 5 * LEASE_S if is_short else ELECTED_S
+        return 5 * LEASE_S if is_short else MAX_FIRST_ELECTION_S
 
     def follower_settings(self) -> dict[str, object]:
         return {
@@ -431,8 +431,8 @@ class _Builder:
         host_settings: dict[str, object] = {"p2p.listen_address": self._listen_address()}
         for key in LISTENERS:
             setting = self.settings.get(key)
-            if setting is not None and holds_address(str(setting.value), self.origin):
-                host_settings[key] = with_address(str(setting.value), self.origin, self.me.address)
+            if setting is not None and contains_address(str(setting.value), self.origin):
+                host_settings[key] = replace_address(str(setting.value), self.origin, self.me.address)
         if str(self._value("signer.signer_type")) == "file":
             path = (self.request.profile.get("signer") or {}).get("path")
             if path:

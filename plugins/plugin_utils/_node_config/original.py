@@ -10,7 +10,7 @@ import base64
 import json
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operators_path
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operator_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
@@ -137,7 +137,7 @@ def without_generated(source: Original, addresses: Collection[str], extra_peers:
     kept = {key: value for key, value in settings.items() if key not in generated}
     kept["p2p.peers"] = ",".join(peers)
     if "db_path" in settings:
-        kept["db_path"] = operators_path(str(settings["db_path"]))
+        kept["db_path"] = operator_path(str(settings["db_path"]))
     line = flags.parse(source.arguments)
     arguments = [
         line.subcommand or "start",

@@ -554,7 +554,7 @@ def _check_settings(reading: Reading, probed: Probed) -> None:
             SECRET_ON_COMMAND_LINE,
             f"{flag} puts a secret on the command line, where every account on the host can read it",
             "move the secret to evnode.yaml. The members also keep it there"
-            if flags.own_key(flag[2:])
+            if flags.node_flag_key(flag[2:])
             else "use the variant of this flag that reads the secret from a file, if there is one",
         )
     node_namespace = ((probed.get("node") or {}).get("namespaces") or {}).get("header")

@@ -13,7 +13,7 @@ import os
 import re
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operators_path
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import operator_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import port_number, split_address
@@ -480,7 +480,7 @@ class Reading:
 
     def _db_path(self) -> str:
         home = self.raw["home"]
-        return operators_path(self._path("db_path") or os.path.join(home, str(_effective.DEFAULTS["db_path"])))
+        return operator_path(self._path("db_path") or os.path.join(home, str(_effective.DEFAULTS["db_path"])))
 
     def seconds(self, key: str) -> float | None:
         try:

@@ -103,4 +103,4 @@ def _shown(key: str, value: str | None, vaulted: Collection[str]) -> str:
         return flags.HIDDEN
     if key == APPLICATION_FLAGS:
         return " ".join(flags.mask_arguments(shlex.split(value)))
-    return str(flags.shown(key, value))
+    return str(flags.mask_setting(key, value))

@@ -67,7 +67,7 @@ class Share:
         if argv[0] != "systemd-run":
             return Result(0, "ActiveState=active\n", "") if argv[0] == "systemctl" else run(argv)
         base = self.store.parent
-        private = f"mount --bind {transfer.folder_of('test')}/passwd /etc/passwd && mount --bind {base}/tmp /tmp"
+        private = f"mount --bind {transfer.server_directory('test')}/passwd /etc/passwd && mount --bind {base}/tmp /tmp"
         rights = "exec setpriv --reuid=1 --regid=1 --clear-groups --no-new-privs --bounding-set=-all"
         command = ["unshare", "--mount", "sh", "-c", f'{private} && {rights} "$@"', "sh", *argv[argv.index("--") + 1 :]]
         self.server = subprocess.Popen(command, stderr=self.log)
@@ -79,7 +79,7 @@ class Share:
         return transfer.copy(target, source, READER, key, self.state, 60, changed=changed, run=run)
 
     def ssh(self, *command: str, key: str = "", user: str = "daemon") -> subprocess.CompletedProcess[bytes]:
-        argv = transfer._ssh(self.source._replace(user=user), READER, key or self.key, "")[:-1]
+        argv = transfer._ssh_command(self.source._replace(user=user), READER, key or self.key, "")[:-1]
         return subprocess.run([*argv, *command], stdin=subprocess.DEVNULL, capture_output=True, timeout=20, check=False)
 
 
@@ -163,7 +163,7 @@ def test_server_with_another_host_key_is_rejected(share: Share, target_dir: Path
 
 
 def test_the_server_can_read_no_more_than_the_stores_account(share: Share, target_dir: Path) -> None:
-    folder = transfer.folder_of("test")
+    folder = transfer.server_directory("test")
     # Remove the exclusion by name, so that only the permissions protect the file.
     script = Path(f"{folder}/send")
     before = script.read_text()

@@ -74,7 +74,7 @@ def test_renamed_fact_is_detected() -> None:
 def test_facts_of_a_host(tmp_path: Path) -> None:
     home = tmp_path / "home"
     home.mkdir()
-    wanted = _host.Wanted(address="127.0.0.1", home=str(home), db_path=str(home / "data"), ports=(1,))
+    wanted = _host.HostQuery(address="127.0.0.1", home=str(home), db_path=str(home / "data"), ports=(1,))
     found = _host.collect(wanted)
     assert list(unknown_keys(found, HostFacts)) == []
     assert field_types(HostFacts).keys() - found.keys() - ADDED == {"refused_directories", "refused_files"}
@@ -83,7 +83,7 @@ def test_facts_of_a_host(tmp_path: Path) -> None:
 @pytest.mark.parametrize("recorded", ["single", "raft"])
 def test_status_of_a_member(recorded_node: t.Any, recorded: str) -> None:
     node = recorded_node(recorded)
-    found = status.collect(status.Questions(node.address, newest=2), sleep=lambda _seconds: None)
+    found = status.collect(status.StatusQuery(node.address, newest=2), sleep=lambda _seconds: None)
     assert found["headers"]
     assert list(unknown_keys(found, Status)) == []
     # The action plugin adds the profile.

@@ -28,7 +28,7 @@ _DIRECT = re.compile(
 )
 _PATHLIB = {"read_text", "read_bytes", "write_text", "write_bytes", "unlink", "mkdir", "touch", "symlink_to", "chmod"}
 # These decide that root may use a path, or act on a path of any origin.
-_GRANTS = {"require_trusted", "from_unit", "with_rights_for", "rights_for", "rights_in", "hand_over", "run_bounded"}
+_GRANTS = {"require_trusted", "from_unit", "with_rights_for", "rights_for", "rights_in", "chown_tree", "run_bounded"}
 _TYPES = {"TrustedPath", "ConfiguredBinary", "OwnData"}
 
 

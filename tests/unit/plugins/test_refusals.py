@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import host as _host
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import fence, half_copy, mode, seal
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import fence, incomplete_copy, mode, seal
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import secret_files as _secret_files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import peer_id
@@ -74,7 +74,7 @@ class Host:
 
     def reported(self) -> set[str]:
         """Return the checks that fail for this host."""
-        wanted = _host.Wanted(
+        wanted = _host.HostQuery(
             unit="chain", home=str(self.home), db_path=str(self.home / "data"), raft_dir=str(self.raft),
             binary=str(self.folder / "node"), user=USER, group=GROUP, config_dir=str(self.folder / "etc"),
             state_dir=str(self.folder / "lib"), role="joiner", node=self.node,
@@ -114,7 +114,7 @@ def member_of_a_cluster(host: Host) -> LaterStage:
 
 
 def interrupted_copy(host: Host) -> LaterStage:
-    half_copy.mark(str(host.state), str(host.home / "data"))
+    incomplete_copy.mark(str(host.state), str(host.home / "data"))
     return lambda: mode.switch(host.member.config_dir, "chain", "follower", state_dir=host.member.state_dir)
 
 

@@ -8,7 +8,7 @@ import os
 import subprocess
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import run_lock as _controller
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.lock import runs_controller
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.lock import is_local_controller
 
 
 def test_controller_is_gone_only_after_its_process_exits():
@@ -31,10 +31,10 @@ def test_other_controller_or_earlier_boot_is_not_considered_gone():
 
 def test_a_host_knows_whether_it_runs_the_controller(tmp_path):
     name = _controller.identity(os.getpid())
-    assert runs_controller(name)
+    assert is_local_controller(name)
     host, _boot, _pid, started = name.split()
-    assert not runs_controller(f"{host} another-boot {os.getpid()} {started}")
-    assert not runs_controller("")
+    assert not is_local_controller(f"{host} another-boot {os.getpid()} {started}")
+    assert not is_local_controller("")
     # Process 7 of a container is process 4711 of its host.
     process, system = tmp_path / "4711", tmp_path / "sys" / "kernel" / "random"
     process.mkdir()
@@ -42,6 +42,6 @@ def test_a_host_knows_whether_it_runs_the_controller(tmp_path):
     (system / "boot_id").write_text("a-boot\n")
     (process / "status").write_text("Name:\tansible\nNSpid:\t4711\t7\nThreads:\t1\n")
     (process / "stat").write_text(f"4711 (ansible) S {'0 ' * 18}99 0")
-    assert runs_controller("ee a-boot 7 99", str(tmp_path))
-    assert not runs_controller("ee a-boot 4711 99", str(tmp_path))
-    assert not runs_controller("ee a-boot 7 98", str(tmp_path))
+    assert is_local_controller("ee a-boot 7 99", str(tmp_path))
+    assert not is_local_controller("ee a-boot 4711 99", str(tmp_path))
+    assert not is_local_controller("ee a-boot 7 98", str(tmp_path))

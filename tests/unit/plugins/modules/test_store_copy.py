@@ -26,7 +26,7 @@ def test_server_lifetime_covers_both_copies_and_the_checkpoint(
         return Source(address, port, "chain", "ssh-ed25519 key")
 
     monkeypatch.setattr(store_copy.transfer, "serve", serve)
-    monkeypatch.setattr(store_copy.half_copy, "clean_up", lambda *_host: None)
+    monkeypatch.setattr(store_copy.incomplete_copy, "clean_up", lambda *_host: None)
     monkeypatch.setattr(store_copy.pause, "is_paused", lambda _unit: False)
     arguments: dict[str, t.Any] = {
         "state": "served",

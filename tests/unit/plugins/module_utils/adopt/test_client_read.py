@@ -44,7 +44,7 @@ class Helper:
         cgroup = origin.Cgroup("docker", None, ID, "docker", None)
         monkeypatch.setattr(client_read._origin, "read_cgroup", lambda _path: cgroup)
         monkeypatch.setattr(client_read, "tcp_sockets", lambda _proc: self.sockets)
-        monkeypatch.setattr(client_read, "having_open", lambda inodes: [(pid, inode) for inode in inodes])
+        monkeypatch.setattr(client_read, "find_socket_holders", lambda inodes: [(pid, inode) for inode in inodes])
 
     def socket(self, state: str, port: int, peer: str = LOOPBACK) -> TcpSocket:
         return TcpSocket(state, port, 9000, f"{port}{peer}", LOOPBACK, peer, 0)

@@ -48,7 +48,7 @@ def test_a_store_is_copied_without_locks_keys_and_holes(written: Path, tmp_path:
     expected = contents(tmp_path / "data")
     del expected["db/LOCK"], expected["signer.json"]
     assert contents(written / "store") == expected
-    assert (disk.real_bytes(str(written)) or 0) < HOLE
+    assert (disk.allocated_bytes(str(written)) or 0) < HOLE
 
 
 @pytest.mark.parametrize("name", ["store/db/1.sst", "manifest.json"])

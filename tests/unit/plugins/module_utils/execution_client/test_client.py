@@ -177,6 +177,6 @@ def test_a_response_from_another_service_does_not_count(
     commands.answer(["systemctl", "start"], "")
     commands.answer(["systemctl", "show"], "NRestarts=0\n")
     commands.answer(["journalctl"], "")
-    monkeypatch.setattr(pause, "_ANSWER_S", 0.1)
+    monkeypatch.setattr(pause, "_CLIENT_TIMEOUT_S", 0.1)
     with pytest.raises(UnitError, match=r"did not return the number and hash of block latest .* but 7 and None"):
         pause.start_client(Client("reth", node.address), run=commands)

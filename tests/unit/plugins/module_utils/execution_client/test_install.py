@@ -23,7 +23,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._execution_client import install as client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._execution_client.source import File, Helper, Source
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import make_jwt
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import program_root
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import image_root
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.conftest import GROUP, USER
@@ -214,7 +214,7 @@ def test_sidecars_are_installed_and_removed_with_the_client(machine: Machine) ->
     helper = Helper(
         unit="geth-shim", text=text,
         environment_file=f"{machine.root}/etc/shim.env", environment=["AT=10.0.0.1"], root=f"{machine.root}/lib/shim",
-        tree=program_root.identity(str(machine.original)), ports=[],
+        tree=image_root.fingerprint(str(machine.original)), ports=[],
     )  # fmt: skip
     machine = machine._replace(source=machine.source._replace(helpers=[helper]))
     machine.install()

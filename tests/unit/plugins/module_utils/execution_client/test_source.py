@@ -16,7 +16,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._execution_client import source as client_source
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import own_address
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import host_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_reply, write_process
@@ -199,12 +199,12 @@ def test_a_binary_that_only_the_process_reports_is_refused(directory: Path, chos
 
 def test_a_new_member_has_its_own_address(directory: Path) -> None:
     def with_client_rights_for(text: str) -> str:
-        return own_address.with_address(text, "10.0.0.1", "10.0.0.2")
+        return host_address.replace_address(text, "10.0.0.1", "10.0.0.2")
 
     assert with_client_rights_for("--http.addr=10.0.0.1") == "--http.addr=10.0.0.2"
     assert with_client_rights_for("http://10.0.0.1:8545,10.0.0.1") == "http://10.0.0.2:8545,10.0.0.2"
     assert with_client_rights_for("10.0.0.12 110.0.0.1 10.0.0.1.5") == "10.0.0.12 110.0.0.1 10.0.0.1.5"
-    assert own_address.with_address("[fd00::1]:1 fd00::1:2", "fd00::1", "fd00::9") == "[fd00::9]:1 fd00::1:2"
+    assert host_address.replace_address("[fd00::1]:1 fd00::1:2", "fd00::1", "fd00::9") == "[fd00::9]:1 fd00::1:2"
 
 
 def listener(directory: Path, name: str, group: str) -> None:

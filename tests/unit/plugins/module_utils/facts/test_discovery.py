@@ -242,7 +242,7 @@ def test_modes(tmp_path: Path, target: str | None, exists: bool, mode: str) -> N
     (tmp_path / "chain").mkdir()
     if target:
         os.symlink(target, tmp_path / "chain" / "current")
-    assert _mode.seen(str(tmp_path), "chain", exists=exists) == mode
+    assert _mode.detect(str(tmp_path), "chain", exists=exists) == mode
 
 
 def test_a_missing_unit_or_account_is_no_crash(fake: FakeHost) -> None:
@@ -372,7 +372,7 @@ def test_a_program_of_an_unknown_account_is_not_run_at_all(program: Program, use
 )
 def test_who_holds_a_process(tmp_path: Path, text: str, profile: str | None) -> None:
     (tmp_path / "current").write_text(text)
-    assert discovery._confined(str(tmp_path / "current")) == profile
+    assert discovery._read_confinement(str(tmp_path / "current")) == profile
 
 
 class Node:
@@ -424,7 +424,7 @@ def test_a_chain_gets_some_time_for_a_new_block(
     monkeypatch.setattr(time, "time", lambda: 1_000_000.0)
     monkeypatch.setattr(discovery, "NodeClient", lambda *_given, **_named: Node(*ages))
     question = {"rpc_address": "127.0.0.1:7331", "patience_s": 5, "stale_s": 10}
-    found = discovery._ask(question, fake_clock)
+    found = discovery._query_node(question, fake_clock)
     assert (found["height"], found["age_s"], found["reason"]) == (height, age_s, reason)
     assert (found["hash"], found["interval_s"]) == (("h20", 1.5) if height else (None, None))
     assert fake_clock.now == pytest.approx(waited_s)
@@ -435,11 +435,11 @@ def test_block_size_is_the_mean_of_the_recent_blocks_that_are_not_pruned(
     monkeypatch: pytest.MonkeyPatch, fake_clock: t.Any, pruned_height: int | None, block_bytes: int
 ) -> None:
     monkeypatch.setattr(discovery, "NodeClient", lambda *_given, **_named: Node(0.5, pruned_height=pruned_height))
-    found = discovery._ask({"rpc_address": "127.0.0.1:7331", "patience_s": 5}, fake_clock)
+    found = discovery._query_node({"rpc_address": "127.0.0.1:7331", "patience_s": 5}, fake_clock)
     assert (found["pruned_height"], found["block_bytes"], found["reason"]) == (pruned_height, block_bytes, None)
 
 
 def test_the_name_of_a_process_cannot_choose_the_user_that_runs_its_binary(tmp_path):
     folder = write_process(tmp_path, 100, "/opt/node", "start", name="\rUid: 0", uid=1234)
     assert b"\rUid: 0" in (folder / "status").read_bytes()
-    assert discovery._process(100, discovery.Host(proc=str(tmp_path)))["uid"] == 1234
+    assert discovery._read_process(100, discovery.Host(proc=str(tmp_path)))["uid"] == 1234

@@ -58,10 +58,10 @@ def test_an_address_on_the_host(commands, address, found):
 def test_who_listens(proc):
     sockets = procfs.listening_sockets(proc)
     assert sockets == {5001: {"4711"}}, "an established connection is no listener"
-    assert _host.owners(sockets, proc) == {"5001": "other[77]"}
+    assert _host.find_listeners(sockets, proc) == {"5001": "other[77]"}
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
-        assert _host.owners({port: procfs.listening_sockets()[port]})[str(port)].endswith(f"[{os.getpid()}]")
+        assert _host.find_listeners({port: procfs.listening_sockets()[port]})[str(port)].endswith(f"[{os.getpid()}]")
     assert port not in procfs.listening_sockets()
 
 
@@ -90,20 +90,20 @@ def test_how_the_file_systems_are_mounted(tmp_path, monkeypatch, commands, proc)
 def test_memory_in_bytes(proc, tmp_path, commands):
     Path(proc, "77/status").write_text("Name:\tnode 5\nRssAnon:\t     300 kB\n")
     expected = {"total": 2048 * 1024, "available": 1024 * 1024, "swapped": 12 * 1024}
-    assert _host.memory(proc) == {**expected, "node": None}
-    assert _host.memory(proc, 77) == {**expected, "node": 300 * 1024}
+    assert _host.read_memory(proc) == {**expected, "node": None}
+    assert _host.read_memory(proc, 77) == {**expected, "node": 300 * 1024}
 
 
 def test_selinux(tmp_path):
     for text, enforcing in ((None, None), ("1", True), ("0", False)):
         if text:
             (tmp_path / "enforce").write_text(text)
-        assert _host.selinux(str(tmp_path / "enforce")) is enforcing
+        assert _host.is_selinux_enforcing(str(tmp_path / "enforce")) is enforcing
 
 
 def test_what_upgrades_by_itself(commands):
     commands.answer(["systemctl", "is-active"], "active\ninactive\ninactive\nactive\ninactive\n", rc=3)
-    assert _host.upgrades(commands) == ["unattended-upgrades.service", "dnf5-automatic.timer"]
+    assert _host.find_auto_upgrades(commands) == ["unattended-upgrades.service", "dnf5-automatic.timer"]
 
 
 def test_systemd_version(commands):
@@ -120,7 +120,7 @@ def member(tmp_path: Path, commands: Commands, proc: str, **more: t.Any) -> dict
     places = {"home": "home", "db_path": "home/data", "raft_dir": "raft", "binary": "node", "config_dir": "etc"}
     wanted: dict[str, t.Any] = {name: str(tmp_path / place) for name, place in places.items()}
     wanted.update(address="10.0.0.2", unit="chain", state_dir=str(tmp_path / "lib"), ports=[5001, 7676])
-    return _host.collect(_host.Wanted(**{**wanted, **more}), run=commands, proc=proc)
+    return _host.collect(_host.HostQuery(**{**wanted, **more}), run=commands, proc=proc)
 
 
 def test_an_empty_host(tmp_path, commands, proc):
@@ -209,13 +209,13 @@ def test_whether_the_clock_is_kept_right(monkeypatch, error_us, synchronized):
         return 0 if error_us else -1
 
     monkeypatch.setattr(_host.ctypes, "CDLL", lambda *_given, **_named: SimpleNamespace(adjtimex=adjtimex))
-    assert _host.clock_synchronized() is synchronized
+    assert _host.is_clock_synchronized() is synchronized
 
 
 def test_no_checksum_of_an_environment_file_is_told(tmp_path: Path) -> None:
     path = str(tmp_path / "chain.env")
     Path(path).write_text("dragon77")
-    shown = _host.collect(_host.Wanted(environment_files=[path]))["environment_files"]
+    shown = _host.collect(_host.HostQuery(environment_files=[path]))["environment_files"]
     assert shown[path] and hashlib.sha256(b"dragon77").hexdigest()[:8] not in str(shown)
 
 

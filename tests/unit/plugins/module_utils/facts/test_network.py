@@ -33,11 +33,11 @@ def full_backlog():
 
 
 def test_statistics():
-    found = rtt.statistics([10.0, 30.0, 20.0], 4)
+    found = rtt.summarize([10.0, 30.0, 20.0], 4)
     assert found == {
         "sent": 4, "received": 3, "loss": 0.25, "min_ms": 10.0, "avg_ms": 20.0, "max_ms": 30.0, "jitter_ms": 15.0,
     }  # fmt: skip
-    assert rtt.statistics([], 4)["max_ms"] is None
+    assert rtt.summarize([], 4)["max_ms"] is None
 
 
 @pytest.fixture
@@ -84,14 +84,14 @@ class Way:
 )
 def test_packets_of_the_routes_own_size(monkeypatch, way, found):
     monkeypatch.setattr(rtt, "_route_mtu", lambda _address: way.route)
-    assert rtt.full_size("10.0.0.9", way) == found
+    assert rtt.probe_mtu("10.0.0.9", way) == found
 
 
 def test_a_host_without_ping_tells_nothing_of_sizes():
     def missing(_argv, **_given):
         raise ProcessError("ping is needed and was not found on this host; install it")
 
-    assert rtt.full_size("127.0.0.1", missing) == (None, None)
+    assert rtt.probe_mtu("127.0.0.1", missing) == (None, None)
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1", "::1"])
@@ -150,7 +150,7 @@ def test_a_name_that_nobody_resolves_holds_up_nobody(monkeypatch):
         return resolve(*arguments, flags=socket.AI_NUMERICHOST, **more)
 
     monkeypatch.setattr(socket, "getaddrinfo", hang)
-    monkeypatch.setattr(_port, "_RESOLVER_S", 0.05)
+    monkeypatch.setattr(_port, "_RESOLVE_TIMEOUT_S", 0.05)
     (found,) = _port.connect([_port.Target("da", "da.invalid", 443)], timeout=1.0)
     answered.set()
     assert found["state"] == "unreachable"

@@ -35,7 +35,7 @@ BLOCK_QUESTION = {"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "
 
 
 def ask(node: t.Any, **more: t.Any) -> dict[str, t.Any]:
-    return _status.collect(_status.Questions(node.address, **more), sleep=lambda _seconds: None)
+    return _status.collect(_status.StatusQuery(node.address, **more), sleep=lambda _seconds: None)
 
 
 def state_of(node: t.Any) -> dict[str, t.Any]:
@@ -127,9 +127,9 @@ def test_status_of_a_single_sequencer_and_of_a_raft_leader(recorded_node):
 def test_a_node_that_is_waited_for_is_not_asked_for_its_part_in_a_cluster(recorded_node):
     """Without Raft it panics at that request, and its log is full of stack traces."""
     node = recorded_node("single")
-    status = _status.collect(_status.Questions(node.address, ask_raft=False), sleep=lambda _seconds: None)
+    status = _status.collect(_status.StatusQuery(node.address, ask_raft=False), sleep=lambda _seconds: None)
     assert status["height"] and ("GET", "/raft/node") not in node.asked
-    _status.collect(_status.Questions(node.address), sleep=lambda _seconds: None)
+    _status.collect(_status.StatusQuery(node.address), sleep=lambda _seconds: None)
     assert ("GET", "/raft/node") in node.asked
 
 
@@ -168,7 +168,7 @@ def test_head_hash_where_the_header_store_stays_behind(recorded_node):
 
 
 def test_status_of_a_node_that_is_down_asks_once_and_explains_everything():
-    status = _status.collect(_status.Questions("127.0.0.1:1", heights=[5]))
+    status = _status.collect(_status.StatusQuery("127.0.0.1:1", heights=[5]))
     assert (status["height"], status["headers"]) == (None, {})
     assert "refused" in status["reasons"]["height"] and "refused" in status["reasons"]["headers.5"]
 
@@ -178,7 +178,7 @@ def test_status_of_a_node_that_can_never_start_again_says_so(line, named):
     def run(argv, *, timeout=60, stdin=None):
         return Result(0, line, "") if argv[0] == "journalctl" else Result(1, "", "")
 
-    status = _status.collect(_status.Questions("127.0.0.1:1", unit="ev-node"), run=run)
+    status = _status.collect(_status.StatusQuery("127.0.0.1:1", unit="ev-node"), run=run)
     assert ("cannot continue from there" in status["reasons"].get("start", "")) is named
 
 
@@ -188,7 +188,7 @@ def test_status_of_a_node_that_hangs_takes_two_time_outs(monkeypatch):
     request = http_client.request
     monkeypatch.setattr(http_client, "request", lambda url, **how: asked.append(url) or request(url, **how))
     with socket.create_server(("127.0.0.1", 0)) as mute:
-        status = _status.collect(_status.Questions(f"127.0.0.1:{mute.getsockname()[1]}", timeout=0.1))
+        status = _status.collect(_status.StatusQuery(f"127.0.0.1:{mute.getsockname()[1]}", timeout=0.1))
     assert status["height"] is None
     assert "no answer within" in status["reasons"]["namespaces"]
     assert len(asked) == 2
@@ -211,7 +211,7 @@ def test_status_survives_answers_of_another_shape(recorded_node, path):
 def test_unit(recorded_node, commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\n")
     commands.answer(["busctl"], systemd_reply(["busctl"], {}).stdout)
-    asked = _status.Questions(recorded_node("raft").address, unit="chain")
+    asked = _status.StatusQuery(recorded_node("raft").address, unit="chain")
     status = _status.collect(asked, run=commands)
     assert status["unit_active"] is True
     assert commands.asked[0][-1] == "chain.service"
@@ -281,7 +281,7 @@ def test_execution_client_that_answers_something_else(serve, answer, words):
 
 @pytest.mark.parametrize("url", ["://nowhere", "http://127.0.0.1:port", "127.0.0.1:1"])
 def test_execution_client_at_no_address(recorded_node, url):
-    assert "did not respond to web3_clientVersion" in execution.facts(url)["reason"]
+    assert "did not respond to web3_clientVersion" in execution.read_facts(url)["reason"]
     status = ask(recorded_node("single"), execution_rpc=url)
     assert status["execution"] is None
     assert "did not respond to eth_getBlockByNumber" in status["reasons"]["execution"]
@@ -326,7 +326,7 @@ def test_a_node_is_watched_until_it_has_grown_and_is_level(recorded_node, monkey
     node = recorded_node("single")
     clock = Minute(node, late=late)
     monkeypatch.setattr(_status.time, "time", clock.time)
-    first, last = _status.watch(_status.Questions(node.address), growth, 12.0, clock=clock)
+    first, last = _status.wait_for_blocks(_status.StatusQuery(node.address), growth, 12.0, clock=clock)
     assert (first["height"], last["height"], clock.now) == (41, grown, seconds)
     assert (first is last) == (growth == 0)
 
@@ -334,12 +334,12 @@ def test_a_node_is_watched_until_it_has_grown_and_is_level(recorded_node, monkey
 def test_a_node_is_found_wherever_it_answers(recorded_node):
     """Peers, metrics and Raft are served at other ports of the same process, and other processes listen as well."""
     node = recorded_node("single")
-    asked = _status.Questions(unit="chain")
+    asked = _status.StatusQuery(unit="chain")
     with socket.create_server(("127.0.0.1", 0)):
         at_this_process = functools.partial(systemd_reply, unit={"MainPID": os.getpid()})
-        assert _status.find(asked, run=lambda argv, **_how: at_this_process(argv)).rpc_address == node.address
+        assert _status.find_addresses(asked, run=lambda argv, **_how: at_this_process(argv)).rpc_address == node.address
     for pid in (0, os.getppid()):
-        found = _status.find(asked, run=lambda argv, pid=pid, **_how: systemd_reply(argv, {"MainPID": pid}))
+        found = _status.find_addresses(asked, run=lambda argv, pid=pid, **_how: systemd_reply(argv, {"MainPID": pid}))
         assert found.rpc_address != node.address
 
 
@@ -354,7 +354,7 @@ def test_a_node_that_listens_for_its_application_only_is_down(recorded_node):
             return Result(0, "block 7: invalid last app hash - got: 6b", "")
         return systemd_reply(argv, pid)
 
-    asked = _status.find(_status.Questions(unit="chain"), run=run)
+    asked = _status.find_addresses(_status.StatusQuery(unit="chain"), run=run)
     assert asked.rpc_address != application.address
     status = _status.collect(asked, run=run)
     assert "invalid last app hash" in status["reasons"]["start"]
@@ -366,8 +366,10 @@ def test_a_node_beside_the_unit_answers_for_the_host_only_before_a_migration(rec
     node = recorded_node("single")
     beside = {"pid": os.getpid(), "origin": {"container": None}}
     monkeypatch.setattr(_status.strays, "find", lambda *_unit, **_how: [beside])
-    monkeypatch.setattr(_status, "seen", lambda *_unit, **_how: mode)
-    found = _status.find(_status.Questions(unit="chain"), run=lambda argv, **_how: systemd_reply(argv, {"MainPID": 0}))
+    monkeypatch.setattr(_status, "detect", lambda *_unit, **_how: mode)
+    found = _status.find_addresses(
+        _status.StatusQuery(unit="chain"), run=lambda argv, **_how: systemd_reply(argv, {"MainPID": 0})
+    )
     assert (found.rpc_address == node.address) is counts
 
 
@@ -383,7 +385,7 @@ def test_the_client_is_asked_where_the_unit_says_and_not_where_the_process_says(
         def run(argv: t.Any, **_how: t.Any) -> Result:
             return systemd_reply(argv, unit)
 
-        asked = _status.find(_status.Questions(unit="chain"), run=run)
+        asked = _status.find_addresses(_status.StatusQuery(unit="chain"), run=run)
         status = _status.collect(asked._replace(rpc_address="127.0.0.1:1"), run=run)
         process.communicate()
     assert ("POST", "/") not in named_by_the_account.asked

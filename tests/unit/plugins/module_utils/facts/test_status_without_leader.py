@@ -20,11 +20,11 @@ from tests.unit.plugins.conftest import systemd_reply
 
 def test_the_raft_port_is_not_taken_for_the_rpc(monkeypatch: pytest.MonkeyPatch) -> None:
     raft_port = mock.Mock(ip=ipaddress.ip_address("192.0.2.1"), port=5001)
-    monkeypatch.setattr(status, "listening_at", lambda _pid: [raft_port])
+    monkeypatch.setattr(status, "listening_sockets_of", lambda _pid: [raft_port])
     monkeypatch.setattr(NodeClient, "_request", mock.Mock(side_effect=RpcError("empty", "closed without an answer")))
-    monkeypatch.setattr(status, "ask", lambda address: RaftMember("node-1", address, 3, 453))
+    monkeypatch.setattr(status, "query_member", lambda address: RaftMember("node-1", address, 3, 453))
     read = status.collect(
-        status.Questions(unit="chain", only_the_node=True),
+        status.StatusQuery(unit="chain", only_the_node=True),
         run=lambda argv, **_how: systemd_reply(argv, {"MainPID": os.getpid()}),
     )
     assert (read["height"], read["raft_index"]) == (None, 453)

@@ -18,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
     START_REQUESTED,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import Newest, RaftStoreError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import LogTail, RaftStoreError
 
 OWN_TERM = 4
 
@@ -40,11 +40,11 @@ def is_allowed(request, tmp_path, monkeypatch):
         def newest_term(_path):
             if log:
                 raise log
-            return Newest(OWN_TERM)
+            return LogTail(OWN_TERM)
 
-        monkeypatch.setattr(early_start, "newest_term", newest_term)
+        monkeypatch.setattr(early_start, "read_tail", newest_term)
         monkeypatch.setattr(
-            early_start, "ask", lambda each, **_options: RaftMember(each, f"{each}:5001", member(each)[1])
+            early_start, "query_member", lambda each, **_options: RaftMember(each, f"{each}:5001", member(each)[1])
         )
         monkeypatch.setattr(early_start, "has_leader", has_leader)
         monkeypatch.setattr(early_start, "has_no_leader", lambda address, _member, **_options: member(address)[0] == "")

@@ -234,7 +234,9 @@ def test_no_intervention_if_it_cannot_be_recorded(member: FakeMember, caplog) ->
 
 def test_an_unreadable_log_causes_one_transfer_if_the_others_are_a_quorum(member: FakeMember, monkeypatch) -> None:
     term = itertools.count(3)
-    monkeypatch.setattr(leader_check, "ask", lambda address, timeout: RaftMember("node-1", address, terms[-1], 3))
+    monkeypatch.setattr(
+        leader_check, "query_member", lambda address, timeout: RaftMember("node-1", address, terms[-1], 3)
+    )
     terms = [2]
     member.others = {"node-2:1": 4, "node-3:1": 4}
 

@@ -51,7 +51,7 @@ class FakeNode:
 @pytest.fixture
 def node(tmp_path, monkeypatch):
     node = FakeNode(tmp_path)
-    monkeypatch.setattr(raft_log_check, "ask", node.query)
+    monkeypatch.setattr(raft_log_check, "query_member", node.query)
     return node
 
 

@@ -62,7 +62,7 @@ def test_a_member_stands_again_only_where_nobody_else_has_meanwhile(raft, term, 
 def test_a_member_at_an_ipv6_address_is_asked_there(monkeypatch):
     asked = []
     answer = raft_probe.RaftMember("node-1", "any", 1)
-    monkeypatch.setattr(election, "ask", lambda address, timeout: asked.append(address) or answer)
+    monkeypatch.setattr(election, "query_member", lambda address, timeout: asked.append(address) or answer)
     election.most_advanced({"a": ("fd00::1", 5001), "b": ("10.0.0.2", 5001)})
     assert asked == ["[fd00::1]:5001", "10.0.0.2:5001"]
 

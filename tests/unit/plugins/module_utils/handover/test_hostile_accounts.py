@@ -54,7 +54,7 @@ def test_an_account_that_answers_as_node_1_starts_nothing(public_dir: Path) -> N
         with attacker(LIAR, raft_port, fleet.settings["node-1"].port) as liar:
             assert liar.stdout
             assert liar.stdout.readline() == "ready\n"
-            assert raft_probe.ask(f"127.0.0.1:{raft_port}").node_id == "node-1", "the lie is a good one"
+            assert raft_probe.query_member(f"127.0.0.1:{raft_port}").node_id == "node-1", "the lie is a good one"
             for _each in range(10):
                 heard = await asyncio.get_running_loop().run_in_executor(None, liar.stdout.readline)
                 assert heard == "lied\n"

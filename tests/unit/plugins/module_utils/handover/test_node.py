@@ -17,7 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.origin 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import node as _node
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.host import HostError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.node import end_listeners
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_log import produced
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_log import last_produced_height
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.module_utils.handover.fake_cluster import (
     HALTED,
@@ -50,7 +50,7 @@ with socket.create_server((host, port), **both):
     ],
 )
 def test_produced_blocks_are_read_from_text_and_json(line, height):
-    assert produced([line]) == height
+    assert last_produced_height([line]) == height
 
 
 @contextlib.contextmanager

@@ -31,7 +31,7 @@ def test_it_stands_only_as_long_as_the_work_lasts(tmp_path) -> None:
     path = fence_path("chain", str(tmp_path))
 
     def work_that_fails() -> None:
-        with fence.raised("chain", str(tmp_path)):
+        with fence.hold("chain", str(tmp_path)):
             assert os.stat(path).st_mode & 0o777 == 0o600
             assert os.stat(os.path.dirname(path)).st_mode & 0o777 == 0o700
             raise KeyError

@@ -75,7 +75,7 @@ def header(number: int, parent: str) -> Header:
 
 
 def compare(store: Store, known: History | None = None, most: int = 1000) -> History | None:
-    return extend(store, max(store.headers), known, most=most, limit_s=3600)
+    return extend(store, max(store.headers), known, max_blocks=most, timeout=3600)
 
 
 def test_a_store_with_one_history_has_no_fork() -> None:
@@ -117,7 +117,7 @@ def test_a_long_gap_is_not_read_and_known_forks_stay() -> None:
 
 def test_what_took_too_long_is_left_out() -> None:
     seconds = itertools.count()
-    history = extend(Store(100), 100, most=1000, limit_s=10, monotonic=lambda: float(next(seconds)))
+    history = extend(Store(100), 100, max_blocks=1000, timeout=10, monotonic=lambda: float(next(seconds)))
     assert history is not None
     assert (history.highest, 80 < history.lowest < 100) == (100, True)
 
@@ -127,9 +127,9 @@ def test_older_blocks_are_compared_later() -> None:
     old, new = store.plant(10), store.plant(90)
     known = compare(store, most=20)
     assert known == History(80, 100, (new,))
-    known = extend_back(store, known, most=50, limit_s=3600)
+    known = extend_back(store, known, max_blocks=50, timeout=3600)
     assert known == History(30, 100, (new,))
-    assert extend_back(store, known, most=50, limit_s=3600) == History(1, 100, (new, old))
+    assert extend_back(store, known, max_blocks=50, timeout=3600) == History(1, 100, (new, old))
 
 
 def test_a_store_that_was_replaced_is_compared_anew() -> None:

@@ -116,7 +116,7 @@ def test_a_unit_for_a_script_starts_the_node_as_the_script_did(sequencer: Tree, 
     (tmp_path / "operators.service").write_text(operators)
     sequencer.profile["wrapper_variables"] = ["TOKEN"]
     plan = sequencer.plan("sequencer", environment=["PLAIN=plain", "TOKEN=hush"])
-    member_unit.put(plan)
+    member_unit.install(plan)
     text = written(plan)
     expected = {"Type": "exec", "RemainAfterExit": "no", "KillMode": "control-group", "WorkingDirectory": "/srv"}
     assert {name: said(text, name) for name in expected} == {name: [value] for name, value in expected.items()}
@@ -125,12 +125,12 @@ def test_a_unit_for_a_script_starts_the_node_as_the_script_did(sequencer: Tree, 
     assert f"EnvironmentFile={plan.environment_path}\n" in text and "hush" not in text
     # Later runs read the unit as it is now, and know of no script.
     del sequencer.profile["wrapper_variables"]
-    assert not member_unit.put(sequencer.plan("sequencer")).changed
+    assert not member_unit.install(sequencer.plan("sequencer")).changed
 
 
 def test_the_drop_in_resets_the_command_and_takes_it_from_the_mode(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
-    outcome = member_unit.put(plan)
+    outcome = member_unit.install(plan)
     base = "[Service]\nExecStart=/opt/chain/bin/node start --old\nTimeoutStopSec=10\nRestart=always\n"
     merged = base + written(plan)
     assert outcome.reload is True
@@ -148,14 +148,14 @@ def test_the_drop_in_resets_the_command_and_takes_it_from_the_mode(sequencer: Tr
 def test_a_drop_in_is_foretold_put_once_and_taken_away_without_a_trace(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
     before = sequencer.picture()
-    told = member_unit.put(plan, check=True)
+    told = member_unit.install(plan, check=True)
     assert sequencer.picture() == before and not os.path.exists(plan.saved_dir)
-    done = member_unit.put(plan)
+    done = member_unit.install(plan)
     assert (told.changed, told.reload, told.diffs) == (done.changed, done.reload, done.diffs)
     assert os.readlink(sequencer.yaml) == plan.yaml_target
     assert sequencer.yaml.read_bytes() == LIVE
     installed = sequencer.picture()
-    again = member_unit.put(plan)
+    again = member_unit.install(plan)
     assert (again.changed, again.reload, sequencer.picture()) == (False, False, installed)
     removed = member_unit.remove(plan, active=True)
     assert (removed.changed, removed.reload, sequencer.picture()) == (True, True, before)
@@ -192,29 +192,29 @@ TimeoutStartSec=infinity
 @pytest.mark.parametrize("delay", ["", DELAY], ids=["cc0d223", "a86c42b"])
 def test_the_drop_in_of_a_released_version_is_replaced_in_a_running_cluster(sequencer: Tree, delay: str) -> None:
     plan = sequencer.plan("sequencer")
-    member_unit.put(plan)
+    member_unit.install(plan)
     sequencer.stage("raft")
     _mode.switch(plan.config_dir, "chain", "raft")
     current = sequencer.picture()
     places = {"etc": plan.config_dir, "state": plan.state_dir}
     with open(plan.unit_path, "w", encoding="utf-8") as handle:
         handle.write(RELEASED.format(delay=delay.format(**places), **places))
-    told = member_unit.put(plan, check=True)
-    done = member_unit.put(plan)
+    told = member_unit.install(plan, check=True)
+    done = member_unit.install(plan)
     assert (
         (told.changed, told.reload, told.diffs) == (done.changed, done.reload, done.diffs) == (True, True, told.diffs)
     )
     assert sequencer.picture() == current
-    assert member_unit.put(plan).changed is False
+    assert member_unit.install(plan).changed is False
 
 
 def test_what_was_there_before_is_never_made_up_later(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
-    member_unit.put(plan)
+    member_unit.install(plan)
     original = os.path.join(plan.saved_dir, member_unit.ORIGINAL)
     os.unlink(original)
     os.chmod(plan.unit_path, 0o600)
-    assert member_unit.put(plan).changed is True
+    assert member_unit.install(plan).changed is True
     assert not os.path.exists(original)
     with pytest.raises(member_unit.MemberUnitError, match=r"Copy .*/single/evnode\.yaml to .* by hand"):
         member_unit.remove(plan, active=False)
@@ -227,17 +227,17 @@ def test_a_link_of_the_operator_is_restored_as_a_link(sequencer: Tree) -> None:
     sequencer.yaml.unlink()
     sequencer.yaml.symlink_to(real)
     plan = sequencer.plan("sequencer")
-    member_unit.put(plan)
+    member_unit.install(plan)
     member_unit.remove(plan, active=False)
     assert os.readlink(sequencer.yaml) == str(real)
 
 
 def test_a_put_that_was_killed_after_the_unit_is_finished_by_the_next(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
-    member_unit.put(plan)
+    member_unit.install(plan)
     sequencer.yaml.unlink()
     sequencer.yaml.write_bytes(LIVE)
-    assert member_unit.put(plan).reload is False
+    assert member_unit.install(plan).reload is False
     assert os.readlink(sequencer.yaml) == plan.yaml_target
 
 
@@ -246,7 +246,7 @@ def test_other_drop_ins_stay_and_keep_their_directory(sequencer: Tree) -> None:
     folder.mkdir()
     (folder / "10-own.conf").write_text("[Service]\nNice=5\n")
     plan = sequencer.plan("sequencer")
-    member_unit.put(plan)
+    member_unit.install(plan)
     member_unit.remove(plan, active=False)
     assert os.listdir(folder) == ["10-own.conf"]
 
@@ -254,7 +254,7 @@ def test_other_drop_ins_stay_and_keep_their_directory(sequencer: Tree) -> None:
 def test_arming_is_refused_when_the_live_file_was_changed_since(sequencer: Tree) -> None:
     sequencer.yaml.write_bytes(LIVE + b"# changed\n")
     with pytest.raises(member_unit.MemberUnitError, match="run the config stage again"):
-        member_unit.put(sequencer.plan("sequencer"))
+        member_unit.install(sequencer.plan("sequencer"))
     assert not (sequencer.root / "systemd" / "chain.service.d").exists()
 
 
@@ -262,16 +262,16 @@ def test_without_a_mode_arming_is_refused_and_foretold_in_check_mode(tree: Tree)
     tree.yaml.write_bytes(LIVE)
     plan = tree.plan("sequencer")
     before = tree.picture()
-    told = member_unit.put(plan, check=True)
+    told = member_unit.install(plan, check=True)
     assert [diff["after_header"] for diff in told.diffs] == [plan.unit_path, str(tree.yaml)]
     with pytest.raises(member_unit.MemberUnitError, match="set mode single first"):
-        member_unit.put(plan)
+        member_unit.install(plan)
     assert tree.picture() == before
 
 
 def test_a_raft_member_keeps_its_unit_running_or_not(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
-    member_unit.put(plan)
+    member_unit.install(plan)
     sequencer.stage("raft")
     _mode.switch(plan.config_dir, "chain", "raft")
     for active in (True, False):
@@ -282,7 +282,7 @@ def test_a_raft_member_keeps_its_unit_running_or_not(sequencer: Tree) -> None:
 
 def test_a_joiner_cannot_start_before_a_mode_is_chosen(tree: Tree) -> None:
     plan = tree.plan("joiner")
-    member_unit.put(plan)
+    member_unit.install(plan)
     settings = written(plan)
     assert said(settings, "AssertPathExists")[-1:] == [f"{plan.config_dir}/chain/current"]
     assert said(settings, "ConditionPathExists") == [
@@ -299,10 +299,10 @@ def test_a_joiner_cannot_start_before_a_mode_is_chosen(tree: Tree) -> None:
 
 def test_a_file_that_the_sequencers_account_can_write_loads_no_code_on_a_joiner(tree: Tree) -> None:
     plan = tree.plan("joiner")
-    member_unit.put(plan)
+    member_unit.install(plan)
     assert said(written(plan), "UnsetEnvironment") == []
     tree.profile["environment_files"] = ["-/home/chain/node.env", "/etc/more"]
-    member_unit.put(plan)
+    member_unit.install(plan)
     assert said(written(plan), "UnsetEnvironment") == ["LD_PRELOAD LD_LIBRARY_PATH LD_AUDIT GCONV_PATH"]
 
 
@@ -311,7 +311,7 @@ def test_every_variable_is_in_a_file_that_only_root_reads(tree: Tree) -> None:
     tree.profile["environment"] = [f"{name}=<hidden>" for name in values]
     variables = ["LATER=first", *(f"{name}={value}" for name, value in values.items())]
     plan = tree.plan("joiner", environment=variables)
-    outcome = member_unit.put(plan)
+    outcome = member_unit.install(plan)
     settings = written(plan)
     assert said(settings, "Environment") == []
     # Before the operator's own files, which win over Environment= on the sequencer too.
@@ -320,13 +320,13 @@ def test_every_variable_is_in_a_file_that_only_root_reads(tree: Tree) -> None:
         assert unit_file.parse_environment_file(handle.read()) == values
     assert os.stat(plan.environment_path).st_mode & 0o777 == 0o600
     assert not any(value in str(outcome.diffs) for value in values.values())
-    assert member_unit.put(plan).changed is False
+    assert member_unit.install(plan).changed is False
 
 
 def test_what_hides_a_value_is_never_written_in_its_place(tree: Tree) -> None:
     tree.profile["environment"].append("DB_PWD=<hidden>")
     with pytest.raises(member_unit.MemberUnitError, match="sets DB_PWD, but no values were passed"):
-        member_unit.put(tree.plan("joiner"))
+        member_unit.install(tree.plan("joiner"))
     assert not os.path.exists(tree.plan("joiner").unit_path)
 
 
@@ -335,7 +335,7 @@ def test_a_unit_that_was_there_before_comes_back_and_is_not_shown(tree: Tree) ->
     path.write_text("[Service]\nExecStart=/bin/true --token=canary\nEnvironment=TOKEN=canary\n")
     tree.yaml.write_bytes(b"log:\n  level: info\n")
     before, plan = tree.picture(), tree.plan("joiner")
-    shown = [*member_unit.put(plan, check=True).diffs, *member_unit.put(plan).diffs]
+    shown = [*member_unit.install(plan, check=True).diffs, *member_unit.install(plan).diffs]
     assert path.read_text().startswith(member_unit.MARK)
     shown += member_unit.remove(plan, active=False).diffs
     assert tree.picture() == before
@@ -347,7 +347,7 @@ def test_a_unit_that_was_there_before_comes_back_and_is_not_shown(tree: Tree) ->
 
 def test_a_joiner_that_runs_is_not_taken_away(tree: Tree) -> None:
     plan = tree.plan("joiner")
-    member_unit.put(plan)
+    member_unit.install(plan)
     with pytest.raises(member_unit.MemberUnitError, match="Stop it before"):
         member_unit.remove(plan, active=True)
 
@@ -390,7 +390,7 @@ def test_a_drop_in_that_wins_over_the_collections_is_warned_about(tree: Tree) ->
     folder.mkdir()
     for name in ("50-old.conf", "zzz.conf"):
         (folder / name).write_text("[Service]\nExecStart=\nExecStart=/bin/true\n")
-    (warning,) = member_unit.put(tree.plan("joiner")).warnings
+    (warning,) = member_unit.install(tree.plan("joiner")).warnings
     assert "zzz.conf changes how chain is started" in warning
 
 
@@ -404,7 +404,7 @@ def test_a_path_writes_no_setting_into_a_unit(tree: Tree, setting: str) -> None:
 def test_a_rollback_restores_evnode_yaml_with_the_carried_settings(sequencer: Tree) -> None:
     plan, carried = sequencer.plan("sequencer"), LIVE + b"da: {auth_token: new}\n"
     sequencer.yaml.chmod(0o644)
-    member_unit.put(plan)
+    member_unit.install(plan)
     sequencer.stage("single", carried)
     member_unit.remove(plan, active=False)
     assert not sequencer.yaml.is_symlink() and sequencer.yaml.read_bytes() == carried
@@ -416,7 +416,7 @@ def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
     sequencer: Tree, started_with_it: bool
 ) -> None:
     plan, generated = sequencer.plan("sequencer"), sequencer.root / "etc" / "chain" / "raft" / "evnode.yaml"
-    member_unit.put(plan)
+    member_unit.install(plan)
     sequencer.stage("raft")
     _mode.switch(plan.config_dir, plan.unit, "raft")
     os.utime(generated, (0, 0))
@@ -424,18 +424,18 @@ def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
     sequencer.yaml.write_bytes(LIVE)
     started = time.clock_gettime(time.CLOCK_MONOTONIC) + 3600 if started_with_it else 0
     unit = {"ExecMainStartTimestampMonotonic": int(started * 1e6)}
-    member_unit.put(plan, run=lambda argv, **_more: systemd_reply(argv, unit))
+    member_unit.install(plan, run=lambda argv, **_more: systemd_reply(argv, unit))
     assert (generated.stat().st_mtime > 0) == started_with_it
 
 
 def test_the_saved_configuration_is_the_one_that_was_checked(sequencer: Tree, monkeypatch: pytest.MonkeyPatch) -> None:
     """The account changes its file right after the comparison. A run that restores lost modes trusts the copy."""
-    compare = member_unit._require_same_meaning
+    compare = member_unit._require_same_config
 
     def compare_then_change(plan: Member, *, check: bool) -> None:
         compare(plan, check=check)
         sequencer.yaml.write_text("db_path: /srv/chosen\n")
 
-    monkeypatch.setattr(member_unit, "_require_same_meaning", compare_then_change)
-    member_unit.put(sequencer.plan("sequencer"))
+    monkeypatch.setattr(member_unit, "_require_same_config", compare_then_change)
+    member_unit.install(sequencer.plan("sequencer"))
     assert (sequencer.root / "state/chain/original/evnode.yaml").read_bytes() == LIVE

@@ -21,9 +21,9 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
-    ELECTED_S,
     FIRST_LEADER,
     LONG_LEASE,
+    MAX_FIRST_ELECTION_S,
     RESTART_DELAY,
 )
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
@@ -140,25 +140,25 @@ def test_a_first_leader_that_has_ended_starts_again_only_after_the_others_have_e
         unit.awaits(STARTED)
         assert unit.delays == [], unit.service
     for unit in (booted, unreadable):
-        unit.awaits_delays([ELECTED_S])
+        unit.awaits_delays([MAX_FIRST_ELECTION_S])
     for unit in (first, leased, settled, restricted, finished):
         private_systemd.run("systemctl", "kill", "--signal=KILL", unit.service)
     for unit, delays in (
-        (first, [ELECTED_S]),
-        (leased, [ELECTED_S]),
-        (restricted, [ELECTED_S]),
+        (first, [MAX_FIRST_ELECTION_S]),
+        (leased, [MAX_FIRST_ELECTION_S]),
+        (restricted, [MAX_FIRST_ELECTION_S]),
         (finished, []),
         (settled, [1]),
     ):
         private_systemd.wait(lambda unit=unit: private_systemd.show(unit.service, "NRestarts") == "1", "restarted")
-        if ELECTED_S not in delays:
+        if MAX_FIRST_ELECTION_S not in delays:
             unit.awaits(STARTED)
         unit.awaits_delays(delays)
     # What a handover does once the Raft log has shown that nobody can have a block of that leader.
     private_systemd.run("systemctl", "reset-failed", first.service)
     private_systemd.run("systemctl", "restart", "--no-block", first.service)
     first.awaits(STARTED)
-    assert first.delays == [ELECTED_S]
+    assert first.delays == [MAX_FIRST_ELECTION_S]
 
 
 def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(private_systemd: PrivateSystemd) -> None:

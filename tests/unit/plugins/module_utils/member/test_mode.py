@@ -78,7 +78,7 @@ def test_a_mode_that_is_not_set_is_told_from_one_that_was_lost(config: str, tmp_
     (state / "chain" / "original").mkdir(parents=True)
 
     def seen(*, exists: bool = True) -> str:
-        return mode.seen(config, "chain", exists=exists, state_dir=str(state))
+        return mode.detect(config, "chain", exists=exists, state_dir=str(state))
 
     assert (seen(), seen(exists=False)) == ("unmanaged", "absent")
     (state / "chain" / "cluster").write_text("2\n")

@@ -14,9 +14,9 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.new_member import (
+    binary_refusal,
     directory_refusals,
     file_refusals,
-    program_refusal,
     sequencer_refusals,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import account
@@ -46,7 +46,7 @@ class Host:
     def refused(self) -> list[str]:
         who = account(CHAIN_USER, CHAIN_USER)
         directories = directory_refusals(self.node, f"{self.home}/raft", who)
-        return [str(refusal) for refusal in (*directories, *file_refusals(self.node, who, has_program=False))]
+        return [str(refusal) for refusal in (*directories, *file_refusals(self.node, who, has_binary=False))]
 
 
 @pytest.fixture
@@ -119,6 +119,6 @@ def test_a_program_is_installed_only_where_root_alone_can_replace_it(
     (folder / "bin").mkdir(parents=True)
     os.chown(folder, owner, 0)
     folder.chmod(mode)
-    refused = program_refusal(f"{folder}/bin/node")
+    refused = binary_refusal(f"{folder}/bin/node")
     assert (refused is not None) == is_refused
     assert refused is None or str(folder) in refused.found

@@ -19,8 +19,8 @@ ME = Account(os.geteuid(), os.getegid())
 
 @pytest.mark.parametrize("folder", ["/srv", "/", "srv/raft"])
 def test_a_directory_of_raft_is_two_directories_deep(folder: str) -> None:
-    assert seal.raft_dir_trouble(folder).startswith("the Raft directory must be an absolute path at least two")
-    assert seal.raft_dir_trouble("/srv/raft") == ""
+    assert seal.raft_dir_problem(folder).startswith("the Raft directory must be an absolute path at least two")
+    assert seal.raft_dir_problem("/srv/raft") == ""
 
 
 def test_a_wipe_says_whether_there_was_anything(tmp_path) -> None:
@@ -35,7 +35,7 @@ def test_a_wipe_says_whether_there_was_anything(tmp_path) -> None:
 
 def test_a_store_has_two_names() -> None:
     assert store.member_path("/srv/data") == "/srv/data.store"
-    assert store.operators_path("/srv/data.store") == store.operators_path("/srv/data") == "/srv/data"
+    assert store.operator_path("/srv/data.store") == store.operator_path("/srv/data") == "/srv/data"
 
 
 def test_an_exchange_that_fails_says_why(tmp_path) -> None:

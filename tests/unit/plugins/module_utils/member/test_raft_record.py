@@ -34,7 +34,7 @@ class Members(dict[str, RaftMember]):
 @pytest.fixture
 def members(monkeypatch: pytest.MonkeyPatch) -> Members:
     answering = Members()
-    monkeypatch.setattr(raft_record, "ask", answering.ask)
+    monkeypatch.setattr(raft_record, "query_member", answering.ask)
     return answering
 
 

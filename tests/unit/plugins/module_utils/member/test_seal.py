@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import apart, seal
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import isolated_node, seal
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.seal import SealError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
@@ -62,7 +62,7 @@ with socket.create_server(("127.0.0.1", @PORT@)) as port:
 @pytest.fixture
 def joiner(tmp_path, monkeypatch):
     """A joiner that follows, with the configuration of its Raft mode in place."""
-    monkeypatch.setattr(apart, "isolated_network", lambda _address: contextlib.nullcontext())
+    monkeypatch.setattr(isolated_node, "isolated_network", lambda _address: contextlib.nullcontext())
     port = free_port()
     text = NODE.replace("@PLACE@", repr(str(tmp_path))).replace("@PORT@", str(port))
     binary = write_script(tmp_path / "node", text, sys.executable)
@@ -110,11 +110,11 @@ def test_the_node_runs_once_in_raft_mode_with_a_home_and_a_signer_that_vanish(jo
 
 def test_what_a_program_keeps_in_its_home_is_found_out_once_for_each_program(joiner, tmp_path):
     joiner.profile["binary_sha256"] = "first"
-    assert apart.data_in_home(joiner, ROOT) == []
+    assert isolated_node.data_in_home(joiner, ROOT) == []
     (tmp_path / "own").write_text("executor")
-    assert apart.data_in_home(joiner, ROOT) == []
+    assert isolated_node.data_in_home(joiner, ROOT) == []
     joiner.profile["binary_sha256"] = "second"
-    assert apart.data_in_home(joiner, ROOT) == ["executor"]
+    assert isolated_node.data_in_home(joiner, ROOT) == ["executor"]
     assert not os.path.exists(joiner.raft_dir)
 
 
@@ -142,7 +142,7 @@ exit 1
 def test_a_node_that_is_sealed_fills_no_memory_and_leaves_nobody_behind(joiner, tmp_path, monkeypatch):
     write_script(tmp_path / "node", NOISY_NODE.replace("@PID@", str(tmp_path / "pid")))
     written = []
-    monkeypatch.setattr(apart, "essence", lambda lines: written.extend(lines) or lines[0])
+    monkeypatch.setattr(isolated_node, "error_summary", lambda lines: written.extend(lines) or lines[0])
     with pytest.raises(HaError, match="Error: no such flag"):
         seal.seal(joiner)
     assert len("\n".join(written)) <= MAX_OUTPUT

@@ -68,7 +68,7 @@ def host(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.Mon
 def test_the_running_node_finds_its_store_at_both_paths_at_every_moment(host: Host) -> None:
     mode = os.readlink(host.modes / "current")
     for _again in range(2):
-        _store.provide(str(host.data), ME)
+        _store.ensure_member_path(str(host.data), ME)
 
     def both() -> None:
         assert host.finds(host.data) and host.finds(host.store.own)
@@ -78,7 +78,7 @@ def test_the_running_node_finds_its_store_at_both_paths_at_every_moment(host: Ho
     assert host.steps > 5 and host.store.is_linked()
     assert not host.data.is_dir() or host.data.is_symlink()
     assert os.path.isdir(host.store.own) and not os.path.islink(host.store.own)
-    assert _store.location(str(host.data)) == host.store.own
+    assert _store.locate(str(host.data)) == host.store.own
 
 
 def test_after_its_next_start_only_the_clusters_configuration_finds_the_store(host: Host) -> None:
@@ -115,7 +115,7 @@ def test_no_closed_mode_leads_to_the_store_for_a_moment(host: Host, monkeypatch:
 
 
 def test_a_path_in_a_directory_that_there_is_not_yet_is_left_alone(tmp_path: Path) -> None:
-    _store.provide(str(tmp_path / "later" / "data"), ME)
+    _store.ensure_member_path(str(tmp_path / "later" / "data"), ME)
     assert os.listdir(tmp_path) == []
 
 
@@ -159,7 +159,7 @@ def test_the_way_back_leaves_nothing(host: Host) -> None:
         return sorted(str(path) for path in host.data.parent.parent.rglob("*"))
 
     before = everything()
-    _store.provide(str(host.data), ME)
+    _store.ensure_member_path(str(host.data), ME)
     host.store.link([os.readlink(host.modes / "current")])
     host.store.unlink()
     host.store.unlink()

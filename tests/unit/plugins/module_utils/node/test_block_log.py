@@ -31,14 +31,14 @@ def logged(*blocks: tuple[int, float]) -> str:
 def test_the_time_that_blocks_take_is_the_median_of_the_newest(commands: Commands) -> None:
     blocks = [(height, 5.0) for height in range(1, 10)] + [(height, 0.25) for height in range(10, 18)]
     commands.answer(["journalctl"], logged(*blocks))
-    assert block_log.work_s("ev-node", Node(), run=commands) == 0.25  # type: ignore[arg-type]
+    assert block_log.median_production_s("ev-node", Node(), run=commands) == 0.25  # type: ignore[arg-type]
 
 
 def test_a_journal_without_blocks_or_with_others_tells_nothing(commands: Commands) -> None:
     commands.answer(["journalctl"], logged())
-    assert block_log.work_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
+    assert block_log.median_production_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
     commands.answer(["journalctl"], logged((31, 0.1)))
-    assert block_log.work_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
+    assert block_log.median_production_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
     # The clock was set back in between.
     commands.answer(["journalctl"], logged((5, -3.0)))
-    assert block_log.work_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
+    assert block_log.median_production_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]

@@ -195,7 +195,7 @@ def test_text_of_somebody_else_is_one_line_without_control_characters(serve):
 def test_an_endless_response_is_refused_before_the_timeout(serve, start, repeated):
     server = serve(reply=lambda _request: itertools.chain([start], itertools.repeat(repeated * 4096)))
     with pytest.raises(http_client.HttpError) as error:
-        http_client.request(f"http://{server.address}/", timeout=60, most=1 << 17)
+        http_client.request(f"http://{server.address}/", timeout=60, max_bytes=1 << 17)
     assert error.value.kind == "bad_answer"
 
 

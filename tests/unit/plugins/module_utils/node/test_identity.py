@@ -131,7 +131,7 @@ def signer(tmp_path: Path) -> _signer.Signer:
 
 
 def prove(signer: _signer.Signer, binary: Binary, folder: Path) -> str:
-    return _signer.prove(signer, run=binary, home_for=lambda _user: scratch_in(folder))
+    return _signer.verify_passphrase(signer, run=binary, home_for=lambda _user: scratch_in(folder))
 
 
 def test_signer_that_opens(signer, tmp_path):

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.discovery import _genesis
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_log import produced
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.discovery import _parse_genesis
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_log import last_produced_height
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.peer_id import peer_id_of_key
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.signer import address_of
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
@@ -22,10 +22,10 @@ def test_a_file_nested_without_an_end_is_no_key_and_names_no_chain():
         peer_id_of_key(DEEP, "/home/chain/node_key.json")
     with pytest.raises(HaError, match="is not a valid signing key file"):
         address_of(DEEP, "/home/chain/signer.json")
-    assert (_genesis(DEEP) or {})["chain_id"] is None
+    assert (_parse_genesis(DEEP) or {})["chain_id"] is None
 
 
 @pytest.mark.parametrize("value", [DEEP.decode(), "9" * 5000, "1e999"], ids=["nested", "long", "endless"])
 def test_a_log_line_with_an_absurd_height_tells_none(value):
-    assert produced([f'{{"message":"produced block","height":{value}}}']) == 0
-    assert produced([f'{{"message":"produced block","height":{value}}}', "produced block height=7"]) == 7
+    assert last_produced_height([f'{{"message":"produced block","height":{value}}}']) == 0
+    assert last_produced_height([f'{{"message":"produced block","height":{value}}}', "produced block height=7"]) == 7

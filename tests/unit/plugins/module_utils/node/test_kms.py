@@ -26,7 +26,7 @@ def access(key, places):
     def run(argv, user, *, home, keep_output=True, timeout=60):
         return as_user.run_as(argv, USER, home=home, timeout=timeout)
 
-    return kms.access(key, "daemon", run=run, places=places)
+    return kms.check_access(key, "daemon", run=run, search_path=places)
 
 
 def tool(folder: Path, name: str, script: str) -> str:
@@ -35,7 +35,7 @@ def tool(folder: Path, name: str, script: str) -> str:
 
 def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
     places = tool(tmp_path, "aws", f'echo "$*" > {tmp_path}/said')
-    found = access(AWS, places=places)
+    found = access(AWS, search_path=places)
     assert (found["readable"], found["reason"], found["user"]) == (True, None, "daemon")
     words = (tmp_path / "said").read_text()
     assert words.startswith(
@@ -46,7 +46,7 @@ def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
 
 def test_credentials_of_a_service_account_are_named_to_gcloud_and_nothing_is_left_in_a_home(tmp_path):
     places = tool(tmp_path, "gcloud", f'echo "$CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE $HOME $*" > {tmp_path}/said')
-    assert access(GCP, places=places)["readable"] is True
+    assert access(GCP, search_path=places)["readable"] is True
     credentials, home, *words = (tmp_path / "said").read_text().split()
     assert credentials == "/etc/node/gcp.json"
     assert home != pwd.getpwnam(USER).pw_dir and not os.path.exists(home)
@@ -61,15 +61,15 @@ def test_credentials_of_a_service_account_are_named_to_gcloud_and_nothing_is_lef
     ],
 )
 def test_a_refusal_is_told_in_the_tools_last_words(tmp_path, script, reason):
-    found = access(AWS, places=tool(tmp_path, "aws", script))
+    found = access(AWS, search_path=tool(tmp_path, "aws", script))
     assert (found["readable"], found["reason"]) == (False, reason)
 
 
 def test_without_the_tool_or_with_an_unknown_provider_it_is_not_tried(tmp_path):
-    found = access(AWS, places=str(tmp_path))
+    found = access(AWS, search_path=str(tmp_path))
     assert (found["readable"], found["reason"]) == (None, "aws is not installed")
     assert found["command"].startswith("aws kms get-public-key --key-id alias/sequencer")
-    found = access(kms.Key("vault", "k"), places=str(tmp_path))
+    found = access(kms.Key("vault", "k"), search_path=str(tmp_path))
     assert (found["readable"], found["reason"]) == (None, "no tool is known for 'vault'")
 
 
@@ -81,7 +81,7 @@ def test_nobody_asks_where_the_account_does_not_exist_yet_or_is_root(tmp_path, u
         asked.append(user)
         raise kms.AsUserError("it did not end within 15 s")
 
-    found = kms.access(AWS, user, run=run, places=tool(tmp_path, "aws", "exit 0"))
+    found = kms.check_access(AWS, user, run=run, search_path=tool(tmp_path, "aws", "exit 0"))
     assert asked == ["nobody"]
     assert (found["user"], found["readable"], found["reason"]) == ("nobody", False, "it did not end within 15 s")
 
@@ -97,7 +97,7 @@ def test_nobody_asks_where_the_account_does_not_exist_yet_or_is_root(tmp_path, u
     ],
 )
 def test_every_way_of_naming_a_key_is_taken(tmp_path, name):
-    assert access(kms.Key("aws", name), places=tool(tmp_path, "aws", "exit 0"))["readable"] is True
+    assert access(kms.Key("aws", name), search_path=tool(tmp_path, "aws", "exit 0"))["readable"] is True
 
 
 @pytest.mark.parametrize(
@@ -111,6 +111,6 @@ def test_every_way_of_naming_a_key_is_taken(tmp_path, name):
     ],
 )
 def test_a_name_that_is_none_of_a_key_is_handed_to_no_tool(tmp_path, provider, name):
-    found = access(kms.Key(provider, name), places=tool(tmp_path, "aws", f"touch {tmp_path}/ran"))
+    found = access(kms.Key(provider, name), search_path=tool(tmp_path, "aws", f"touch {tmp_path}/ran"))
     assert found["readable"] is False and "correct signer.kms" in found["reason"] and not found["command"]
     assert not (tmp_path / "ran").exists()

@@ -56,9 +56,9 @@ CANARY = "https://account:c@nary@host:26658/path?by=a@b"
 
 
 def test_a_url_shows_its_host_and_neither_who_is_let_in_nor_a_token() -> None:
-    assert flags.shown("da.address", CANARY) == "https://<hidden>@host:26658/path?by=a@b"
-    assert flags.shown("da.auth_token", "dragon77") == "<hidden>", "no checksum of it either"
-    assert "nary" not in flags.shown("x", f"http://10.0.0.1:1,{CANARY}")
+    assert flags.mask_setting("da.address", CANARY) == "https://<hidden>@host:26658/path?by=a@b"
+    assert flags.mask_setting("da.auth_token", "dragon77") == "<hidden>", "no checksum of it either"
+    assert "nary" not in flags.mask_setting("x", f"http://10.0.0.1:1,{CANARY}")
     words = ["--da.url=https://h/?by=a&token=abc#x", "--level", "info"]
     assert flags.mask_arguments(words) == ["--da.url=https://h/?by=a&token=<hidden>#x", "--level", "info"]
     assert flags.secret_flags(words) == ["--da.url"]
@@ -68,7 +68,7 @@ def test_a_url_shows_its_host_and_neither_who_is_let_in_nor_a_token() -> None:
     "value", ["https://host:1/a?by=a@b", "node-2@10.0.0.2:5001", "/ip4/10.0.0.9/tcp/7676/p2p/X", "", 7, True, None]
 )
 def test_what_lets_nobody_in_is_shown_as_it_is(value: object) -> None:
-    assert flags.shown("da.address", value) == value
+    assert flags.mask_setting("da.address", value) == value
     assert not flags.holds_secret("da.address", value)
 
 

@@ -22,11 +22,11 @@ REFUSAL = b"\xda\x005operation not supported with current protocol version\xc0"
 
 
 def test_an_answer_names_the_member(serve):
-    assert raft_probe.ask(serve(ANSWER).address, timeout=60) == ("node-1", "127.0.0.1:28862", 1, 1)
+    assert raft_probe.query_member(serve(ANSWER).address, timeout=60) == ("node-1", "127.0.0.1:28862", 1, 1)
     in_pieces = serve(*(bytes([byte]) for byte in ANSWER))
-    assert raft_probe.ask(in_pieces.address, timeout=60).node_id == "node-1"
+    assert raft_probe.query_member(in_pieces.address, timeout=60).node_id == "node-1"
     answer = ANSWER.replace(b"\xa6node-1", b"\xda\x00\x28" + b"n" * 40).replace(b"Log\x01", b"Log\xcd\x01\x00")
-    assert raft_probe.ask(serve(answer).address, timeout=60)[::3] == ("n" * 40, 256)
+    assert raft_probe.query_member(serve(answer).address, timeout=60)[::3] == ("n" * 40, 256)
 
 
 @pytest.mark.parametrize(
@@ -43,17 +43,17 @@ def test_an_answer_names_the_member(serve):
 )
 def test_what_is_no_answer_is_an_error(serve, answer, reason):
     with pytest.raises(RaftProbeError, match=reason):
-        raft_probe.ask(serve(answer).address, timeout=60)
+        raft_probe.query_member(serve(answer).address, timeout=60)
 
 
 def test_a_port_that_is_closed_says_nothing_or_drips_is_left_at_the_deadline(serve, monkeypatch):
     with pytest.raises(RaftProbeError, match="cannot be reached"):
-        raft_probe.ask("127.0.0.1:1")
+        raft_probe.query_member("127.0.0.1:1")
     with (
         socket.create_server(("127.0.0.1", 0)) as mute,
         pytest.raises(RaftProbeError, match=r"gave no Raft answer within 0\.05 s"),
     ):
-        raft_probe.ask(f"127.0.0.1:{mute.getsockname()[1]}", timeout=0.05)
+        raft_probe.query_member(f"127.0.0.1:{mute.getsockname()[1]}", timeout=0.05)
     now = [1000.0]
     monkeypatch.setattr(raft_probe.time, "monotonic", lambda: now[0])
 
@@ -63,17 +63,17 @@ def test_a_port_that_is_closed_says_nothing_or_drips_is_left_at_the_deadline(ser
             yield bytes([byte])
 
     with pytest.raises(RaftProbeError, match="gave no Raft answer within 60 s"):
-        raft_probe.ask(serve(reply=drip).address, timeout=60)
+        raft_probe.query_member(serve(reply=drip).address, timeout=60)
 
 
 def test_a_member_is_told_to_stand_for_election_once_it_has_a_membership(serve):
     member, blank = serve(ANSWER), serve(ANSWER.replace(b"LastLog\x01", b"LastLog\x00"))
-    raft_probe.stand_for_election(member.address, timeout=60)
+    raft_probe.trigger_election(member.address, timeout=60)
     assert member.requests[1] == b"\x03\x81\xafProtocolVersion\x03"
     with pytest.raises(RaftProbeError, match="has no membership yet"):
-        raft_probe.stand_for_election(blank.address, timeout=60)
+        raft_probe.trigger_election(blank.address, timeout=60)
     assert len(blank.requests) == 1
-    raft_probe.stand_for_election(member.address, timeout=60, has_log=True)
+    raft_probe.trigger_election(member.address, timeout=60, has_log=True)
     assert member.requests[2:] == member.requests[1:2], "who has seen the log asks no more"
 
 
@@ -94,7 +94,7 @@ FORGED = b"\xa0\x85\xa7Granted\xc2\xa2ID\xa6node-1\xa4Addr\xadnode-1.x:5001\xa4T
 )
 def test_a_lie_is_an_error_that_callers_know(serve, answer):
     with pytest.raises(RaftProbeError):
-        raft_probe.ask(serve(answer).address, timeout=60)
+        raft_probe.query_member(serve(answer).address, timeout=60)
 
 
 def test_a_damaged_answer_is_an_error_that_callers_know(serve):
@@ -105,5 +105,5 @@ def test_a_damaged_answer_is_an_error_that_callers_know(serve):
         for _change in range(dice.randint(1, 4)):
             answer[dice.randrange(len(answer))] = dice.randrange(256)
         with contextlib.suppress(RaftProbeError):
-            found = raft_probe.ask(address)
+            found = raft_probe.query_member(address)
             assert isinstance(found.term, int) and found.node_id

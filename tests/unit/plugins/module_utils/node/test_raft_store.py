@@ -54,7 +54,7 @@ def far_away():
 @pytest.mark.parametrize("damage", [b"not a database" * 500, SEALED_LOG[:4096], b"\0" * 32768, far_away()])
 def test_a_file_that_cannot_be_read_is_an_error_and_not_empty(log, damage):
     log.write_bytes(damage)
-    for read in (raft_store.last_index, raft_store.newest_term):
+    for read in (raft_store.last_index, raft_store.read_tail):
         with pytest.raises(raft_store.RaftStoreError, match=r"raft-log.db is not a readable Raft log"):
             read(str(log))
 
@@ -113,18 +113,18 @@ def test_an_entry_that_is_no_block_is_not_passed_over(log):
 def test_the_newest_term_until_its_leader_makes_a_block(log, term):
     earlier = [entry(5, b"conf", term=1), entry(1), entry(0, block(204, 99)), entry(4), entry(0, block(205)), entry(4)]
     log.write_bytes(log_of([*earlier, entry(1, term=term), entry(4, term=term)]))
-    assert raft_store.newest_term(str(log)) == (term, 7, 8, False, 205)
+    assert raft_store.read_tail(str(log)) == (term, 7, 8, False, 205)
     assert [height for height, _time in raft_store.blocks(str(log))] == [205, 204]
     assert (204, 99) in raft_store.blocks(str(log))
     log.write_bytes(log_of([*earlier, entry(1, term=term), entry(0, block(206), term=term)]))
-    newest = raft_store.newest_term(str(log))
+    newest = raft_store.read_tail(str(log))
     assert newest == (term, 0, 8, True, 206)
 
 
 def test_a_log_without_blocks_or_entries_has_a_newest_term_too(log):
-    assert raft_store.newest_term(str(log)) == raft_store.Newest(1, 1, 1)
+    assert raft_store.read_tail(str(log)) == raft_store.LogTail(1, 1, 1)
     log.unlink()
-    assert raft_store.newest_term(str(log)) == raft_store.Newest()
+    assert raft_store.read_tail(str(log)) == raft_store.LogTail()
 
 
 def test_what_the_node_writes_during_a_read_is_read_again(log, monkeypatch):
@@ -141,14 +141,14 @@ def test_what_the_node_writes_during_a_read_is_read_again(log, monkeypatch):
         return pread(fd, count, offset)
 
     monkeypatch.setattr(os, "pread", write_before)
-    assert raft_store.newest_term(str(log)).term == 3
+    assert raft_store.read_tail(str(log)).term == 3
 
 
 def test_a_log_that_never_rests_is_an_error(log, monkeypatch):
     numbers = iter(range(100))
-    monkeypatch.setattr(raft_store, "changes", lambda _path: next(numbers))
+    monkeypatch.setattr(raft_store, "last_transaction", lambda _path: next(numbers))
     with pytest.raises(raft_store.RaftStoreError, match="changed during each of 5 reads"):
-        raft_store.newest_term(str(log))
+        raft_store.read_tail(str(log))
 
 
 def test_a_page_of_any_size_fills_no_memory(log):

@@ -98,7 +98,7 @@ class Host:
 
 @pytest.fixture
 def host(tmp_path, monkeypatch):
-    monkeypatch.setattr(raft_firewall, "ask", lambda address, **_how: RaftMember("n", address, 1, 7))
+    monkeypatch.setattr(raft_firewall, "query_member", lambda address, **_how: RaftMember("n", address, 1, 7))
     return Host(tmp_path, ["10.0.0.102", "10.0.0.3"])
 
 
@@ -153,7 +153,7 @@ def test_without_nft_nothing_changes_and_the_warning_names_the_package(host, mon
 def test_a_port_is_opened_again_where_the_member_falls_behind(host, monkeypatch):
     monkeypatch.setattr(
         raft_firewall,
-        "ask",
+        "query_member",
         lambda address, **_how: RaftMember("n", address, 1, 7 if address == ME.raft_address else 9),
     )
     assert "its Raft log ends at index 7, while another member is at 9" in host.close().warning

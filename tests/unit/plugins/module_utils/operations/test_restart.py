@@ -94,7 +94,7 @@ def settle(place, fake_clock, monkeypatch):
                 raise RaftProbeError(f"{address} cannot be reached")
             return RaftMember("a member", address, 1, index)
 
-        monkeypatch.setattr(_settle, "ask", ask)
+        monkeypatch.setattr(_settle, "query_member", ask)
         others = [{"name": address, "raft_address": address} for address in peers]
         profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "scrape_interval_s": 1.0}
         wanted = Member(

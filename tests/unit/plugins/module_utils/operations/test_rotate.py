@@ -54,7 +54,7 @@ class Host:
 
 @pytest.fixture
 def member(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Member:
-    monkeypatch.setattr(rotate_passphrase, "prove", lambda _signer: "")
+    monkeypatch.setattr(rotate_passphrase, "verify_passphrase", lambda _signer: "")
     (tmp_path / "signer.json").write_bytes(signer("A", "old"))
     (tmp_path / "passphrase").write_bytes(b"old")
     profile = {"unit": "chain", "user": USER, "group": GROUP, "binary": "/bin/true"}

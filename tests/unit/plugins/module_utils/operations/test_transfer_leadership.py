@@ -59,9 +59,9 @@ def relieve(tmp_path, fake_clock, monkeypatch, commands):
 
     def call(ports=(), client_ports=(), check=False, **more):
         cluster = Cluster(fake_clock, **more)
-        monkeypatch.setattr(transfer_leadership, "ask", cluster.ask)
-        monkeypatch.setattr(restart, "ask", cluster.ask)
-        monkeypatch.setattr(transfer_leadership, "stand_for_election", cluster.stand_for_election)
+        monkeypatch.setattr(transfer_leadership, "query_member", cluster.ask)
+        monkeypatch.setattr(restart, "query_member", cluster.ask)
+        monkeypatch.setattr(transfer_leadership, "trigger_election", cluster.stand_for_election)
         members = [{"name": f"node-{number}", "raft_address": f"node-{number}:5001"} for number in (1, 2, 3)]
         profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "client_ports": client_ports}
         profile.update(block_time_s=INTERVAL_S, scrape_interval_s=1.0, longest_interval_s=60)  # of a lazy chain

@@ -36,18 +36,18 @@ ExecStart=/usr/bin/python3 /node.py
 RUN = f"""\
 import os, sys
 sys.path.insert(0, "/collection")
-from evnode_ha._member import half_copy
+from evnode_ha._member import incomplete_copy
 from evnode_ha._member import pause
 from evnode_ha._store_copy import checkpoint, transfer as store_copy
 store = store_copy.Directory("chain", "{STORE}", "chain", "chain")
 if sys.argv[1] == "checkpoint":
     sys.executable = "/python"
     store_copy.write_cleanup(store, "/var/lib/evnode-ha/chain")
-    os.makedirs(store_copy.folder_of("chain"))
-    open(store_copy.folder_of("chain") + "/send", "w").close()
-    print(checkpoint.take([store], 600, folder=store_copy.folder_of("chain")))
+    os.makedirs(store_copy.server_directory("chain"))
+    open(store_copy.server_directory("chain") + "/send", "w").close()
+    print(checkpoint.take([store], 600, directory=store_copy.server_directory("chain")))
 else:
-    half_copy.clean_up("/var/lib/evnode-ha/chain", "chain")
+    incomplete_copy.clean_up("/var/lib/evnode-ha/chain", "chain")
     if pause.is_paused("chain"):
         pause.resume("chain")
 """

@@ -23,7 +23,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import half_copy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import incomplete_copy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy import archive as store_files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy import checkpoint, transfer
@@ -87,7 +87,11 @@ class Node:
 def held(store: Path) -> dict[str, bytes]:
     """The files below a directory by name, without a checkpoint."""
     files = (file for file in store.rglob("*") if file.is_file())
-    return {str(path.relative_to(store)): path.read_bytes() for path in files if store_files.FOLDER not in path.parts}
+    return {
+        str(path.relative_to(store)): path.read_bytes()
+        for path in files
+        if store_files.CHECKPOINT_DIR not in path.parts
+    }
 
 
 class Pair:
@@ -107,9 +111,9 @@ class Pair:
         self._served = time.time_ns()
 
         def connect(_source: Source, _address: str, _key: str, command: str) -> list[str]:
-            return ["env", f"SSH_ORIGINAL_COMMAND={command}", "sh", "-c", transfer.script(self.source)]
+            return ["env", f"SSH_ORIGINAL_COMMAND={command}", "sh", "-c", transfer.render_send_script(self.source)]
 
-        monkeypatch.setattr(transfer, "_ssh", connect)
+        monkeypatch.setattr(transfer, "_ssh_command", connect)
 
     def put(self, name: str, content: bytes) -> Path:
         (self.there / name).parent.mkdir(exist_ok=True)
@@ -167,7 +171,7 @@ def test_what_has_not_changed_is_not_sent_again(pair: Pair) -> None:
     pair.copy()
     pair.put("chain/000003.sst", b"three")
     pair.copy_checkpoint()
-    sent = {path.name for path in (pair.there / store_files.FOLDER / "files/chain").iterdir()}
+    sent = {path.name for path in (pair.there / store_files.CHECKPOINT_DIR / "files/chain").iterdir()}
     assert "000003.sst" in sent and "000002.sst" not in sent
     assert pair.held()["chain/000002.sst"] == (pair.there / "chain/000002.sst").read_bytes()
 
@@ -225,7 +229,7 @@ def test_a_store_may_lie_partly_behind_a_link(pair: Pair, tmp_path: Path) -> Non
 
 def test_a_store_is_half_a_copy_until_the_checkpoint_has_come(pair: Pair) -> None:
     pair.copy()
-    assert half_copy.unfinished(pair.state) == [str(pair.here)]
+    assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
     pair.copy_checkpoint()
     assert not os.listdir(pair.state)
 
@@ -243,7 +247,7 @@ def test_a_store_on_which_a_node_ran_during_the_copy_stays_half_a_copy(
     monkeypatch.setattr(transfer, "_receive", receive_and_start)
     with pytest.raises(StoreError, match=r"Cannot write the chain data while chain\.service is running"):
         pair.copy_checkpoint()
-    assert half_copy.unfinished(pair.state) == [str(pair.here)]
+    assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
 
 
 def test_a_checkpoint_alone_is_no_copy(pair: Pair) -> None:
@@ -251,7 +255,7 @@ def test_a_checkpoint_alone_is_no_copy(pair: Pair) -> None:
     pair.served_now()
     with pytest.raises(StoreError, match=r"copy of chain/000001.sst should have 3 bytes \(found: no such file\)"):
         pair.copy_checkpoint()
-    assert half_copy.unfinished(pair.state) == [str(pair.here)]
+    assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
 
 
 def test_a_copy_that_was_broken_off_is_begun_again(pair: Pair) -> None:
@@ -286,8 +290,8 @@ def test_node_and_client_are_copied_out_of_one_stop(pair: Pair, monkeypatch: pyt
     ends = ["stop evnode-pause-chain.timer", "stop evnode-pause-chain.service"]
     assert units.done[1:] == [*stops, "start reth.service", "start chain.service", *ends]
     for store, names in ((pair.there, b"1 chain/MANIFEST\0"), (client, b"5 mdbx.dat\0")):
-        assert names in (store / store_files.FOLDER / store_files.NAMES).read_bytes()
-    assert (client / store_files.FOLDER / "files/mdbx.dat").read_bytes() == b"state"
+        assert names in (store / store_files.CHECKPOINT_DIR / store_files.FILE_LIST).read_bytes()
+    assert (client / store_files.CHECKPOINT_DIR / "files/mdbx.dat").read_bytes() == b"state"
 
 
 def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) -> None:
@@ -305,7 +309,7 @@ def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) 
     store = Directory("chain", str(tmp_path), "no-such-user", GROUP)
     client = Client("reth", "http://account:password@127.0.0.1:8545")
     with pytest.raises(StoreError, match="The user no-such-user does not exist on this host"):
-        checkpoint.take([store], 60, client=client, folder=str(tmp_path / "run"), run=run)
+        checkpoint.take([store], 60, client=client, directory=str(tmp_path / "run"), run=run)
     assert started and not any("password" in word for word in started)
     assert sorted(os.listdir(tmp_path / "run")) == ["checkpoint", "send"]
 
@@ -321,7 +325,7 @@ def test_no_node_is_stopped_for_a_checkpoint_that_would_not_be_made(
     pair: Pair, monkeypatch: pytest.MonkeyPatch, limit: int, free: int, message: str
 ) -> None:
     monkeypatch.setattr(disk, "free_bytes", lambda _path: free)
-    monkeypatch.setattr(disk, "shares_blocks", lambda _path: False)
+    monkeypatch.setattr(disk, "supports_reflinks", lambda _path: False)
     node = Node(pair.there)
     with pytest.raises(StoreError, match=message):
         pair.copy_checkpoint(node, limit)
@@ -329,7 +333,7 @@ def test_no_node_is_stopped_for_a_checkpoint_that_would_not_be_made(
 
 
 def test_a_node_runs_again_when_its_disk_is_full(pair: Pair) -> None:
-    copied = pair.there / store_files.FOLDER / "files/chain"
+    copied = pair.there / store_files.CHECKPOINT_DIR / "files/chain"
     copied.mkdir(parents=True)
     (copied / "log").symlink_to("/dev/full")
     with pytest.raises(StoreError, match=r"Cannot create a local checkpoint of .*: .*No space left on device"):
@@ -348,10 +352,10 @@ def test_a_copy_for_which_the_disk_is_too_small_is_begun_again_later(pair: Pair)
             pair.copy()
     finally:
         subprocess.run(["umount", pair.here], check=True)
-    assert half_copy.unfinished(pair.state) == [str(pair.here)]
+    assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
     pair.copy()
     pair.copy_checkpoint()
-    assert half_copy.unfinished(pair.state) == []
+    assert incomplete_copy.list_directories(pair.state) == []
 
 
 @pytest.mark.parametrize(("limit", "silence"), [(0.2, 600), (600, 0.2)])
@@ -359,15 +363,15 @@ def test_a_source_that_sends_nothing_more_is_not_waited_for(
     pair: Pair, monkeypatch: pytest.MonkeyPatch, limit: float, silence: float
 ) -> None:
     """Its disk may stall while its ssh server still answers."""
-    monkeypatch.setattr(store_files, "_SILENCE_S", silence)
-    monkeypatch.setattr(transfer, "_ssh", lambda *_connection: ["sh", "-c", "printf some; exec sleep 1000"])
+    monkeypatch.setattr(store_files, "_IDLE_TIMEOUT_S", silence)
+    monkeypatch.setattr(transfer, "_ssh_command", lambda *_connection: ["sh", "-c", "printf some; exec sleep 1000"])
     with pytest.raises(StoreError, match=f"and [04] bytes .limits: {limit} s in total, {silence} s without data"):
         pair.copy(limit=limit)
-    assert half_copy.unfinished(pair.state)
+    assert incomplete_copy.list_directories(pair.state)
 
 
 def test_a_source_fills_no_disk_with_messages(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(transfer, "_ssh", lambda *_connection: ["sh", "-c", "exec yes >&2"])
+    monkeypatch.setattr(transfer, "_ssh_command", lambda *_connection: ["sh", "-c", "exec yes >&2"])
     monkeypatch.setattr(transfer, "MAX_OUTPUT", 10_000)
     with pytest.raises(StoreError, match=r"could not be read on 10\.0\.0\.1: y$"):
         pair.copy()
@@ -436,7 +440,7 @@ class HostileSource:
         subprocess.run(["chown", "--recursive", f"{CHAIN_USER}:{CHAIN_USER}", self.home], check=True)
         self._run, self._state = Commands(), str(base / "state")
         self._run.answer(["systemctl", "show"], "ActiveState=inactive\n")
-        monkeypatch.setattr(transfer, "_ssh", lambda *_connection: ["cat", str(self.archive)])
+        monkeypatch.setattr(transfer, "_ssh_command", lambda *_connection: ["cat", str(self.archive)])
 
     def send(self, *entries: tarfile.TarInfo, text: bytes = b"hostile", changed: bool = False) -> None:
         with tarfile.open(self.archive, "w", format=tarfile.GNU_FORMAT) as files:
@@ -469,7 +473,7 @@ def test_a_source_writes_nothing_outside_the_store(hostile_source: HostileSource
     (hostile_source.store / "x").symlink_to(folder)
     names = b"7 x/authorized_keys\0"
     with pytest.raises(StoreError):
-        hostile_source.send(_file(store_files.NAMES, len(names)), _file("x/authorized_keys", 7), text=names)
+        hostile_source.send(_file(store_files.FILE_LIST, len(names)), _file("x/authorized_keys", 7), text=names)
     hostile_source.send(_link(".ssh", "", tarfile.DIRTYPE), _file("../.ssh/authorized_keys", 7))
     assert (hostile_source.store / ".ssh/authorized_keys").read_bytes() == b"hostile"
     hostile_source.check()
@@ -505,7 +509,9 @@ def test_a_source_fills_no_memory(hostile_source: HostileSource, monkeypatch: py
     endless_name = _link("././@LongLink", "", tarfile.GNUTYPE_LONGNAME)
     endless_name.size = 1 << 40
     hostile_source.archive.write_bytes(endless_name.tobuf(tarfile.GNU_FORMAT))
-    monkeypatch.setattr(transfer, "_ssh", lambda *_connection: ["cat", str(hostile_source.archive), "/dev/zero"])
-    monkeypatch.setattr(store_files, "_MOST_MEMORY", 256 << 20)
+    monkeypatch.setattr(
+        transfer, "_ssh_command", lambda *_connection: ["cat", str(hostile_source.archive), "/dev/zero"]
+    )
+    monkeypatch.setattr(store_files, "_MAX_MEMORY_BYTES", 256 << 20)
     with pytest.raises(StoreError, match="/data could not be written: MemoryError"):
         hostile_source.copy()

@@ -30,7 +30,7 @@ class LaunchedError(Exception):
 def test_sshd_can_separate_privileges_only_as_root(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, user: str, key_mode: int, users: list[str]
 ) -> None:
-    def launch(unit: systemd.Transient, **_options: object) -> None:
+    def launch(unit: systemd.TransientUnit, **_options: object) -> None:
         raise LaunchedError(unit)
 
     getpwnam = pwd.getpwnam

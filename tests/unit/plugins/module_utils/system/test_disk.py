@@ -13,7 +13,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 
 
 def test_file_system_and_free_space_of_a_path_that_need_not_exist(tmp_path):
-    assert disk.file_system("/proc/none/at/all") == "proc"
+    assert disk.file_system_type("/proc/none/at/all") == "proc"
     # Others write to this disk meanwhile.
     assert disk.free_bytes(str(tmp_path / "a" / "b")) == pytest.approx(disk.free_bytes(str(tmp_path)), rel=0.1)
 
@@ -27,10 +27,10 @@ def test_inodes_that_are_left(monkeypatch, files, available, found):
 
 
 def test_holes_are_not_counted(tmp_path):
-    assert disk.real_bytes(str(tmp_path)) is None
+    assert disk.allocated_bytes(str(tmp_path)) is None
     with (tmp_path / "sparse").open("wb") as handle:
         handle.truncate(1 << 30)
-    size = disk.real_bytes(str(tmp_path))
+    size = disk.allocated_bytes(str(tmp_path))
     assert size is not None
     assert size < 1 << 20
 

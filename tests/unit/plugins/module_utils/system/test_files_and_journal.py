@@ -144,9 +144,9 @@ def test_only_plain_files_are_read(tmp_path, alarm, monkeypatch, read, kind):
 def test_no_more_is_read_than_was_asked_for(tmp_path, read):
     path = tmp_path / "file"
     path.write_bytes(b"12345")
-    assert read(str(path), most=5)
+    assert read(str(path), max_bytes=5)
     with pytest.raises(files.FileError, match="larger than the limit of 4 bytes"):
-        read(str(path), most=4)
+        read(str(path), max_bytes=4)
 
 
 def test_directories_above_are_roots_own(tmp_path):

@@ -39,7 +39,7 @@ def path(tmp_path):
 
 
 def held_by(path, holder, connection="10.0.0.2 50000 10.0.0.1 22"):
-    lock.take(path, holder)
+    lock.acquire(path, holder)
     record = {**lock.read(path), "connection": connection}
     with open(path, "w", encoding="utf-8") as file:
         json.dump(record, file)
@@ -51,8 +51,8 @@ def test_the_connection_is_found_behind_sudo(proc):
 
 
 def test_a_lock_is_taken_once_and_given_back_by_its_holder_only(path, proc):
-    assert lock.take(path, OURS, proc=str(proc)) == lock.Taken(True, {})
-    assert lock.take(path, OURS, proc=str(proc)) == lock.Taken(True, {})
+    assert lock.acquire(path, OURS, proc=str(proc)) == lock.LockResult(True, {})
+    assert lock.acquire(path, OURS, proc=str(proc)) == lock.LockResult(True, {})
     assert lock.release(path, THEIRS) is False
     assert lock.read(path)["user"] == "operator"
     assert lock.release(path, OURS) is True
@@ -61,40 +61,40 @@ def test_a_lock_is_taken_once_and_given_back_by_its_holder_only(path, proc):
 
 def test_a_run_that_is_connected_keeps_others_out(path, proc):
     held_by(path, THEIRS)
-    taken = lock.take(path, OURS, proc=str(proc))
+    taken = lock.acquire(path, OURS, proc=str(proc))
     assert (taken.mine, taken.holder["user"]) == (False, "bert")
     assert lock.read(path)["run"] == "2"
     held_by(path, {**THEIRS, "run": OURS["run"]})
-    assert not lock.take(path, OURS, proc=str(proc)).mine
+    assert not lock.acquire(path, OURS, proc=str(proc)).mine
 
 
 @pytest.mark.parametrize("state", ["06", "08"])
 def test_a_run_whose_connection_has_ended_is_gone(path, proc, state):
     (proc / "net" / "tcp").write_text(TCP.format(state=state))
     held_by(path, THEIRS)
-    taken = lock.take(path, OURS, proc=str(proc))
+    taken = lock.acquire(path, OURS, proc=str(proc))
     assert (taken.mine, taken.holder["user"]) == (True, "bert")
     assert lock.read(path)["run"] == "1"
 
 
 def test_a_run_without_a_connection_to_look_at_counts_as_there_until_somebody_takes_over(path, proc):
     held_by(path, THEIRS, connection="")
-    assert not lock.take(path, OURS, proc=str(proc)).mine
-    assert lock.take(path, OURS, over=True, proc=str(proc)).mine
+    assert not lock.acquire(path, OURS, proc=str(proc)).mine
+    assert lock.acquire(path, OURS, over=True, proc=str(proc)).mine
 
 
 def test_a_broken_lock_is_named(path, proc):
-    lock.take(path, OURS, proc=str(proc))
+    lock.acquire(path, OURS, proc=str(proc))
     with open(path, "w", encoding="utf-8") as file:
         file.write("{")
     with pytest.raises(lock.LockError, match="is not JSON"):
-        lock.take(path, OURS, proc=str(proc))
+        lock.acquire(path, OURS, proc=str(proc))
 
 
 def test_a_process_that_keeps_the_lock_file_delays_a_run_for_a_limited_time(path, proc, fake_clock):
-    lock.take(path, OURS, proc=str(proc))
+    lock.acquire(path, OURS, proc=str(proc))
     with open(f"{path}.guard", "wb") as guard:
         fcntl.flock(guard, fcntl.LOCK_EX)
         with pytest.raises(lock.LockError, match=r"still holds .*lock.json.guard after 30 s"):
-            lock.take(path, THEIRS, proc=str(proc), clock=fake_clock)
+            lock.acquire(path, THEIRS, proc=str(proc), clock=fake_clock)
     assert lock.read(path)["run"] == OURS["run"]

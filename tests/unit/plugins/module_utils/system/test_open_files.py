@@ -52,30 +52,30 @@ def test_a_link_in_the_store_makes_no_other_process_a_holder(store: Path) -> Non
     """The chain's account could have root end any process that way."""
     (store / "db" / "link").symlink_to(store.parent / "other")
     with holding(store.parent / "other"):
-        assert open_files.holders([str(store)]) == []
+        assert open_files.find_holders([str(store)]) == []
 
 
 def test_who_has_looked_does_not_hold_the_store_afterwards(store: Path) -> None:
     before = os.listdir("/proc/self/fd")
-    open_files.holders([str(store)])
+    open_files.find_holders([str(store)])
     assert os.listdir("/proc/self/fd") == before
 
 
 @pytest.mark.parametrize("name", ["", "db", "db/MANIFEST"])
 def test_a_process_that_has_the_store_open_is_found(store: Path, name: str) -> None:
     with holding(store / name) as pid:
-        assert open_files.holders([str(store)]) == [pid]
-        assert open_files.holders([str(store.parent / "none"), str(store)], pids=[pid]) == [pid]
+        assert open_files.find_holders([str(store)]) == [pid]
+        assert open_files.find_holders([str(store.parent / "none"), str(store)], pids=[pid]) == [pid]
         store.rename(store.parent / "renamed")
-        assert open_files.holders([str(store.parent / "renamed")]) == [pid]
-        assert open_files.holders([str(store)]) == []
-    assert open_files.holders([str(store.parent / "renamed")]) == []
+        assert open_files.find_holders([str(store.parent / "renamed")]) == [pid]
+        assert open_files.find_holders([str(store)]) == []
+    assert open_files.find_holders([str(store.parent / "renamed")]) == []
 
 
 def test_files_beside_the_store_do_not_count(store: Path) -> None:
     with holding(store.parent / "other") as pid:
-        assert open_files.holders([str(store)]) == []
-        assert open_files.holders([str(store.parent)]) == [pid]
+        assert open_files.find_holders([str(store)]) == []
+        assert open_files.find_holders([str(store.parent)]) == [pid]
 
 
 @needs_root
@@ -84,7 +84,7 @@ def test_a_container_has_another_name_for_the_same_store(store: Path, tmp_path: 
     inside.mkdir()
     enter = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$1" && shift && exec "$@"', str(store), str(inside)]
     with holding(inside / "db" / "MANIFEST", *enter) as pid:
-        assert open_files.holders([str(store)]) == [pid]
+        assert open_files.find_holders([str(store)]) == [pid]
 
 
 @needs_root
@@ -94,7 +94,7 @@ def test_a_disk_of_its_own_in_the_store_belongs_to_it(store: Path) -> None:
     try:
         (store / "db" / "000001.sst").touch()
         with holding(store / "db" / "000001.sst") as pid:
-            assert open_files.holders([str(store)]) == [pid]
+            assert open_files.find_holders([str(store)]) == [pid]
     finally:
         libc.umount2(str(store / "db").encode(), 2)
 
@@ -137,8 +137,8 @@ def test_a_file_system_that_does_not_answer_delays_nobody(store: Path, tmp_path:
 _SEEK = f"""
 import sys
 sys.path.insert(0, {str(Path(__file__).parents[5] / "collections")!r})
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.open_files import holders
-print(*holders("""
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.open_files import find_holders
+print(*find_holders("""
 
 
 def _serve_one_directory(server: int) -> t.NoReturn:
@@ -171,4 +171,4 @@ def test_a_process_that_exits_during_the_search_is_skipped(tmp_path: Path) -> No
         (process / name).mkdir(parents=True)
     (process / "fdinfo/3").write_text("mnt_id:\t0\n")
     (process / "ns/mnt").symlink_to("mnt:[1]")
-    assert open_files.holders([str(tmp_path)], proc=str(tmp_path / "proc")) == []
+    assert open_files.find_holders([str(tmp_path)], proc=str(tmp_path / "proc")) == []

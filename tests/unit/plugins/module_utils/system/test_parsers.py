@@ -22,7 +22,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.origin import read_cgroup
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_store
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import own_libraries, procfs, unit_file
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import bundled_libraries, procfs, unit_file
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.json_text import parse_json
 from tests.unit.plugins.module_utils.raft_log import block, branch, entry, key, leaf, meta
@@ -50,14 +50,14 @@ def elf(*loaders: tuple[int, int]) -> bytes:
 def parse_raft_log(data: bytes, directory: Path) -> None:
     (directory / "log").write_bytes(data)
     list(raft_store.blocks(f"{directory}/log"))
-    raft_store.newest_term(f"{directory}/log")
+    raft_store.read_tail(f"{directory}/log")
 
 
 def parse_elf(data: bytes, _directory: Path) -> None:
-    own_libraries.loader_in(data)
-    own_libraries._library_name(data)
-    assert len(own_libraries._without_paths(data)) == len(data)
-    assert len(own_libraries.relocated(data, "/opt/node")) < 4 * len(data) + 64
+    bundled_libraries.loader_in(data)
+    bundled_libraries._read_soname(data)
+    assert len(bundled_libraries._strip_rpath(data)) == len(data)
+    assert len(bundled_libraries.relocate(data, "/opt/node")) < 4 * len(data) + 64
 
 
 def parse_json_text(data: bytes, _directory: Path) -> None:
@@ -168,9 +168,9 @@ def test_large_branch_pages_of_a_raft_log_are_not_kept_in_memory(tmp_path: Path)
 
 def test_the_size_of_a_loader_header_is_checked_against_the_file() -> None:
     with bounded():
-        assert len(own_libraries.relocated(elf((448, 64), (448, 64 << 20)), "/opt/node")) < 1024
-    with bounded(), pytest.raises(own_libraries.LibrariesError):
-        own_libraries.relocated(elf((448, 64 << 20)), "/opt/node")
+        assert len(bundled_libraries.relocate(elf((448, 64), (448, 64 << 20)), "/opt/node")) < 1024
+    with bounded(), pytest.raises(bundled_libraries.LibrariesError):
+        bundled_libraries.relocate(elf((448, 64 << 20)), "/opt/node")
 
 
 def test_nested_lists_count_as_json_values() -> None:

@@ -83,7 +83,7 @@ def test_a_service_users_program_leaves_nobody_behind(tmp_path, ends):
 
 
 def test_a_child_that_cannot_be_ended_is_not_waited_for(monkeypatch):
-    monkeypatch.setattr(process, "_KILL_S", 0.01)
+    monkeypatch.setattr(process, "_KILL_TIMEOUT_S", 0.01)
     with subprocess.Popen(["sleep", "100"]) as child:
         process.reap(child.pid)
         assert is_running(child.pid)
@@ -120,7 +120,7 @@ def test_launch_bounds_the_unit_and_keeps_dollars(commands):
     commands.answer(["systemctl", "show"], "ActiveState=inactive\n")
     commands.answer(["systemctl", "reset-failed"])
     commands.answer(["systemd-run"])
-    wanted = systemd.Transient("p.service", ["/bin/node", "--key=$HOME"], 45, {"User": "chain"})
+    wanted = systemd.TransientUnit("p.service", ["/bin/node", "--key=$HOME"], 45, {"User": "chain"})
     systemd.launch(wanted, run=commands)
     (argv,) = commands.starting_with("systemd-run")
     assert "--property=RuntimeMaxSec=45" in argv
@@ -132,7 +132,7 @@ def test_launch_bounds_the_unit_and_keeps_dollars(commands):
 def test_launch_waits_without_passing_descriptors_to_systemd(commands):
     commands.answer(["systemctl"], "ActiveState=inactive\n")
     commands.answer(["systemd-run"])
-    transient = systemd.Transient("p.service", ["/bin/cat"], 10**6)
+    transient = systemd.TransientUnit("p.service", ["/bin/cat"], 10**6)
     systemd.launch(transient, wait=True, run=commands)
     (argv,) = commands.starting_with("systemd-run")
     assert {"--wait", "--property=RuntimeMaxSec=1000000"} < set(argv)
@@ -142,8 +142,8 @@ def test_launch_waits_without_passing_descriptors_to_systemd(commands):
 def test_a_transient_unit_is_not_described_by_its_command_line(commands):
     commands.answer(["systemctl"], "ActiveState=inactive\n")
     commands.answer(["systemd-run"])
-    systemd.launch(systemd.Transient("p.service", ["/bin/sh", "-c", "true\ntrue"], 1), run=commands)
-    systemd.later("q", 1, ["/bin/sh", "-c", "true\ntrue"], run=commands)
+    systemd.launch(systemd.TransientUnit("p.service", ["/bin/sh", "-c", "true\ntrue"], 1), run=commands)
+    systemd.run_after("q", 1, ["/bin/sh", "-c", "true\ntrue"], run=commands)
     options = [word for argv in commands.starting_with("systemd-run") for word in argv]
     assert len([word for word in options if word.startswith("--description=") and "true" not in word]) == 2
 
@@ -154,7 +154,7 @@ def test_launch_ends_what_a_killed_run_left(commands):
     commands.answer(["systemctl", "reset-failed"])
     commands.answer(["systemd-run"], rc=1, stderr="Failed to start transient service unit\n")
     with pytest.raises(systemd.UnitError, match="Failed to start transient"):
-        systemd.launch(systemd.Transient("p.service", ["/bin/true"], 1), run=commands)
+        systemd.launch(systemd.TransientUnit("p.service", ["/bin/true"], 1), run=commands)
     assert commands.starting_with("systemctl", "stop") == [["systemctl", "stop", "--", "p.service"]]
 
 
@@ -168,7 +168,7 @@ def test_launch_ends_what_a_killed_run_left(commands):
 )
 def test_last_words(commands, log, words):
     commands.answer(["journalctl"], log)
-    assert systemd.last_words("p.service", run=commands) == words
+    assert systemd.log_summary("p.service", run=commands) == words
 
 
 def test_a_command_as_the_user_has_an_almost_empty_environment(tmp_path, monkeypatch):

@@ -12,7 +12,7 @@ import os
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.program import Upgrade
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.binary_upgrade import Upgrade
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import selinux
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 

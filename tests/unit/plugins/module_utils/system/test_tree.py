@@ -52,7 +52,7 @@ def test_the_former_account_reads_and_writes_nothing_any_more(
     (home / "data" / "open").chmod(0o666)
     os.chown(home / "data" / "open", chain, chain)
     os.setxattr(home / "data", "system.posix_acl_default", list_for(chain))
-    tree.hand_over(str(home), NEW, NEW)
+    tree.chown_tree(str(home), NEW, NEW)
     new_file = home / "data" / "new"
     new_file.touch()
     for argv in (["cat", key], ["touch", home / "data" / "x"], ["cat", new_file], ["ls", home]):
@@ -69,7 +69,7 @@ def test_links_are_given_away_and_not_followed(home: Path, public_dir: Path) -> 
     outside.write_text("root's")
     (home / "data" / "link").symlink_to(outside)
     os.chown(home / "data" / "link", pwd.getpwnam(CHAIN_USER).pw_uid, 0, follow_symlinks=False)
-    tree.hand_over(str(home), NEW, NEW)
+    tree.chown_tree(str(home), NEW, NEW)
     assert (home / "data" / "link").lstat().st_uid == NEW
     assert outside.stat().st_uid == 0
 
@@ -90,7 +90,7 @@ def _file_of_root(entry: Path) -> None:
 
 
 def _deep(entry: Path) -> None:
-    for _level in range(tree._MOST_LEVELS):
+    for _level in range(tree._MAX_DEPTH):
         entry.mkdir()
         entry = entry / "a"
 
@@ -114,13 +114,13 @@ def test_an_entry_that_is_not_the_trees_is_refused_by_name(
     if make is _deep:
         subprocess.run(["chown", "-R", CHAIN_USER, home], check=True)
         with pytest.raises(tree.TreeError, match=reason):
-            tree.unsuitable_entry(str(home))
+            tree.find_unsuitable_entry(str(home))
         return
-    assert reason in tree.unsuitable_entry(str(home))
-    assert str(entry) in tree.unsuitable_entry(str(home))
+    assert reason in tree.find_unsuitable_entry(str(home))
+    assert str(entry) in tree.find_unsuitable_entry(str(home))
     with pytest.raises(tree.TreeError, match="Cannot change the owner of"):
-        tree.hand_over(str(home), NEW, NEW)
-    tree.hand_over(str(home), NEW, NEW, former=[pwd.getpwnam(CHAIN_USER).pw_uid], keeps_unsuitable=True)
+        tree.chown_tree(str(home), NEW, NEW)
+    tree.chown_tree(str(home), NEW, NEW, former=[pwd.getpwnam(CHAIN_USER).pw_uid], keeps_unsuitable=True)
     assert entry.lstat().st_uid == owner
     assert (home / "config" / "signer.json").stat().st_uid == NEW
 
@@ -134,9 +134,9 @@ def test_a_mount_in_a_tree_is_refused(home: Path, public_dir: Path, kind: str) -
         os.chown(path, pwd.getpwnam(CHAIN_USER).pw_uid, 0)
     subprocess.run(["mount", "--types=tmpfs" if kind == "tmpfs" else "--bind", source, target], check=True)
     try:
-        assert f"a mount point or a subvolume ({target})" in tree.unsuitable_entry(str(home))
+        assert f"a mount point or a subvolume ({target})" in tree.find_unsuitable_entry(str(home))
         with pytest.raises(tree.TreeError, match="a mount point"):
-            tree.hand_over(str(home), NEW, NEW)
+            tree.chown_tree(str(home), NEW, NEW)
     finally:
         subprocess.run(["umount", target], check=True)
     assert source.stat().st_uid != NEW
@@ -147,7 +147,7 @@ def test_a_file_that_not_even_root_can_give_away_is_found_before(home: Path) -> 
     if subprocess.run(["chattr", "+i", key], stderr=subprocess.DEVNULL).returncode:
         pytest.skip("the file system has no immutable files")
     try:
-        assert f"run chattr -i -a {key}" in tree.unsuitable_entry(str(home))
+        assert f"run chattr -i -a {key}" in tree.find_unsuitable_entry(str(home))
     finally:
         subprocess.run(["chattr", "-i", key], check=True)
 
@@ -156,7 +156,7 @@ def test_what_was_looked_at_changes_hands_whatever_lies_under_its_name_by_then(
     home: Path, public_dir: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The account puts a second name of a file of root in the place of its own, right before the owner is changed."""
-    roots, key, give = public_dir / "roots", home / "config" / "signer.json", tree._give
+    roots, key, give = public_dir / "roots", home / "config" / "signer.json", tree._chown_entry
     roots.write_text("root's")
 
     def exchange_and_give(entry: tree.Entry, uid: int, gid: int) -> None:
@@ -165,7 +165,7 @@ def test_what_was_looked_at_changes_hands_whatever_lies_under_its_name_by_then(
             os.link(roots, key)
         give(entry, uid, gid)
 
-    monkeypatch.setattr(tree, "_give", exchange_and_give)
-    tree.hand_over(str(home), NEW, NEW)
+    monkeypatch.setattr(tree, "_chown_entry", exchange_and_give)
+    tree.chown_tree(str(home), NEW, NEW)
     assert (public_dir / "looked-at").stat().st_uid == NEW
     assert roots.stat().st_uid == 0

@@ -111,7 +111,7 @@ def test_settings_of_a_unit_are_read_as_they_count() -> None:
         "# not the end\n  --word\n;ExecStartPre=/bin/no\nExecStartPre=/bin/three\n[Install]\nExecStartPre=/bin/no\n"
     )
     settings = unit_file.service_settings(text)
-    assert [" ".join(value.split()) for value in unit_file.listed(settings, "ExecStartPre")] == [
+    assert [" ".join(value.split()) for value in unit_file.list_values(settings, "ExecStartPre")] == [
         "-/bin/two --word",
         "/bin/three",
     ]

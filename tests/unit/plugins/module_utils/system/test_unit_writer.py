@@ -16,10 +16,10 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import (
-    AsFound,
     Command,
     Units,
     Variable,
+    Verbatim,
     Words,
 )
 
@@ -107,13 +107,13 @@ def test_random_variables_survive_an_environment_file() -> None:
         Command(["/usr/bin/node", Variable(INJECTED, "V")]),
         Words([INJECTED]),
         Units([INJECTED]),
-        AsFound(INJECTED),
+        Verbatim(INJECTED),
         "/home/chain/\r",
         "/home/chain/\x1b[2J",
         # systemd would take in the next line, or read another path.
         "/home/chain/\\",
         "/home/chain/ ",
-        AsFound("/bin/true \\"),
+        Verbatim("/bin/true \\"),
     ],
 )
 def test_no_value_becomes_a_setting(value: unit_writer.Value) -> None:
@@ -127,7 +127,7 @@ def test_no_value_becomes_a_setting(value: unit_writer.Value) -> None:
 def test_every_kind_of_value_rejects_control_characters(character: str) -> None:
     text = f"/x{character}ExecStartPre=+/evil"
     commands = [Command([text]), Command(["/x", text]), Command(["/x", Variable(text, "A")])]
-    for value in (text, *commands, Words([text]), Units([text]), AsFound(text)):
+    for value in (text, *commands, Words([text]), Units([text]), Verbatim(text)):
         with pytest.raises(unit_file.UnitFileError):
             unit_writer.unit({"Service": [("ExecStart", value)]})
 

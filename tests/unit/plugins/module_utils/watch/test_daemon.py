@@ -37,7 +37,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config 
 
 @pytest.fixture
 def make_config(recorded_node, monkeypatch):
-    monkeypatch.setattr(metrics, "ask", lambda _address: RaftMember("node-1", "10.0.0.1:5001", 3, 70))
+    monkeypatch.setattr(metrics, "query_member", lambda _address: RaftMember("node-1", "10.0.0.1:5001", 3, 70))
 
     def of(kind: str, **more: t.Any) -> WatchConfig:
         return WatchConfig("127.0.0.1", 0, recorded_node(kind).address, "10.0.0.1:5001", **more)

@@ -102,10 +102,11 @@ class Cluster:
 
 def attach(cluster, monkeypatch, name="node-2", *, is_lazy=False):
     """Return the FailoverMonitor of one member, connected to the simulated cluster."""
-    for function in ("has_leader", "has_no_leader", "ask"):
+    monkeypatch.setattr(fast_failover, "query_member", cluster.ask)
+    for function in ("has_leader", "has_no_leader"):
         monkeypatch.setattr(fast_failover, function, getattr(cluster, function))
     monkeypatch.setattr(fast_failover, "_responds", cluster.responds)
-    for function in ("stand_for_election", "stand_again"):
+    for function in ("trigger_election", "retrigger_election"):
         monkeypatch.setattr(fast_failover, function, cluster.start_election)
     return FailoverMonitor(
         name,

@@ -58,8 +58,8 @@ def run_monitor(fake_clock, monkeypatch):
             raise RaftProbeError("down")
         return RaftMember("a member", address, 1, indexes[address])
 
-    monkeypatch.setattr(stalled_leader, "ask", ask)
-    monkeypatch.setattr(stalled_leader, "stand_for_election", lambda address: asked.append((fake_clock.now, address)))
+    monkeypatch.setattr(stalled_leader, "query_member", ask)
+    monkeypatch.setattr(stalled_leader, "trigger_election", lambda address: asked.append((fake_clock.now, address)))
 
     def call(member, seconds, *, others=None, has_client=True):
         indexes.update(others or {})
@@ -141,8 +141,8 @@ class Chain:
             )
             for at, name in enumerate(names)
         ]
-        monkeypatch.setattr(stalled_leader, "ask", lambda address: RaftMember(address, address, 1, 300))
-        monkeypatch.setattr(stalled_leader, "stand_for_election", self.elect)
+        monkeypatch.setattr(stalled_leader, "query_member", lambda address: RaftMember(address, address, 1, 300))
+        monkeypatch.setattr(stalled_leader, "trigger_election", self.elect)
 
     def elect(self, name):
         """A new leader waits for a block time before it begins a block, and what the old one has begun is lost."""

@@ -38,4 +38,4 @@ def test_a_token_in_a_file_that_cannot_be_read_is_not_rejected() -> None:
 
 def test_only_a_valid_genesis_has_a_start_height() -> None:
     texts = (b'{"da_start_height": 7}', b'{"chain_id": "c"}', b"{")
-    assert [(discovery._genesis(text) or {})["da_start_height"] for text in texts] == [7, 0, None]
+    assert [(discovery._parse_genesis(text) or {})["da_start_height"] for text in texts] == [7, 0, None]

@@ -11,7 +11,7 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags as _node_flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import own_address
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import host_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RETURNS_LATE
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import effective as _effective
@@ -84,8 +84,8 @@ def test_a_member_uses_its_own_client_and_the_same_services() -> None:
     arguments_list += ["http://10.0.0.1:99", "--listen=[10.0.0.1]:1", "--peer=110.0.0.1:1", "NAME=10.0.0.1:1"]
     own = "--evm.eth-url=http://u:p@10.0.0.2:8545 --evm.engine-url http://10.0.0.2:8551 --oracle http://10.0.0.1:99"
     own += " --listen=[10.0.0.2]:1 --peer=110.0.0.1:1 NAME=10.0.0.2:1"
-    assert " ".join(own_address.for_host(arguments_list, "10.0.0.1", "10.0.0.2")) == own
-    assert own_address.shared_services(arguments_list, "10.0.0.1", "") == ["http://10.0.0.1:99"]
+    assert " ".join(host_address.rewrite_for_host(arguments_list, "10.0.0.1", "10.0.0.2")) == own
+    assert host_address.shared_services(arguments_list, "10.0.0.1", "") == ["http://10.0.0.1:99"]
 
 
 @pytest.mark.parametrize("mode", ["raft", "follower"])

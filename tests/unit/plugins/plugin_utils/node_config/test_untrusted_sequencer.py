@@ -190,7 +190,7 @@ def probe_kms(public_dir: Path, key_id: str) -> dict[str, t.Any]:
     raw = {"arguments": words, "arguments_by_root": words, "yaml": source, "process": None, "unit_settings": {}}
     named = Reading(raw, {})._kms() or {}
     key = kms.Key(named["provider"], named["key"], named["region"], named["profile"])
-    return kms.access(key, "no-such-account-yet", run=as_user.run_as, places=str(public_dir))
+    return kms.check_access(key, "no-such-account-yet", run=as_user.run_as, search_path=str(public_dir))
 
 
 def test_provider_cli_never_runs_as_root_and_a_key_id_cannot_read_a_file(public_dir: Path) -> None:

@@ -16,20 +16,20 @@ if t.TYPE_CHECKING:
 
     from .._system.process import Runner
 
-_OTHER_RESULT = "invalid last app hash"
+_APP_HASH_MISMATCH = "invalid last app hash"
 """What ev-node logs at each start if its application has another state than the next block expects."""
 
 
-def of_unit(unit: str, *, run: Runner = _run) -> str:
+def reason_from_unit(unit: str, *, run: Runner = _run) -> str:
     """Return why the node of a unit that does not answer can never start again; empty if its log does not say so."""
-    return of_log(systemd.unit_log(unit, lines=100, run=run))
+    return reason_from_log(systemd.unit_log(unit, lines=100, run=run))
 
 
-def of_log(lines: Sequence[str]) -> str:
+def reason_from_log(lines: Sequence[str]) -> str:
     """Return the same from the last lines of the log."""
-    if not any(_OTHER_RESULT in line for line in lines):
+    if not any(_APP_HASH_MISMATCH in line for line in lines):
         return ""
     return (
-        f"it has executed a block that differs from the other members' block at that height ({_OTHER_RESULT!r} in its "
-        "log), and cannot continue from there"
+        f"it has executed a block that differs from the other members' block at that height ({_APP_HASH_MISMATCH!r} in "
+        "its log), and cannot continue from there"
     )

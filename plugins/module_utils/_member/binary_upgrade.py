@@ -18,7 +18,7 @@ import typing as t
 from .._system import selinux, trust
 from .._system.as_account import Account, with_account
 from .._system.errors import HaError
-from .._system.files import fsync_dir, open_plain, remove_files, rename, sha256_file, write_atomic
+from .._system.files import fsync_dir, open_regular, remove_files, rename, sha256_file, write_atomic
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, parent, require_trusted, resolve, with_suffix
 
@@ -29,10 +29,10 @@ if t.TYPE_CHECKING:
 
 _NEXT, _BEFORE = ".next", ".before"
 # Most seconds for writing a program, also to a slow disk.
-_LONGEST = 600
+_WRITE_TIMEOUT_S = 600
 
 
-class ProgramError(HaError):
+class UpgradeError(HaError):
     """The node's program may not be replaced, or is not the one that was to be installed."""
 
 
@@ -51,7 +51,7 @@ class Upgrade(t.NamedTuple):
 
     def put_beside(self) -> None:
         """Write the new binary next to the running one, with the same SELinux label."""
-        with _content(require_trusted(self.source)) as content:
+        with _map_file(require_trusted(self.source)) as content:
             # The forked child inherits the mapping, so the account needs no right to read the source.
             self._do(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
         self._do(lambda path: selinux.copy_label(path, path + _NEXT))
@@ -75,14 +75,14 @@ class Upgrade(t.NamedTuple):
         """Restore the program that ran before this upgrade."""
 
         def restore(path: TrustedPath) -> None:
-            rename(_before(path, self.sha256), path)
+            rename(_backup_path(path, self.sha256), path)
             fsync_dir(parent(path))
 
         self._do(restore)
 
     def keep(self) -> None:
         """Delete the previous program, because the upgrade has succeeded."""
-        self._do(_forget_old)
+        self._do(_remove_backups)
 
     def clean(self) -> None:
         """Remove the temporary copies of the new program."""
@@ -91,25 +91,25 @@ class Upgrade(t.NamedTuple):
 
     def _do(self, work: t.Callable[[TrustedPath], t.Any]) -> None:
         try:
-            with_account(self.rights, self.path, work, limit=_LONGEST)
+            with_account(self.rights, self.path, work, limit=_WRITE_TIMEOUT_S)
         except OSError as exc:
-            raise ProgramError(f"{self.path} cannot be replaced: {exc.strerror}") from exc
+            raise UpgradeError(f"{self.path} cannot be replaced: {exc.strerror}") from exc
 
 
-def upgrade(member: Member) -> Upgrade | None:
+def plan_upgrade(member: Member) -> Upgrade | None:
     """Return the upgrade that a member needs; None if it has the program, ProgramError if it must not be replaced."""
     named, sha256 = str(member.profile["binary"]), member.program_sha256
-    rights = _rights(named, service_account(member.profile))
+    rights = _select_account(named, service_account(member.profile))
 
     def look(link: TrustedPath) -> list[t.Any]:
         path = resolve(link)
-        return [path, sha256_file(path) != sha256, os.path.lexists(_before(path, sha256))]
+        return [path, sha256_file(path) != sha256, os.path.lexists(_backup_path(path, sha256))]
 
     path, is_due, is_unfinished = with_account(rights, named, look)
     return Upgrade(path, rights, str(member.program), sha256, is_due) if is_due or is_unfinished else None
 
 
-def _rights(program: str, service: Account) -> Account:
+def _select_account(program: str, service: Account) -> Account:
     """Return the rights for replacing a program: root's, or those of the account that can change its path."""
     exposure = trust.exposure(program, None, content=False)
     if exposure is None:
@@ -118,34 +118,34 @@ def _rights(program: str, service: Account) -> Account:
         return service
     status = os.lstat(exposure.exposed_path)
     if status.st_uid == 0:
-        raise ProgramError(
+        raise UpgradeError(
             f"More than one account can replace {program}: {exposure.reason}. Run '{exposure.remedy}' on this host, "
             "and try again"
         )
     return Account(status.st_uid, status.st_gid)
 
 
-def _before(path: TrustedPath, sha256: str) -> TrustedPath:
+def _backup_path(path: TrustedPath, sha256: str) -> TrustedPath:
     """Return the path at which the upgrade to the program with this checksum keeps the previous one."""
     return with_suffix(path, f"{_BEFORE}-{sha256[:12]}")
 
 
-def _forget_old(path: TrustedPath) -> None:
+def _remove_backups(path: TrustedPath) -> None:
     remove_files(with_suffix(path, found[len(path) :]) for found in glob.glob(f"{glob.escape(path)}{_BEFORE}*"))
 
 
 def _swap(path: TrustedPath, sha256: str) -> None:
     if sha256_file(with_suffix(path, _NEXT)) != sha256:
-        raise ProgramError(
+        raise UpgradeError(
             f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged. "
             "It was not installed. Find out what changed it, and run the playbook again"
         )
-    _forget_old(path)  # backups of interrupted upgrades
-    before = _before(path, sha256)
+    _remove_backups(path)  # backups of interrupted upgrades
+    before = _backup_path(path, sha256)
     try:
         os.link(path, before)
     except PermissionError:  # fs.protected_hardlinks: the program is not the account's own
-        with _content(path) as content:
+        with _map_file(path) as content:
             write_atomic(before, content, mode=0o755)
         selinux.copy_label(path, before)
     rename(with_suffix(path, _NEXT), path)
@@ -153,7 +153,7 @@ def _swap(path: TrustedPath, sha256: str) -> None:
 
 
 @contextlib.contextmanager
-def _content(path: TrustedPath) -> Iterator[bytes | mmap.mmap]:
-    with open_plain(path) as program:
+def _map_file(path: TrustedPath) -> Iterator[bytes | mmap.mmap]:
+    with open_regular(path) as program:
         is_empty = os.fstat(program.fileno()).st_size == 0  # mmap(2) refuses it
         yield b"" if is_empty else mmap.mmap(program.fileno(), 0, access=mmap.ACCESS_READ)

@@ -32,14 +32,14 @@ if t.TYPE_CHECKING:
     from .process import Runner
     from .unit_writer import Value
 
-LARGEST = files.LARGEST_PROGRAM
+MAX_IMAGE_BYTES = files.MAX_BINARY_BYTES
 """Bytes of all files together. The largest images that rollups use have a quarter of it."""
 ARCHIVE = ".tar"
 """Ending of the archive from which a root directory is made on another host."""
-_COPY_S = 1800
+_COPY_TIMEOUT_S = 1800
 _OWNER = as_account.Account(0, 0)
-_OF_THE_KERNEL = ("/dev", "/proc", "/sys")
-_OF_THE_HOST = (
+_KERNEL_MOUNTS = ("/dev", "/proc", "/sys")
+_HOST_ETC_FILES = (
     "hosts",
     "localtime",
     "nsswitch.conf",
@@ -50,7 +50,7 @@ _OF_THE_HOST = (
     "pki",
     "ca-certificates",
 )
-_FOLDERS = ("dev", "proc", "root", "run", "sys", "tmp", "var/tmp")
+_DEFAULT_DIRECTORIES = ("dev", "proc", "root", "run", "sys", "tmp", "var/tmp")
 _ESCAPED = re.compile(r"\\([0-7]{3})")
 
 
@@ -59,12 +59,12 @@ def root_of(unit: str) -> TrustedPath:
     return join(LIBRARY_DIR, unit, "root")
 
 
-def unfinished(root: TrustedPath) -> TrustedPath:
+def staging_path(root: TrustedPath) -> TrustedPath:
     """Return where a root directory is while it is written: with one half of the files no program would run."""
     return with_suffix(root, ".new")
 
 
-class ProgramRootError(HaError):
+class ImageRootError(HaError):
     """The files of a program cannot be copied, or it does not run with them."""
 
 
@@ -84,22 +84,25 @@ def mount_points(pid: int) -> list[str]:
     with open(f"/proc/{pid}/mountinfo", encoding="utf-8", errors="surrogateescape", newline="\n") as lines:
         fields = [line.split(" ")[4] for line in lines]
     paths = (_ESCAPED.sub(lambda code: chr(int(code[1], 8)), field) for field in fields)
-    return sorted({path for path in paths if path != "/" and not path.startswith(_OF_THE_KERNEL)})
+    return sorted({path for path in paths if path != "/" and not path.startswith(_KERNEL_MOUNTS)})
 
 
 # --- a copy of it ----------------------------------------------------------------------------------------------------
 
 
-def measure(pid: int, rights: Account, skipped: Collection[str], root: str) -> None:
+def require_space(pid: int, rights: Account, skipped: Collection[str], root: str) -> None:
     """Raise ProgramRootError if the files that a process sees do not fit into ``root``; ``skipped`` are left out."""
-    names = _left_out(skipped)
+    names = _excluded_paths(skipped)
     size = as_account.inside(
-        rights, f"/proc/{pid}/root", lambda: sum(entry.status.st_size for entry in _entries(".", names)), limit=_COPY_S
+        rights,
+        f"/proc/{pid}/root",
+        lambda: sum(entry.status.st_size for entry in _walk_entries(".", names)),
+        limit=_COPY_TIMEOUT_S,
     )
     # For a moment there are two copies.
-    most = min(LARGEST, (disk.free_bytes(root) or 0) // 2)
+    most = min(MAX_IMAGE_BYTES, (disk.free_bytes(root) or 0) // 2)
     if size > most:
-        raise ProgramRootError(
+        raise ImageRootError(
             f"The image of process {pid} has {size >> 20} MiB, but at most {most >> 20} MiB can be copied to {root}. "
             "Use a smaller image, or a statically linked binary"
         )
@@ -112,21 +115,21 @@ def copy(
 
     ``host_names`` are names that stand for this host there.
     """
-    names = _left_out(skipped)
+    names = _excluded_paths(skipped)
     files.make_dirs(parent(root), mode=0o755)
     with tempfile.TemporaryFile(dir=os.path.dirname(root)) as archive:
         descriptor = archive.fileno()
         as_account.inside(
-            rights, f"/proc/{pid}/root", lambda: _pack(descriptor, names), limit=_COPY_S, stream=descriptor
+            rights, f"/proc/{pid}/root", lambda: _pack(descriptor, names), limit=_COPY_TIMEOUT_S, stream=descriptor
         )
         unpack(descriptor, root, gid, host_names=host_names)
 
 
-def _left_out(paths: Collection[str]) -> frozenset[str]:
-    return frozenset(path.strip("/") for path in (*paths, *_OF_THE_KERNEL))
+def _excluded_paths(paths: Collection[str]) -> frozenset[str]:
+    return frozenset(path.strip("/") for path in (*paths, *_KERNEL_MOUNTS))
 
 
-def _entries(top: str, skipped: Collection[str] = ()) -> Iterator[_Entry]:
+def _walk_entries(top: str, skipped: Collection[str] = ()) -> Iterator[_Entry]:
     """Yield the files, directories and links below a directory in a fixed order, without what cannot be read."""
     folders = [""]
     while folders:
@@ -151,7 +154,7 @@ def _pack(descriptor: int, skipped: Collection[str]) -> None:
     linked: dict[tuple[int, int], str] = {}
     total = 0
     with os.fdopen(os.dup(descriptor), "wb") as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
-        for path, status, target in _entries(".", skipped):
+        for path, status, target in _walk_entries(".", skipped):
             member = tarfile.TarInfo(path)
             member.mode, member.mtime = stat.S_IMODE(status.st_mode), int(status.st_mtime)
             if stat.S_ISDIR(status.st_mode):
@@ -164,7 +167,7 @@ def _pack(descriptor: int, skipped: Collection[str]) -> None:
                 with contextlib.ExitStack() as stack:
                     try:
                         # The container may have replaced the file with a pipe or a device since it was listed.
-                        content = stack.enter_context(files.open_plain(TrustedPath(path), follow_link=False))
+                        content = stack.enter_context(files.open_regular(TrustedPath(path), follow_link=False))
                     except (OSError, files.FileError):
                         continue  # the program could not read it either
                     member.size = os.fstat(content.fileno()).st_size
@@ -178,26 +181,33 @@ def _pack(descriptor: int, skipped: Collection[str]) -> None:
 
 
 def _require_within_limit(size: int) -> None:
-    if size > LARGEST:
-        raise ProgramRootError(
-            f"The files of the image exceed the limit of {LARGEST >> 20} MiB. Use a smaller image, or a statically "
-            "linked binary"
+    if size > MAX_IMAGE_BYTES:
+        raise ImageRootError(
+            f"The files of the image exceed the limit of {MAX_IMAGE_BYTES >> 20} MiB. Use a smaller image, or a "
+            "statically linked binary"
         )
 
 
 def unpack(
-    descriptor: int, root: TrustedPath, gid: int, *, host_names: Sequence[str] = (), folders: Sequence[str] = _FOLDERS
+    descriptor: int,
+    root: TrustedPath,
+    gid: int,
+    *,
+    host_names: Sequence[str] = (),
+    directories: Sequence[str] = _DEFAULT_DIRECTORIES,
 ) -> None:
     """Put an archive of files into ``root``, in the place of what was there, for root and one group.
 
     The archive is not trusted: no name and no link in it leads out of the directory. ``folders`` are made where it has
     none.
     """
-    new = unfinished(root)
+    new = staging_path(root)
     files.remove_tree(new, ignore_errors=True)
     files.make_dirs(new, mode=0o750, gid=gid)
     os.lseek(descriptor, 0, os.SEEK_SET)
-    as_account.inside(_OWNER, new, lambda: _extract(descriptor, host_names, folders), stream=descriptor, limit=_COPY_S)
+    as_account.inside(
+        _OWNER, new, lambda: _extract(descriptor, host_names, directories), stream=descriptor, limit=_COPY_TIMEOUT_S
+    )
     os.sync()
     files.remove_tree(root, ignore_errors=True)
     files.rename(new, root)
@@ -235,7 +245,7 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
             hosts.write(f"127.0.0.1 {' '.join(['localhost', *host_names])}\n::1 localhost\n".encode())
 
 
-def identity(root: str) -> str:
+def fingerprint(root: str) -> str:
     """Return a checksum of names, sizes and times in a root directory; empty if there is none.
 
     Empty files and directories do not count: systemd makes some where it puts those of the host.
@@ -243,7 +253,7 @@ def identity(root: str) -> str:
     digest = hashlib.sha256()
     if not os.path.isdir(root):
         return ""
-    for path, status, target in _entries(root):
+    for path, status, target in _walk_entries(root):
         if target or (stat.S_ISREG(status.st_mode) and status.st_size):
             shown = target or f"{status.st_size} {int(status.st_mtime)}"
             digest.update(f"{path}\0{shown}\0".encode("utf-8", "surrogateescape"))
@@ -253,7 +263,7 @@ def identity(root: str) -> str:
 # --- the program in it -----------------------------------------------------------------------------------------------
 
 
-def settings(
+def unit_settings(
     root: str, writable: Sequence[str], readable: Sequence[str], *, own: Sequence[str] = ()
 ) -> list[tuple[str, Value]]:
     """Return the settings of a unit whose program has this root directory, with the paths that it uses.
@@ -267,23 +277,23 @@ def settings(
         ("MountAPIVFS", "yes"),
         ("PrivateTmp", "yes"),
         ("BindPaths", Words(writable)),
-        ("BindReadOnlyPaths", Words([*readable, *(f"-/etc/{name}" for name in _OF_THE_HOST if name not in own)])),
+        ("BindReadOnlyPaths", Words([*readable, *(f"-/etc/{name}" for name in _HOST_ETC_FILES if name not in own)])),
     ]
 
 
-def call(
+def run_in_root(
     root: str, argv: Sequence[str], user: str, *, writable: Sequence[str] = (), limit: float = 60, run: Runner
 ) -> None:
     """Run a program once in its root directory. If it fails, raise ProgramRootError with its last output."""
     properties = {
-        name: value if isinstance(value, str) else value.written() for name, value in settings(root, writable, ())
+        name: value if isinstance(value, str) else value.written() for name, value in unit_settings(root, writable, ())
     }
     properties = {name: value for name, value in properties.items() if value}
     # The output goes to the journal, which limits its size. The random name keeps it apart from that of earlier calls.
     name = f"evnode-call-{os.urandom(6).hex()}"
-    transient = systemd.Transient(name, argv, limit, {"User": user, "SyslogIdentifier": name, **properties})
+    transient = systemd.TransientUnit(name, argv, limit, {"User": user, "SyslogIdentifier": name, **properties})
     try:
         systemd.launch(transient, wait=True, run=run)
     except systemd.UnitError as exc:
-        output = systemd.program_output(name, run=run)
-        raise ProgramRootError(f"{argv[0]} failed: {systemd.essence(output) if output else exc.message}") from exc
+        output = systemd.read_process_output(name, run=run)
+        raise ImageRootError(f"{argv[0]} failed: {systemd.error_summary(output) if output else exc.message}") from exc

@@ -14,7 +14,7 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import program
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import binary_upgrade
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import CHAIN_USER
@@ -42,8 +42,8 @@ class Host:
         profile = {"unit": "", "binary": str(self.program), "user": CHAIN_USER, "group": CHAIN_USER}
         self.member = Member(profile, {}, "node-2", program=str(self.copy), program_sha256=SHA256)
 
-    def upgrade(self) -> program.Upgrade:
-        upgrade = program.upgrade(self.member)
+    def upgrade(self) -> binary_upgrade.Upgrade:
+        upgrade = binary_upgrade.plan_upgrade(self.member)
         assert upgrade
         return upgrade
 
@@ -70,7 +70,9 @@ def test_a_program_is_replaced_by_whoever_owns_its_directory(host: Host, owner: 
 def test_a_directory_of_root_that_others_can_change_is_refused(host: Host) -> None:
     shutil.chown(host.folder, "root", pwd.getpwnam("nobody").pw_gid)
     host.folder.chmod(0o775)
-    with pytest.raises(program.ProgramError, match=rf"can write to {host.folder}\. Run 'chmod g-w {host.folder}'"):
+    with pytest.raises(
+        binary_upgrade.UpgradeError, match=rf"can write to {host.folder}\. Run 'chmod g-w {host.folder}'"
+    ):
         host.upgrade()
     assert [path.name for path in host.folder.iterdir()] == ["evnode"]
 

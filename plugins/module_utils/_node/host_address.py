@@ -19,22 +19,22 @@ if t.TYPE_CHECKING:
 _CLIENT_URLS = ("--evm.eth-url", "--evm.engine-url")
 
 
-def holds_address(text: str, address: str) -> bool:
-    return _pattern(address).search(text) is not None
+def contains_address(text: str, address: str) -> bool:
+    return _address_pattern(address).search(text) is not None
 
 
-def with_address(text: str, old: str, new: str) -> str:
+def replace_address(text: str, old: str, new: str) -> str:
     """Replace an IP address in a command line, also within a URL or a list."""
-    return _pattern(old).sub(lambda _match: new, text)
+    return _address_pattern(old).sub(lambda _match: new, text)
 
 
-def _pattern(address: str) -> re.Pattern[str]:
+def _address_pattern(address: str) -> re.Pattern[str]:
     # 10.0.0.1 is no part of 10.0.0.12 or 110.0.0.1, and fd00::1 none of fd00::1:2.
     after = r"(?![\w:])" if ":" in address else r"(?!\w|\.\d)"
     return re.compile(rf"(?<![\w.]){re.escape(address)}{after}", re.IGNORECASE)
 
 
-def for_host(words: Sequence[str], old: str, new: str) -> Iterator[str]:
+def rewrite_for_host(words: Sequence[str], old: str, new: str) -> Iterator[str]:
     """Yield the words of a command line, or ``NAME=value`` assignments, as they are valid on the host ``new``."""
     flag = ""
     for word in words:
@@ -43,10 +43,10 @@ def for_host(words: Sequence[str], old: str, new: str) -> Iterator[str]:
             name, value = flag, word
         # An address alone is one at which the program listens.
         is_own = name in _CLIENT_URLS or re.fullmatch(rf"\[?{re.escape(old)}\]?:\d+", value, re.IGNORECASE)
-        yield with_address(word, old, new) if is_own else word
+        yield replace_address(word, old, new) if is_own else word
         flag = "" if equals else word
 
 
 def shared_services(words: Sequence[str], old: str, new: str) -> list[str]:
     """Return the words that name the host ``old`` on every other host too."""
-    return [word for word in for_host(words, old, new) if holds_address(word, old)]
+    return [word for word in rewrite_for_host(words, old, new) if contains_address(word, old)]

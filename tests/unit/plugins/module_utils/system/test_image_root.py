@@ -18,7 +18,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account, files, program_root
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account, files, image_root
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from tests.unit.plugins.conftest import Commands
 
@@ -70,7 +70,7 @@ def process(image: Path) -> Iterator[int]:
 @needs_root
 def test_a_running_program_runs_again_with_the_files_of_its_image(process: int, public_dir: Path) -> None:
     root = public_dir / "lib" / "root"
-    program_root.copy(process, ACCOUNT, ["/app/data"], str(root), 54321)
+    image_root.copy(process, ACCOUNT, ["/app/data"], str(root), 54321)
     command = ["chroot", str(root), "/bin/sh", "/app/run.sh", "again"]
     done = subprocess.run(command, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
     assert done.stdout == "again\n", done.stderr
@@ -84,15 +84,15 @@ def test_a_running_program_runs_again_with_the_files_of_its_image(process: int, 
 @needs_root
 def test_a_copy_is_known_by_its_identity(process: int, public_dir: Path) -> None:
     first, second = (str(public_dir / name) for name in ("first", "second"))
-    assert program_root.identity(first) == ""
+    assert image_root.fingerprint(first) == ""
     for root in (first, second):
-        program_root.copy(process, ACCOUNT, [], root, 0)
-    assert program_root.identity(first) == program_root.identity(second)
+        image_root.copy(process, ACCOUNT, [], root, 0)
+    assert image_root.fingerprint(first) == image_root.fingerprint(second)
     Path(second, "etc").mkdir()
     Path(second, "etc/hosts").touch()
-    assert program_root.identity(first) == program_root.identity(second), "systemd makes such files"
+    assert image_root.fingerprint(first) == image_root.fingerprint(second), "systemd makes such files"
     Path(second, "app/run.sh").write_text("echo something else\n")
-    assert program_root.identity(first) != program_root.identity(second)
+    assert image_root.fingerprint(first) != image_root.fingerprint(second)
 
 
 @needs_root
@@ -112,7 +112,7 @@ def test_an_archive_writes_to_its_own_directory_only(public_dir: Path) -> None:
             setuid = tarfile.TarInfo("setuid")
             setuid.mode = 0o6777
             archive.addfile(setuid)
-        program_root.unpack(file.fileno(), str(public_dir / "root"), 0)
+        image_root.unpack(file.fileno(), str(public_dir / "root"), 0)
     assert list(victim.iterdir()) == []
     root = public_dir / "root"
     assert {path.name for path in Path(f"{root}{victim}").iterdir()} == {"absolute", "in"}
@@ -125,40 +125,40 @@ def test_an_archive_writes_to_its_own_directory_only(public_dir: Path) -> None:
 def test_an_image_that_is_too_large_is_refused_before_it_is_copied(
     process: int, public_dir: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    program_root.measure(process, ACCOUNT, [], str(public_dir / "root"))
-    monkeypatch.setattr(program_root, "LARGEST", 1 << 10)
-    with pytest.raises(program_root.ProgramRootError, match="Use a smaller image"):
-        program_root.measure(process, ACCOUNT, [], str(public_dir / "root"))
+    image_root.require_space(process, ACCOUNT, [], str(public_dir / "root"))
+    monkeypatch.setattr(image_root, "MAX_IMAGE_BYTES", 1 << 10)
+    with pytest.raises(image_root.ImageRootError, match="Use a smaller image"):
+        image_root.require_space(process, ACCOUNT, [], str(public_dir / "root"))
 
 
 def test_a_unit_has_the_paths_that_the_program_uses() -> None:
-    written = dict(program_root.settings("/usr/local/lib/x/root", ["/srv/data"], ["/srv/files"]))
+    written = dict(image_root.unit_settings("/usr/local/lib/x/root", ["/srv/data"], ["/srv/files"]))
     assert written["RootDirectory"] == "/usr/local/lib/x/root"
     assert written["BindPaths"].written() == "/srv/data"  # type: ignore[union-attr]
     assert "/srv/files -/etc/hosts" in written["BindReadOnlyPaths"].written()  # type: ignore[union-attr]
-    assert program_root.settings("", ["/srv/data"], []) == []
+    assert image_root.unit_settings("", ["/srv/data"], []) == []
 
 
 def test_failed_call_reports_the_output_of_the_program(commands: Commands) -> None:
     commands.answer(["systemctl"], "ActiveState=inactive\n")
     commands.answer(["systemd-run"], rc=1)
     commands.answer(["journalctl"], "starting\nFatal: invalid genesis file\n")
-    with pytest.raises(program_root.ProgramRootError, match="/geth failed: Fatal: invalid genesis file"):
-        program_root.call("/image", ["/geth", "init"], "geth", run=commands)
+    with pytest.raises(image_root.ImageRootError, match="/geth failed: Fatal: invalid genesis file"):
+        image_root.run_in_root("/image", ["/geth", "init"], "geth", run=commands)
     identifier = commands.asked[-1][-1].removeprefix("--identifier=")
     assert f"--property=SyslogIdentifier={identifier}" in commands.starting_with("systemd-run")[0]
 
 
 def test_a_file_that_has_become_a_pipe_is_not_opened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "file").touch()
-    listed = list(program_root._entries(str(tmp_path)))
+    listed = list(image_root._walk_entries(str(tmp_path)))
     (tmp_path / "file").unlink()
     os.mkfifo(tmp_path / "file")
     writer = os.open(tmp_path / "file", os.O_RDWR)  # so that opening it would succeed instead of blocking
-    monkeypatch.setattr(program_root, "_entries", lambda *_arguments: listed)
+    monkeypatch.setattr(image_root, "_walk_entries", lambda *_arguments: listed)
     monkeypatch.chdir(tmp_path)
     with open(tmp_path / "archive", "wb") as archive:
-        program_root._pack(archive.fileno(), ())
+        image_root._pack(archive.fileno(), ())
     os.close(writer)
     with tarfile.open(tmp_path / "archive") as packed:
         assert packed.getnames() == []
@@ -167,12 +167,12 @@ def test_a_file_that_has_become_a_pipe_is_not_opened(tmp_path: Path, monkeypatch
 def test_an_image_that_has_grown_is_not_packed_beyond_the_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(program_root, "LARGEST", 1 << 20)
+    monkeypatch.setattr(image_root, "MAX_IMAGE_BYTES", 1 << 20)
     with open(tmp_path / "hole", "wb") as hole:
         hole.truncate(16 << 20)
     monkeypatch.chdir(tmp_path)
-    with open(tmp_path / "archive", "wb") as archive, pytest.raises(program_root.ProgramRootError, match="limit"):
-        program_root._pack(archive.fileno(), ["archive"])
+    with open(tmp_path / "archive", "wb") as archive, pytest.raises(image_root.ImageRootError, match="limit"):
+        image_root._pack(archive.fileno(), ["archive"])
     assert (tmp_path / "archive").stat().st_size < 1 << 20
 
 

@@ -16,13 +16,13 @@ import os
 import subprocess
 import typing as t
 
-from .._node.raft_probe import RaftProbeError, ask
+from .._node.raft_probe import RaftProbeError, query_member
 from .._system import as_account
 from .._system import files as _files
 from .._system.as_user import run_as, temporary_home
 from .._system.errors import HaError
-from .._system.process import containment, end_group, limited_file, written_to
-from .._system.systemd import essence, isolated_network
+from .._system.process import capped_output_file, new_pid_namespace, read_capped_output, terminate_group
+from .._system.systemd import error_summary, isolated_network
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_file import read_arguments_file
 from .._system.wait import wait_until
@@ -30,12 +30,12 @@ from .._system.wait import wait_until
 if t.TYPE_CHECKING:
     from .member import Member
 
-_LONGEST = 60.0
+_TIMEOUT_S = 60.0
 """Most seconds that the node may take. It usually needs one."""
 _STORE, _RAFT, _PASSPHRASE, _CONFIG = "store", "raft", "passphrase", "config"
 
 
-class ApartError(HaError):
+class IsolatedNodeError(HaError):
     """The node did not run as a member apart from everything."""
 
 
@@ -58,7 +58,7 @@ def _record_path(member: Member) -> TrustedPath:
     return join(member.state, "application.json")
 
 
-def _remember(member: Member, names: list[str]) -> None:
+def _record_home_entries(member: Member, names: list[str]) -> None:
     in_home = sorted(set(names) - {_STORE, _RAFT, _PASSPHRASE, _CONFIG})
     record = {"binary_sha256": member.profile.get("binary_sha256"), "in_home": in_home}
     _files.make_dirs(member.state, mode=0o700)
@@ -73,7 +73,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
     mode = join(member.config_dir, member.unit, "raft")
     saved_arguments = _files.read_bytes(join(mode, "args.env"))
     if saved_arguments is None:
-        raise ApartError(
+        raise IsolatedNodeError(
             f"The configuration for Raft mode is missing from the directory {mode}. Run the config stage first"
         )
     node = member.profile
@@ -81,7 +81,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
     arguments = read_arguments_file(saved_arguments.decode("utf-8", "surrogateescape"))
     with contextlib.ExitStack() as stack:
         home = stack.enter_context(temporary_home(node["user"]))
-        log = stack.enter_context(limited_file())
+        log = stack.enter_context(capped_output_file())
         stack.enter_context(isolated_network(member.me["address"]))
         overrides = [
             *_make_home(member, account, home, os.path.join(mode, "evnode.yaml")),
@@ -89,7 +89,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
         ]
         working_directory = node["working_directory"] or home
         # The shell stays as the first process, which SIGTERM does not end: the node handles it only once it runs.
-        with containment():
+        with new_pid_namespace():
             process = subprocess.Popen(
                 ["/bin/sh", "-c", 'cd "$0"; "$@"; exit', working_directory, node["binary"], *arguments, *overrides],
                 stdin=subprocess.DEVNULL,
@@ -103,16 +103,16 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
             )
         try:
             waited = wait_until(
-                lambda: (_has_membership(member), process.poll() is not None), any, timeout=_LONGEST, interval=0.02
+                lambda: (_has_membership(member), process.poll() is not None), any, timeout=_TIMEOUT_S, interval=0.02
             )
         finally:
-            end_group(process, _LONGEST)
-        _remember(member, as_account.as_account(account, lambda: os.listdir(home)))
-        log_excerpt = essence(written_to(log).decode("utf-8", "replace").splitlines())
+            terminate_group(process, _TIMEOUT_S)
+        _record_home_entries(member, as_account.as_account(account, lambda: os.listdir(home)))
+        log_excerpt = error_summary(read_capped_output(log).decode("utf-8", "replace").splitlines())
     if not waited.last[0]:
-        raise ApartError(
+        raise IsolatedNodeError(
             f"{node['binary']} had not written the membership into its Raft log after {waited.elapsed:.1f} s (timeout: "
-            f"{_LONGEST:g} s): {log_excerpt}"
+            f"{_TIMEOUT_S:g} s): {log_excerpt}"
         )
 
 
@@ -124,7 +124,7 @@ def _make_home(member: Member, account: as_account.Account, home: str, settings:
     binary = member.profile["binary"]
     result = run_as([binary, "init", *flags], member.profile["user"], home=home)
     if result.rc != 0:
-        raise ApartError(f"{binary} init failed: {essence(result.stderr.splitlines())}")
+        raise IsolatedNodeError(f"{binary} init failed: {error_summary(result.stderr.splitlines())}")
     as_account.with_account(account, config, lambda own: _files.switch_link(join(own, "evnode.yaml"), settings))
     return [
         *flags,
@@ -138,6 +138,6 @@ def _make_home(member: Member, account: as_account.Account, home: str, settings:
 
 def _has_membership(member: Member) -> bool:
     try:
-        return ask(member.me["raft_address"], timeout=0.5).last_index > 0
+        return query_member(member.me["raft_address"], timeout=0.5).last_index > 0
     except RaftProbeError:
         return False

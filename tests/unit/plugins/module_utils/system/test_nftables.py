@@ -10,8 +10,8 @@ import socket
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.intake import (
-    IntakeError,
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.nftables import (
+    NftablesError,
     close_intake,
     intake_table,
     open_intake,
@@ -51,12 +51,12 @@ def test_a_node_reaches_its_client_at_the_private_address_of_its_host():
 
 def test_ports_that_cannot_be_closed_or_opened_are_an_error_with_the_remedy(commands):
     commands.answer(["nft"], rc=1, stderr="no nft")
-    with pytest.raises(IntakeError, match=r"nft could not close the ports 9090: no nft"):
+    with pytest.raises(NftablesError, match=r"nft could not close the ports 9090: no nft"):
         close_intake([9090], TABLE, run=commands)
     commands.answer(["nft"], rc=1, stderr="Error: Could not process rule: No such file or directory")
     open_intake(TABLE, run=commands)
     commands.answer(["nft", "delete", "table", "inet", TABLE], rc=1, stderr="Error: Operation not permitted")
-    with pytest.raises(IntakeError, match=f"Operation not permitted; run nft delete table inet {TABLE}"):
+    with pytest.raises(NftablesError, match=f"Operation not permitted; run nft delete table inet {TABLE}"):
         open_intake(TABLE, run=commands)
 
 

@@ -15,7 +15,7 @@ import os
 import struct
 import typing as t
 
-from . import files, program_root
+from . import files, image_root
 from .as_account import read_inside
 from .errors import HaError
 from .procfs import PROC
@@ -27,15 +27,15 @@ if t.TYPE_CHECKING:
 
     from .as_account import Account
 
-_FOLDER = "evnode-libs"
-_SEARCHED = f"$ORIGIN/{_FOLDER}".encode()
+_LIBRARY_DIR = "evnode-libs"
+_RPATH = f"$ORIGIN/{_LIBRARY_DIR}".encode()
 """Where the loader looks for libraries: beside the program."""
-_MOST_BYTES = 256 << 20
+_MAX_TOTAL_BYTES = 256 << 20
 # Program headers and the loader's path lie at the beginning of a program.
 _HEAD_BYTES = 4096
 # Kinds of program headers in an ELF file, and tags of its dynamic section.
-_LOADED, _DYNAMIC, _INTERPRETER = 1, 2, 3
-_STRINGS, _NAME, _SEARCH, _DEBUG, _SEARCH_LATER = 5, 14, 15, 21, 29
+_PT_LOAD, _PT_DYNAMIC, _PT_INTERP = 1, 2, 3
+_DT_STRTAB, _DT_SONAME, _DT_RPATH, _DT_DEBUG, _DT_RUNPATH = 5, 14, 15, 21, 29
 _HEADER, _ENTRY = struct.Struct("<IIQQQQQ"), struct.Struct("<QQ")
 
 
@@ -59,91 +59,91 @@ def loader_of(pid: int) -> str:
 
 def loader_in(content: bytes | mmap.mmap) -> str:
     """Return the dynamic loader that the beginning of a program names; empty if it names none."""
-    header = next((header for header in _headers(content) if header.kind == _INTERPRETER), None)
+    header = next((header for header in _read_headers(content) if header.kind == _PT_INTERP), None)
     path = content[header.offset : header.offset + header.size] if header else b""
     return path.partition(b"\0")[0].decode("utf-8", "replace")
 
 
-def folder_of(program: str) -> str:
+def library_dir(program: str) -> str:
     """Return the directory for the libraries of a program."""
-    return os.path.join(os.path.dirname(program), _FOLDER)
+    return os.path.join(os.path.dirname(program), _LIBRARY_DIR)
 
 
 def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: TrustedPath) -> None:
     """Write the program of a running process with its libraries."""
-    folder, loader = join(parent(program), _FOLDER), loader_of(pid)
+    folder, loader = join(parent(program), _LIBRARY_DIR), loader_of(pid)
     libraries = {os.path.basename(loader): read_inside(rights, f"/proc/{pid}/root", loader) or b""}
-    for library in _mapped(pid):
-        libraries.setdefault(_library_name(library), library)
-        if sum(map(len, libraries.values())) > _MOST_BYTES:
+    for library in _read_loaded_libraries(pid):
+        libraries.setdefault(_read_soname(library), library)
+        if sum(map(len, libraries.values())) > _MAX_TOTAL_BYTES:
             raise LibrariesError(
-                f"The binary's shared libraries exceed the limit of {_MOST_BYTES >> 20} MiB. Use a statically linked "
-                "binary"
+                f"The binary's shared libraries exceed the limit of {_MAX_TOTAL_BYTES >> 20} MiB. Use a statically "
+                "linked binary"
             )
     files.make_dirs(folder, mode=0o755)
     for name, library in libraries.items():
         if not name:
             continue  # a file that no program looks for
-        files.write_atomic(join(folder, os.path.basename(name)), _without_paths(library), mode=0o755)
-    files.write_atomic(program, relocated(content, program), mode=0o755)
+        files.write_atomic(join(folder, os.path.basename(name)), _strip_rpath(library), mode=0o755)
+    files.write_atomic(program, relocate(content, program), mode=0o755)
 
 
 def receive(program: str, gid: int) -> None:
     """Unpack the libraries of a program that were copied to this host as an archive, if there are any."""
-    folder = folder_of(program)
-    archive = folder + program_root.ARCHIVE
+    folder = library_dir(program)
+    archive = folder + image_root.ARCHIVE
     if os.path.exists(archive) and exposure(archive, None) is None:
         trusted = require_trusted(archive)
-        with files.open_plain(trusted) as content:
-            program_root.unpack(content.fileno(), join(parent(trusted), _FOLDER), gid, folders=())
+        with files.open_regular(trusted) as content:
+            image_root.unpack(content.fileno(), join(parent(trusted), _LIBRARY_DIR), gid, directories=())
         files.remove_files([trusted])
 
 
-def relocated(content: bytes | mmap.mmap, program: str) -> bytes:
+def relocate(content: bytes | mmap.mmap, program: str) -> bytes:
     """Return a program that will lie at the path ``program`` and uses the libraries beside it.
 
     The kernel reads the loader's path from the file, wherever it is there, and gets a new one at its end. What is in
     memory at the old place becomes the path at which the loader looks for libraries.
     """
     # The kernel uses the first header of a kind.
-    headers = {header.kind: header for header in reversed([*_headers(content)])}
-    old, dynamic = headers.get(_INTERPRETER), headers.get(_DYNAMIC)
-    entries = dict(_entries(content, dynamic)) if dynamic else {}
+    headers = {header.kind: header for header in reversed([*_read_headers(content)])}
+    old, dynamic = headers.get(_PT_INTERP), headers.get(_PT_DYNAMIC)
+    entries = dict(_read_dynamic_entries(content, dynamic)) if dynamic else {}
     tags = {tag for tag, _value in entries.values()}
-    replaced = {_SEARCH, _SEARCH_LATER} & tags or {_DEBUG} & tags
-    strings = next((value for tag, value in entries.values() if tag == _STRINGS), None)
+    replaced = {_DT_RPATH, _DT_RUNPATH} & tags or {_DT_DEBUG} & tags
+    strings = next((value for tag, value in entries.values() if tag == _DT_STRTAB), None)
     if old is None or strings is None or not replaced or not _has_room(old, len(content)):
         raise LibrariesError(
             "the binary has no room for the path of its libraries, so it cannot be patched to run outside its "
             "container. Use a statically linked binary"
         )
-    loader = os.path.join(folder_of(program), os.path.basename(loader_in(content))).encode() + b"\0"
+    loader = os.path.join(library_dir(program), os.path.basename(loader_in(content))).encode() + b"\0"
     new = bytearray(content)
-    new[old.offset : old.offset + old.size] = _SEARCHED.ljust(old.size, b"\0")
+    new[old.offset : old.offset + old.size] = _RPATH.ljust(old.size, b"\0")
     _kind, flags, _offset, address, physical, _size, _memory = _HEADER.unpack_from(content, old.at)
     _HEADER.pack_into(new, old.at, old.kind, flags, len(content), address, physical, len(loader), len(loader))
     for at, (tag, _value) in entries.items():
         if tag in replaced:
-            _ENTRY.pack_into(new, at, _SEARCH, (old.address - strings) % (1 << 64))
+            _ENTRY.pack_into(new, at, _DT_RPATH, (old.address - strings) % (1 << 64))
     return bytes(new) + loader
 
 
 def _has_room(loader: _Header, file_size: int) -> bool:
     """Tell whether the loader's path lies within the file, and is long enough to be replaced."""
-    return len(_SEARCHED) < loader.size <= file_size - loader.offset
+    return len(_RPATH) < loader.size <= file_size - loader.offset
 
 
-def _without_paths(library: bytes) -> bytes:
+def _strip_rpath(library: bytes) -> bytes:
     """Return a library that names no directories of its own: with some, the loader would pass over the program's."""
     new = bytearray(library)
-    dynamic = next((header for header in _headers(library) if header.kind == _DYNAMIC), None)
-    for at, (tag, _value) in _entries(library, dynamic) if dynamic else ():
-        if tag in (_SEARCH, _SEARCH_LATER):
-            _ENTRY.pack_into(new, at, _DEBUG, 0)
+    dynamic = next((header for header in _read_headers(library) if header.kind == _PT_DYNAMIC), None)
+    for at, (tag, _value) in _read_dynamic_entries(library, dynamic) if dynamic else ():
+        if tag in (_DT_RPATH, _DT_RUNPATH):
+            _ENTRY.pack_into(new, at, _DT_DEBUG, 0)
     return bytes(new)
 
 
-def _headers(content: bytes | mmap.mmap) -> Iterator[_Header]:
+def _read_headers(content: bytes | mmap.mmap) -> Iterator[_Header]:
     """Yield the program headers of a 64-bit ELF file."""
     if content[:6] != b"\x7fELF\x02\x01" or len(content) < 64:
         return
@@ -153,27 +153,27 @@ def _headers(content: bytes | mmap.mmap) -> Iterator[_Header]:
         yield _Header(at, kind, offset, address, length)
 
 
-def _entries(content: bytes | mmap.mmap, dynamic: _Header) -> Iterator[tuple[int, tuple[int, int]]]:
+def _read_dynamic_entries(content: bytes | mmap.mmap, dynamic: _Header) -> Iterator[tuple[int, tuple[int, int]]]:
     """Yield place, tag and value of each entry of a dynamic section."""
     for at in range(dynamic.offset, min(dynamic.offset + dynamic.size, len(content)) - _ENTRY.size + 1, _ENTRY.size):
         tag, value = _ENTRY.unpack_from(content, at)
         yield at, (tag, value)
 
 
-def _library_name(content: bytes) -> str:
+def _read_soname(content: bytes) -> str:
     """Return the name under which programs look for a library; empty if it has none."""
-    headers = [*_headers(content)]
-    dynamic = next((header for header in headers if header.kind == _DYNAMIC), None)
-    tags = {tag: value for _at, (tag, value) in _entries(content, dynamic)} if dynamic else {}
-    strings = tags.get(_STRINGS, 0)
+    headers = [*_read_headers(content)]
+    dynamic = next((header for header in headers if header.kind == _PT_DYNAMIC), None)
+    tags = {tag: value for _at, (tag, value) in _read_dynamic_entries(content, dynamic)} if dynamic else {}
+    strings = tags.get(_DT_STRTAB, 0)
     for header in headers:
-        if header.kind == _LOADED and header.address <= strings < header.address + header.size and _NAME in tags:
-            start = header.offset + strings - header.address + tags[_NAME]
+        if header.kind == _PT_LOAD and header.address <= strings < header.address + header.size and _DT_SONAME in tags:
+            start = header.offset + strings - header.address + tags[_DT_SONAME]
             return content[start : start + 256].partition(b"\0")[0].decode("utf-8", "replace")
     return ""
 
 
-def _mapped(pid: int) -> Iterator[bytes]:
+def _read_loaded_libraries(pid: int) -> Iterator[bytes]:
     """Yield the libraries that a process has loaded."""
     with open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace", newline="\n") as lines:
         fields = [line.rstrip("\n").split(maxsplit=5) for line in lines]

@@ -24,7 +24,7 @@ CLEANUP = ".cleanup"
 """Suffix of the scripts that remove what a copy leaves on its source; the rest of the name is the server's unit."""
 
 
-class HalfCopyError(HaError):
+class IncompleteCopyError(HaError):
     """The list of this host's incomplete stores cannot be read."""
 
 
@@ -33,13 +33,13 @@ def marker_path(state_dir: TrustedPath) -> TrustedPath:
     return join(state_dir, _MARKER)
 
 
-def unfinished(state_dir: TrustedPath) -> list[str]:
+def list_directories(state_dir: TrustedPath) -> list[str]:
     """Return the incomplete directories."""
     try:
         # An earlier version wrote an object with the directories as its names.
         return sorted(json.loads(read_bytes(marker_path(state_dir)) or b"[]"))
     except (ValueError, TypeError):
-        raise HalfCopyError(
+        raise IncompleteCopyError(
             f"{marker_path(state_dir)} is damaged: it should list the directories whose copy is incomplete. Remove "
             "it, and copy the block store again"
         ) from None
@@ -48,11 +48,11 @@ def unfinished(state_dir: TrustedPath) -> list[str]:
 def mark(state_dir: TrustedPath, path: str) -> None:
     """Mark a directory as incomplete."""
     make_dirs(state_dir, mode=0o700)
-    _write(state_dir, {*unfinished(state_dir), path})
+    _write_marker(state_dir, {*list_directories(state_dir), path})
 
 
 def unmark(state_dir: TrustedPath, path: str) -> None:
-    _write(state_dir, {*unfinished(state_dir)} - {path})
+    _write_marker(state_dir, {*list_directories(state_dir)} - {path})
 
 
 def checkpoint_service(unit: str) -> str:
@@ -64,12 +64,12 @@ def clean_up(state_dir: TrustedPath, unit: str, *, run: Runner = _run) -> None:
     """End an earlier copy from this host and remove what it has left."""
     for script in Path(state_dir).glob(f"*{CLEANUP}"):
         for service in (checkpoint_service(unit), script.stem):
-            systemd.end(service, run=run)
+            systemd.stop_and_reset(service, run=run)
         # The end of the server runs the script, but a power cut does not.
         run(["/bin/sh", str(script)], timeout=600)
 
 
-def _write(state_dir: TrustedPath, paths: set[str]) -> None:
+def _write_marker(state_dir: TrustedPath, paths: set[str]) -> None:
     if paths:
         write_atomic(marker_path(state_dir), json.dumps(sorted(paths)).encode(), mode=0o600)
     elif remove_files([marker_path(state_dir)]):

@@ -23,10 +23,10 @@ if t.TYPE_CHECKING:
 
 _PREFIX = "evnode_ha_"
 # Messages of nft for a table that does not exist, and for a kernel without nftables.
-_NOTHING_TO_OPEN = ("No such file or directory", "not supported")
+_NO_TABLE_ERRORS = ("No such file or directory", "not supported")
 
 
-class IntakeError(HaError):
+class NftablesError(HaError):
     """Ports could not be closed or reopened."""
 
 
@@ -40,7 +40,7 @@ def intake_table(unit: str) -> str:
     return table_name(_PREFIX, unit)
 
 
-def replacing(table: str, rules: Sequence[str]) -> str:
+def replace_table_script(table: str, rules: Sequence[str]) -> str:
     """Return an nft script that makes the table with these rules for incoming packets, and replaces an existing one.
 
     The script is one transaction: no packet meets a part of the rules.
@@ -56,17 +56,19 @@ def load_rules(script: str, *, run: Runner = _run) -> None:
     """Run an nft script. IntakeError if nft refuses it."""
     done = run(["nft", "-f", "-"], stdin=script)
     if done.rc != 0:
-        raise IntakeError(f"nft could not load the firewall rules: {done.stderr.strip()}")
+        raise NftablesError(f"nft could not load the firewall rules: {done.stderr.strip()}")
 
 
 def delete_table(table: str, *, run: Runner = _run) -> None:
     """Delete a table if it exists. IntakeError if nft fails for another reason."""
     try:
-        done = run(opening(table))
+        done = run(delete_table_command(table))
     except ProcessError:
         return  # a host without nft has closed nothing
-    if done.rc != 0 and not any(reason in done.stderr for reason in _NOTHING_TO_OPEN):
-        raise IntakeError(f"nft could not open the ports again: {done.stderr.strip()}; run {' '.join(opening(table))}")
+    if done.rc != 0 and not any(reason in done.stderr for reason in _NO_TABLE_ERRORS):
+        raise NftablesError(
+            f"nft could not open the ports again: {done.stderr.strip()}; run {' '.join(delete_table_command(table))}"
+        )
 
 
 def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run: Runner = _run) -> None:
@@ -77,7 +79,7 @@ def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run:
     listed = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
     is_local = host in ("localhost", "::1") or host.startswith("127.")
-    rules = replacing(
+    rules = replace_table_script(
         table,
         [
             "ip daddr 127.0.0.0/8 accept",
@@ -88,10 +90,10 @@ def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run:
     )
     done = run(["nft", "-f", "-"], stdin=rules)
     if done.rc != 0:
-        raise IntakeError(f"nft could not close the ports {listed}: {done.stderr.strip()}")
+        raise NftablesError(f"nft could not close the ports {listed}: {done.stderr.strip()}")
 
 
-def opening(table: str) -> list[str]:
+def delete_table_command(table: str) -> list[str]:
     """Return the command that deletes the table; it fails if the table does not exist."""
     return ["nft", "delete", "table", "inet", table]
 

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt import install
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import own_libraries, program_root
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import bundled_libraries, image_root
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as process_runner
 from tests.unit.plugins.conftest import CHAIN_USER
@@ -31,7 +31,7 @@ def test_a_program_brings_its_loader_and_libraries(public_dir: Path, name: str) 
     with subprocess.Popen([original, *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout and process.stdout.readline()
         content = Path(f"/proc/{process.pid}/exe").read_bytes()
-        own_libraries.install(process.pid, Account(0, 0), content, program)
+        bundled_libraries.install(process.pid, Account(0, 0), content, program)
         process.kill()
     # At the same path in a directory that has nothing else but /proc, which tells the loader where the program is.
     other = public_dir / "other"
@@ -74,19 +74,19 @@ def test_a_node_that_does_not_run_on_the_host_gets_what_it_needs_of_its_image(pu
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_a_new_machine_gets_the_libraries_and_nothing_else(public_dir: Path) -> None:
     program, folder = public_dir / "node", public_dir / "evnode-libs"
-    with tarfile.open(f"{folder}{program_root.ARCHIVE}", "w") as archive:
+    with tarfile.open(f"{folder}{image_root.ARCHIVE}", "w") as archive:
         archive.add("/etc/hostname", "libc.so.6")
-    own_libraries.receive(str(program), 0)
+    bundled_libraries.receive(str(program), 0)
     assert os.listdir(folder) == ["libc.so.6"]
 
 
 def test_what_is_no_program_names_no_loader() -> None:
-    assert own_libraries.loader_in(b"#!/bin/sh\n" * 20) == ""
-    assert own_libraries.loader_in(b"\x7fELF\x02\x01" + b"\xff" * 80) == ""
-    assert own_libraries.loader_in(Path(shutil.which("bash") or "").read_bytes()).startswith("/lib")
+    assert bundled_libraries.loader_in(b"#!/bin/sh\n" * 20) == ""
+    assert bundled_libraries.loader_in(b"\x7fELF\x02\x01" + b"\xff" * 80) == ""
+    assert bundled_libraries.loader_in(Path(shutil.which("bash") or "").read_bytes()).startswith("/lib")
 
 
 def test_what_cannot_name_its_libraries_is_refused() -> None:
     for content in (b"", b"#!/bin/sh\n" * 20, b"\x7fELF\x02\x01" + b"\xff" * 200):
-        with pytest.raises(own_libraries.LibrariesError):
-            own_libraries.relocated(content, "/usr/local/lib/chain/evm")
+        with pytest.raises(bundled_libraries.LibrariesError):
+            bundled_libraries.relocate(content, "/usr/local/lib/chain/evm")
