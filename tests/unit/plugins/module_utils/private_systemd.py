@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A systemd of its own, for what only systemd can answer: how it reads a unit, and with whose rights it runs a command.
+"""A private systemd, for what only systemd can tell: how it parses a unit, and with whose rights it runs a command.
 
-It boots in a container without a network, with this machine's /usr, in about a second.
+It boots in about a second, in a container without a network that uses this machine's /usr.
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ CHAIN = 23456
 
 _PASSWD = f"root:x:0:0::/root:/bin/sh\nmessagebus:x:81:81::/:/bin/false\nchain:x:{CHAIN}:{CHAIN}::/home/chain:/bin/sh\n"
 _TARGET = "[Unit]\nDefaultDependencies=no\nWants=dbus.socket\nAfter=dbus.socket\n"
-# Kills its process right before the step whose number is in /step, once. A step is a command, a child process or a
-# rename, but no question to systemd or Docker, because it changes nothing.
+# Kills its process once, right before the step whose number is in /step. A step is a command, a child process or a
+# rename. Queries to systemd or Docker do not count, because they change nothing.
 _KILLER = """\
 import os, runpy, signal, sys
 step, main, count = int(open("/step").read()), os.getpid(), 0
@@ -49,12 +49,12 @@ sys.argv = sys.argv[2:]
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
 _CGROUPS = Path("/sys/fs/cgroup")
-# Far more than anything takes, also on a busy machine.
-_LIMIT_S = 180
+# Far longer than any step takes, even on a busy machine.
+_TIMEOUT_S = 180
 
 
 class PrivateSystemd:
-    """A container that has booted; ``root`` is its file system without /usr, /run and /tmp."""
+    """A booted container. ``root`` is its file system without /usr, /run and /tmp."""
 
     def __init__(self, root: Path, name: str) -> None:
         self.root = root
@@ -65,7 +65,7 @@ class PrivateSystemd:
             if (group / "cgroup.procs").exists()
         ][:2]
         self._process: subprocess.Popen[bytes] | None = None
-        self._first = 0
+        self._init_pid = 0
 
     def write(self, files: Mapping[str, str]) -> None:
         for path, text in files.items():
@@ -74,7 +74,7 @@ class PrivateSystemd:
             target.write_text(text, encoding="utf-8")
 
     def kill_before(self, step: int) -> None:
-        """Let the next program that the container's /python runs be killed before this step, see ``was_killed``."""
+        """Kill the next script that the container's /python runs before this step. See ``was_killed``."""
         self.write({"/killer.py": _KILLER, "/python": '#!/bin/sh\nexec /usr/bin/python3 /killer.py "$@"\n'})
         (self.root / "python").chmod(0o755)
         (self.root / "killed").unlink(missing_ok=True)
@@ -82,7 +82,7 @@ class PrivateSystemd:
 
     @property
     def was_killed(self) -> bool:
-        """Whether the program has reached that step."""
+        """Whether the script has reached that step."""
         return (self.root / "killed").exists()
 
     def boot(self) -> None:
@@ -111,41 +111,41 @@ class PrivateSystemd:
         process = t.cast("subprocess.Popen[bytes]", self._process)
         assert process.poll() is None, (self.root.parent / "console").read_text(errors="replace")[-2000:]
         for child in Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split():
-            with contextlib.suppress(OSError):  # it may have ended
+            with contextlib.suppress(OSError):  # it may have exited
                 status = Path(f"/proc/{child}/status").read_text()
                 if any(line.split()[2:] == ["1"] for line in status.splitlines() if line.startswith("NSpid:")):
-                    self._first = int(child)
-        return bool(self._first) and self.run("systemctl", "is-active", "only.target").strip() == "active"
+                    self._init_pid = int(child)
+        return bool(self._init_pid) and self.run("systemctl", "is-active", "only.target").strip() == "active"
 
-    def run(self, *argv: str, limit: float = _LIMIT_S) -> str:
-        """Return what a command prints that root runs in the container."""
-        enter = ["nsenter", f"--target={self._first}", "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"]
+    def run(self, *argv: str, limit: float = _TIMEOUT_S) -> str:
+        """Run a command as root in the container, and return its output."""
+        enter = ["nsenter", f"--target={self._init_pid}", "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup"]
         done = subprocess.run(
             [*enter, "--root", "--wdns=/", "--", *argv], capture_output=True, text=True, check=False, timeout=limit
         )
         return done.stdout + done.stderr
 
     def process(self, unit: str) -> tuple[int, str]:
-        """Return user id and command line of the process that systemd has started for a unit last; -1 without one."""
+        """Return the UID and command line of a unit's most recently started process. The UID is -1 if there is none."""
         pid = next((pid for pid in (self.show(unit, "ControlPID"), self.show(unit, "MainPID")) if pid != "0"), "")
-        told = self.run("ps", "--no-headers", "-o", "uid=,args=", pid).split(maxsplit=1) if pid else []
-        return (int(told[0]), told[1].strip()) if len(told) == 2 else (-1, "")
+        fields = self.run("ps", "--no-headers", "-o", "uid=,args=", pid).split(maxsplit=1) if pid else []
+        return (int(fields[0]), fields[1].strip()) if len(fields) == 2 else (-1, "")
 
     def show(self, unit: str, name: str) -> str:
         return self.run("systemctl", "show", f"--property={name}", "--value", unit).strip()
 
     @staticmethod
-    def wait(is_so: t.Callable[[], bool], what: str) -> None:
-        deadline = time.monotonic() + _LIMIT_S
-        while not is_so():
-            assert time.monotonic() < deadline, f"not within {_LIMIT_S} s: {what}"
+    def wait(condition: t.Callable[[], bool], what: str) -> None:
+        deadline = time.monotonic() + _TIMEOUT_S
+        while not condition():
+            assert time.monotonic() < deadline, f"not within {_TIMEOUT_S} s: {what}"
             time.sleep(0.05)
 
     def _has_ended(self) -> bool:
         for group in self._groups:
             for folder, _folders, _files in os.walk(group, topdown=False):
                 with contextlib.suppress(OSError):
-                    # Where the container ends before its first process was seen.
+                    # Needed if the container is stopped before its PID 1 was seen.
                     for pid in Path(folder, "cgroup.procs").read_text().split():
                         os.kill(int(pid), signal.SIGKILL)
                     os.rmdir(folder)
@@ -153,12 +153,12 @@ class PrivateSystemd:
 
     def end(self) -> None:
         if self._process is not None:
-            # Of its own accord it would wait for the container to end in order.
-            for pid in (self._process.pid, self._first):
+            # Otherwise systemd-nspawn would wait for a clean shutdown of the container.
+            for pid in (self._process.pid, self._init_pid):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid or self._process.pid, signal.SIGKILL)
-            self._process.wait(_LIMIT_S)
-            self._first = 0
+            self._process.wait(_TIMEOUT_S)
+            self._init_pid = 0
         self.wait(self._has_ended, "all processes of the container have ended")
         for kind in ("propagate", "unix-export"):
             shutil.rmtree(f"/run/systemd/nspawn/{kind}/{self._name}", ignore_errors=True)
@@ -166,7 +166,7 @@ class PrivateSystemd:
 
 @pytest.fixture
 def private_systemd(tmp_path: Path) -> Iterator[PrivateSystemd]:
-    """A container that the test fills and boots."""
+    """A container that the test populates and boots."""
     if os.geteuid() != 0 or not shutil.which("systemd-nspawn"):
         pytest.skip("needs root and systemd-nspawn")
     name = f"evnode-test-{uuid.uuid4().hex[:12]}"

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A Raft log as a real node left it, and others that are made here."""
+"""A Raft log that a real node wrote, and builders for synthetic ones."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import base64
 import gzip
 import struct
 
-# A raft-log.db as it is after a node wrote its membership and nothing else.
+# A raft-log.db after a node has written only its membership.
 SEALED_LOG = gzip.decompress(
     base64.b64decode(
         "H4sIAAAAAAACA+3asUrDUBSA4SS14lDQ3aWzqJimIjoIhTp0rqNLMTdFsElJolQ3EdxF8AGkWunSV/AhnPoOdVScakLvTbVQKgga"
@@ -23,18 +23,18 @@ SEALED_LOG = gzip.decompress(
 
 
 def leaf(number, items):
-    """A bbolt leaf page of 4096 bytes; an item is flags, key, value."""
+    """Return a bbolt leaf page of 4096 bytes. An item is a tuple of flags, key and value."""
     heads, data, at = b"", b"", 16 + 16 * len(items)
-    for place, (flags, key, value) in enumerate(items):
-        heads += struct.pack("<IIII", flags, at + len(data) - (16 + 16 * place), len(key), len(value))
+    for index, (flags, key, value) in enumerate(items):
+        heads += struct.pack("<IIII", flags, at + len(data) - (16 + 16 * index), len(key), len(value))
         data += key + value
     return (struct.pack("<QHHI", number, 2, len(items), 0) + heads + data).ljust(4096, b"\0")
 
 
 def branch(number, children):
     heads, data, at = b"", b"", 16 + 16 * len(children)
-    for place, (key, child) in enumerate(children):
-        heads += struct.pack("<IIQ", at + len(data) - (16 + 16 * place), len(key), child)
+    for index, (key, child) in enumerate(children):
+        heads += struct.pack("<IIQ", at + len(data) - (16 + 16 * index), len(key), child)
         data += key
     return (struct.pack("<QHHI", number, 1, len(children), 0) + heads + data).ljust(4096, b"\0")
 
@@ -49,7 +49,7 @@ def key(index):
 
 
 def number(value):
-    """A number as msgpack has it."""
+    """Encode a number as msgpack."""
     return bytes([value]) if value < 128 else b"\xcd" + struct.pack(">H", value)
 
 
@@ -58,13 +58,13 @@ def varint(value):
 
 
 def block(height, time_ns=1797912900123456789):
-    """The beginning of a block as ev-node writes it."""
+    """Return the start of a block as ev-node encodes it."""
     numbers = b"\x08" + varint(height) + b"\x10" + varint(height // 2)
     return numbers + b"\x22\x20" + b"\n(hash)\n" * 4 + b"\x28" + varint(time_ns) + b"\x32\x01h"
 
 
 def entry(kind, data=b"", *, term=2):
-    """A value as hashicorp/raft writes it: type 0 is a command, 1 the first entry of a leader."""
+    """Return a log entry as hashicorp/raft encodes it. Type 0 is a command, and 1 the first entry of a leader."""
     size = len(data)
     head = (
         bytes([0xA0 | size])
@@ -88,7 +88,7 @@ def entry(kind, data=b"", *, term=2):
 
 
 def log_of(entries, *, transaction=2):
-    """A log of these entries, the first with index 1, as ``transaction`` left it."""
+    """Return a log of these entries, starting at index 1, as ``transaction`` left it."""
     items = leaf(4, [(0, key(index), value) for index, value in enumerate(entries, 1)])
     items = items[:12] + struct.pack("<I", len(items) // 4096) + items[16:]
     return (

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A chain whose nodes are made up: each member has real files, and a systemd, a log and an RPC that behave like theirs.
+"""A fake cluster: each member has real files, and a fake systemd, log and RPC that behave like a node's.
 
-Who makes blocks follows from how the nodes were started, as it does with real ones. The chain remembers what must never
-happen: two writers, and a height that was signed twice.
+As with real nodes, the mode in which each was started decides which one produces blocks. The chain records the
+violations that must never happen: a split brain, and a height that was signed twice.
 """
 
 from __future__ import annotations
@@ -35,50 +35,50 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.proces
 from tests.unit.plugins.conftest import journal
 
 if os.geteuid() != 0:
-    root_port.PORTS = range(30000, 65536)  # those that a developer's account may use
-# Packing takes longer than a handover, and gives the same each time.
+    root_port.PORTS = range(30000, 65536)  # source ports that need no privileges
+# Packing takes longer than a handover, and always has the same result.
 launch.pack = functools.lru_cache(None)(launch.pack)
 
 UNIT = "ev-node.service"
 HALTED = "full node halted successfully"
 KEY = "k" * 64
-# Far more than anything takes, also on a busy machine.
-PATIENCE_S = 180.0
-LIMITS = Limits(arm=PATIENCE_S, freeze=PATIENCE_S, agree=PATIENCE_S, grace=5, silence=5)
+# Far longer than any step takes, even on a busy machine.
+TIMEOUT_S = 180.0
+LIMITS = Limits(arm=TIMEOUT_S, freeze=TIMEOUT_S, agree=TIMEOUT_S, grace=5, silence=5)
 
 
 class Chain:
-    """What all nodes together do. Time passes whenever somebody looks."""
+    """The combined behaviour of all nodes. The chain advances whenever a node is queried."""
 
     def __init__(self, *, block_time=0.05, height=20):
         self.block_time, self.first = block_time, height
         self.nodes = []
-        self.wrong = []
+        self.violations = []
         self.lock = threading.RLock()
         self._signed = height
         self._since = time.monotonic()
 
     def writers(self):
-        """Return the nodes that would make the next block."""
+        """Return the nodes that would produce the next block."""
         single = [node for node in self.nodes if node.runs_as == "single"]
         cluster = [node for node in self.nodes if node.runs_as == "raft"]
         if len(cluster) > len(self.nodes) // 2:
             single.append(max(cluster, key=lambda node: node.height))
         return single
 
-    def go_on(self):
-        """Make the blocks that were due since the last look, and let the others follow."""
+    def advance(self):
+        """Produce the blocks that have become due since the last call, and let the other nodes follow."""
         slots = int((time.monotonic() - self._since) / self.block_time)
         self._since += slots * self.block_time
         writers = self.writers()
         if len(writers) > 1:
-            self.wrong.append(f"{' and '.join(node.name for node in writers)} write at the same time")
+            self.violations.append(f"{' and '.join(node.name for node in writers)} write at the same time")
         for _slot in range(slots):
             for node in writers:
                 node.height += 1
                 node.log.append(f"produced block height={node.height}")
                 if node.height <= self._signed:
-                    self.wrong.append(f"{node.name} signed block {node.height} again")
+                    self.violations.append(f"{node.name} signed block {node.height} again")
                 self._signed = max(self._signed, node.height)
         running = [node for node in self.nodes if node.runs_as]
         for node in running:
@@ -87,7 +87,7 @@ class Chain:
 
 
 class Node:
-    """One member's node: its unit (call it like ``process.run``), its log, and the RPC that ``Machine`` asks."""
+    """One member's node: its unit (callable like ``process.run``), its log, and the RPC that ``Machine`` queries."""
 
     def __init__(self, chain, settings, height=None):
         self.chain, self.settings, self.name = chain, settings, settings.member
@@ -96,7 +96,7 @@ class Node:
         self.hashes = {}
         self.runs_as, self.enabled = "", False
         self.starts = []
-        self.log, self.last_words = [], [HALTED]
+        self.log, self.shutdown_log = [], [HALTED]
         self.result, self.status, self.pid = "success", "0", os.getpid()
         self.loaded = {"LoadState": "loaded", "NeedDaemonReload": "no"}
         self.text = f"ConditionPathExists=!{settings.fence}\n"
@@ -108,43 +108,43 @@ class Node:
 
     def start(self):
         with self.chain.lock:
-            self.chain.go_on()
+            self.chain.advance()
             if not self.runs_as and not os.path.exists(self.settings.fence):
                 self.runs_as, self.log = os.readlink(self.settings.current), []
                 self.starts.append((self.runs_as, self.height))
 
     def stop(self):
         with self.chain.lock:
-            self.chain.go_on()
+            self.chain.advance()
             if self.runs_as:
                 self.runs_as = ""
-                self.log += self.last_words
+                self.log += self.shutdown_log
 
     def __call__(self, argv, *, timeout=60, stdin=None):
         self.commands.append(" ".join(argv) + (f" < {stdin}" if stdin else ""))
         for start, reason in self.fails.items():
             if self.commands[-1].startswith(start):
                 return Result(1, "", reason)
-        about_the_node = argv[-1] == UNIT
+        is_node_unit = argv[-1] == UNIT
         if argv[1] in ("enable", "disable", "daemon-reload"):
             # As in systemd 255 and later: enabling any unit marks all units as changed until the next reload.
             self.loaded["NeedDaemonReload"] = "yes" if "--no-reload" in argv else "no"
         if argv[0] == "journalctl":
             return Result(0, "\n".join(self.log), "")
         if argv[:2] == ["systemctl", "show"]:
-            return Result(0, "\n".join(f"{name}={value}" for name, value in self._shown(about_the_node).items()), "")
+            return Result(0, "\n".join(f"{name}={value}" for name, value in self._properties(is_node_unit).items()), "")
         if argv[:2] == ["systemctl", "cat"]:
             return Result(0, self.text, "")
-        if about_the_node and argv[1] == "enable":
+        if is_node_unit and argv[1] == "enable":
             self.enabled = True
-        elif about_the_node and argv[1] in ("start", "stop", "restart"):
+        elif is_node_unit and argv[1] in ("start", "stop", "restart"):
             if argv[1] == "restart":
                 self.stop()
             getattr(self, argv[1].replace("restart", "start"))()
         return Result(0, "", "")
 
-    def _shown(self, about_the_node):
-        up = bool(self.runs_as) and about_the_node
+    def _properties(self, is_node_unit):
+        up = bool(self.runs_as) and is_node_unit
         return {
             **self.loaded,
             "ActiveState": "active" if up else "inactive",
@@ -160,9 +160,9 @@ class Node:
 
     # -- its RPC
 
-    def _asked(self):
+    def _rpc_height(self):
         with self.chain.lock:
-            self.chain.go_on()
+            self.chain.advance()
             if not self.runs_as:
                 raise RpcError("refused", f"{self.name} refused the connection")
             return self.height
@@ -171,49 +171,50 @@ class Node:
         return self.hashes.get(height, f"h{height}")
 
     def state(self):
-        return {"height": self._asked()}
+        return {"height": self._rpc_height()}
 
     def p2p_head(self):
-        height = self._asked()
+        height = self._rpc_height()
         return {"height": height, "hash": self.hash(height)}
 
     def hash_of(self, height):
-        return self.hash(height) if height <= self._asked() else None
+        return self.hash(height) if height <= self._rpc_height() else None
 
     def block(self, height):
-        if height > self._asked():
+        if height > self._rpc_height():
             raise RpcError("not_found", f"{self.name} has no block {height}")
         return {"parent": self.hash(height - 1), "time_ns": height * 10**9}
 
     def raft_node(self):
-        self._asked()
+        self._rpc_height()
         return {"is_leader": self in self.chain.writers()} if self.runs_as == "raft" else None
 
 
-def member(place, name="node-1", *, to="cluster", of=3, **changes):
-    """Return the settings of a member whose files are below ``place``, as preparing it has left them."""
+def member(directory, name="node-1", *, to="cluster", of=3, **changes):
+    """Return the settings of a prepared member whose files are below ``directory``."""
     names = [f"node-{number + 1}" for number in range(of)]
-    given = {
+    options = {
         "run": f"run-{to}", "to": to, "member": name, "coordinator": "node-1",
         "members": {other: f"127.0.0.{number + 1}" for number, other in enumerate(names)}, "port": 0,
         "unit": "ev-node", "rpc_address": "127.0.0.1:1", "raft_address": "127.0.0.1:1",
-        "raft_dir": str(place / "raft"), "cluster": 1, "store_paths": (str(place / "data"),), "scrape_interval": 0.01,
-        "block_time": 0.05, "limits": LIMITS, "stop_limit": 10, "health": 10, "config_dir": str(place / "etc"),
-        "state_dir": str(place / "state"), "run_dir": str(place / "run"), "units": str(place / "units"),
+        "raft_dir": str(directory / "raft"), "cluster": 1, "store_paths": (str(directory / "data"),),
+        "scrape_interval": 0.01, "block_time": 0.05, "limits": LIMITS, "stop_limit": 10, "health": 10,
+        "config_dir": str(directory / "etc"),
+        "state_dir": str(directory / "state"), "run_dir": str(directory / "run"), "units": str(directory / "units"),
     }  # fmt: skip
-    settings = Settings(**{**given, **changes})
+    settings = Settings(**{**options, **changes})
     settings = dataclasses.replace(settings, was=settings.was or settings.before)
     for folder in ("raft", "data", "units"):
-        (place / folder).mkdir(parents=True, exist_ok=True)
+        (directory / folder).mkdir(parents=True, exist_ok=True)
     for mode in ("single", "follower", "raft"):
-        (place / "etc" / "ev-node" / mode).mkdir(parents=True, exist_ok=True)
+        (directory / "etc" / "ev-node" / mode).mkdir(parents=True, exist_ok=True)
         for file in ("args.env", "evnode.yaml"):
-            (place / "etc" / "ev-node" / mode / file).write_text("x")
+            (directory / "etc" / "ev-node" / mode / file).write_text("x")
     if not os.path.lexists(settings.current):
         os.symlink(settings.before, settings.current)
-    (place / "raft" / "raft-log.db").write_text("the membership")
+    (directory / "raft" / "raft-log.db").write_text("the membership")
     os.makedirs(settings.state, exist_ok=True)
-    files = {"raft-log.db": _files.sha256_file(str(place / "raft" / "raft-log.db"))}
+    files = {"raft-log.db": _files.sha256_file(str(directory / "raft" / "raft-log.db"))}
     seal = {"raft_dir": settings.raft_dir, "owner": [os.geteuid(), os.getegid()], "files": files}
     with open(_seal.record_path(settings.state_dir, settings.unit), "w", encoding="utf-8") as record:
         json.dump(seal, record)
@@ -221,7 +222,7 @@ def member(place, name="node-1", *, to="cluster", of=3, **changes):
 
 
 def machine(settings, node):
-    """Return the host of a member, with what it wrote into its journal in ``notes``."""
+    """Return the host of a member, with its journal entries in ``notes``."""
     notes = []
     built = Machine(settings, journal=lambda event, facts: notes.append((event, facts)), run=node, client=node)
     built.notes = notes
@@ -229,12 +230,12 @@ def machine(settings, node):
 
 
 def mode_of(settings):
-    """Return the mode that a member's link names."""
+    """Return the mode that a member's symlink points to."""
     return os.readlink(settings.current)
 
 
 def free_port():
-    """Return a port that is free, and that no program gets by chance: what holds a node's port is ended."""
+    """Return a free port outside the ephemeral range, because the handover kills whatever holds a node's port."""
     while True:
         port = random.randrange(20000, 30000)
         with socket.socket() as probe:
@@ -247,27 +248,27 @@ def free_port():
 
 
 class Fleet:
-    """All members of a handover, each with the real program, on addresses of loopback."""
+    """All members of a handover, each running the real handover service on its own loopback address."""
 
-    def __init__(self, place, *, to="cluster", of=3, **changes):
+    def __init__(self, directory, *, to="cluster", of=3, **changes):
         self.chain = Chain(block_time=0.2)
-        self.place, self.names = place, [f"node-{number + 1}" for number in range(of)]
+        self.place, self.names = directory, [f"node-{number + 1}" for number in range(of)]
         self.keys, self.tasks, self.held = {}, {}, {}
-        self.settings = {name: member(place / name, name, to=to, of=of, **changes) for name in self.names}
+        self.settings = {name: member(directory / name, name, to=to, of=of, **changes) for name in self.names}
         self.nodes = {name: Node(self.chain, self.settings[name]) for name in self.names}
         self.programs = {}
 
-    def turn(self, to, **changes):
+    def prepare_next(self, to, **changes):
         """Prepare the next handover of the same members."""
         for name, node in self.nodes.items():
             self.settings[name] = node.settings = member(self.place / name, name, to=to, of=len(self.names), **changes)
 
     def hold(self, name, work):
-        """Have a member's host stop before some work until the event that is returned is set, or its program killed."""
+        """Block a member's host before some work, until the returned event is set or its service is killed."""
         return self.held.setdefault(name, {}).setdefault(work, threading.Event())
 
     def begin(self, name):
-        """Start the program on a member, or start it again, as systemd does."""
+        """Start or restart the handover service on a member, as systemd does."""
         self.tasks[name] = asyncio.ensure_future(self._main(name))
 
     async def _main(self, name):
@@ -275,8 +276,8 @@ class Fleet:
         while os.path.exists(settings.folder):
             program = self.programs[name] = Handover(settings)
             program.machine = Machine(settings, journal=program.journal, run=node, client=node)
-            for work, go_on in self.held.get(name, {}).items():
-                setattr(program.machine, work, _held(getattr(program.machine, work), go_on))
+            for work, release in self.held.get(name, {}).items():
+                setattr(program.machine, work, _held(getattr(program.machine, work), release))
             try:
                 await program.serve(_files.read_bytes(os.path.join(settings.folder, "key")))
                 remove_handover(settings, run=node)
@@ -284,12 +285,12 @@ class Fleet:
                 await asyncio.sleep(0.1)
 
     async def kill(self, name):
-        """End the program on a member, after what its host is just doing, and do what systemd does then."""
+        """Kill the handover service on a member once its current work is done, and clean up as systemd does."""
         program = self.programs[name]
         program.runtime.driver.handle = lambda _event, _now: []
-        for go_on in self.held.pop(name, {}).values():
-            go_on.killed = not go_on.is_set()
-            go_on.set()
+        for release in self.held.pop(name, {}).values():
+            release.killed = not release.is_set()
+            release.set()
         self.tasks[name].cancel()
         await asyncio.wait([self.tasks[name]])
         await asyncio.get_running_loop().run_in_executor(None, _finish, program)
@@ -297,28 +298,28 @@ class Fleet:
         self.nodes[name].start()
 
     def run(self, meanwhile=None, *, names=None, first=None, wire=None, port=None):
-        """Hand over, and return each member's receipt; with ``first`` the test begins the others."""
+        """Run the handover, and return each member's receipt. With ``first``, the test starts the other members."""
 
         port = port or free_port()
 
-        async def all_of_them():
+        async def run_all():
             if wire:
                 await wire.listen(port)
             for name in names or self.names:
-                heard_at = wire.port if wire and name != "node-1" else port
-                self.settings[name] = dataclasses.replace(self.settings[name], port=heard_at)
+                coordinator_port = wire.port if wire and name != "node-1" else port
+                self.settings[name] = dataclasses.replace(self.settings[name], port=coordinator_port)
                 launch.start(self.settings[name], self.keys.get(name, KEY), run=self.nodes[name])
                 if name == (first or name):
                     self.begin(name)
             if meanwhile:
                 await meanwhile()
-            await asyncio.wait_for(asyncio.gather(*self.tasks.values()), PATIENCE_S)
+            await asyncio.wait_for(asyncio.gather(*self.tasks.values()), TIMEOUT_S)
 
-        asyncio.run(all_of_them())
+        asyncio.run(run_all())
         return {name: launch.receipt(settings) for name, settings in self.settings.items()}
 
     def state(self, name):
-        """Return where a member's machine is, once it has one."""
+        """Return the state of a member's state machine, once it has one."""
         return self.programs[name].runtime.driver.state
 
     def modes(self):
@@ -326,54 +327,54 @@ class Fleet:
         return [mode_of(self.settings[name]) for name in self.names]
 
     def events(self, name):
-        """Return what a member's journal tells, by event."""
+        """Return a member's journal entries, by event."""
         return {entry["event"]: entry for entry in journal(self.settings[name].journal)}
 
 
 def _finish(program):
-    """Wait for work of a program that has ended: a thread goes on where a real one's are gone."""
+    """Wait for the work of a killed service. Its threads continue here, whereas those of a real process would die."""
     program.runtime._work.shutdown(cancel_futures=True)
     if program.machine._stopping:
         program.machine._stopping.result()
 
 
-def _held(work, go_on):
-    def later(*given):
-        assert go_on.wait(PATIENCE_S) and not getattr(go_on, "killed", False)
-        return work(*given)
+def _held(work, release):
+    def held_work(*options):
+        assert release.wait(TIMEOUT_S) and not getattr(release, "killed", False)
+        return work(*options)
 
-    return later
+    return held_work
 
 
 async def until(condition):
-    """Wait until something is so."""
-    deadline = time.monotonic() + PATIENCE_S
-    await asyncio.sleep(0)  # programs that were only just started take their first step
+    """Wait until a condition holds."""
+    deadline = time.monotonic() + TIMEOUT_S
+    await asyncio.sleep(0)  # let services that have just started take their first step
     while not condition():
-        assert time.monotonic() < deadline, "it did not come true in time"
+        assert time.monotonic() < deadline, "timed out waiting for the condition"
         await asyncio.sleep(0.005)
 
 
-class Wire:
-    """What lies between the participants and the coordinator; it passes everything on until it is told otherwise."""
+class Proxy:
+    """A TCP proxy between the participants and the coordinator. By default it forwards everything."""
 
     def __init__(self):
         self.port, self.cut, self.links = 0, False, []
 
     async def listen(self, real):
-        """Take the coordinator's place on a port of its own, and reach it at ``real``."""
+        """Listen on a separate port in place of the coordinator, which is reached at ``real``."""
         self.port, self.real = free_port(), real
         self.server = await asyncio.start_server(self._accept, "127.0.0.1", self.port)
 
     def hang_up(self, *, cut):
-        """End all connections; ``cut``: and let no new one through."""
+        """Close all connections. With ``cut``, also refuse new ones."""
         self.cut = cut
         for writer in self.links:
             writer.close()
         self.links.clear()
 
-    def pass_on(self, data, *, up):
-        """Return what is to arrive of what was sent."""
+    def forward(self, data, *, up):
+        """Return the data to forward."""
         return data
 
     async def _accept(self, reader, writer):
@@ -384,15 +385,15 @@ class Wire:
         try:
             link = root_port.bind(source)
             link.connect(("127.0.0.1", self.real))
-            there = await asyncio.open_connection(sock=link)
+            upstream = await asyncio.open_connection(sock=link)
         except OSError:
             writer.close()
             return
-        self.links += [writer, there[1]]
-        await asyncio.gather(self._pump(reader, there[1], up=True), self._pump(there[0], writer, up=False))
+        self.links += [writer, upstream[1]]
+        await asyncio.gather(self._pump(reader, upstream[1], up=True), self._pump(upstream[0], writer, up=False))
 
     async def _pump(self, reader, writer, *, up):
         with contextlib.suppress(OSError, RuntimeError):
             while data := await reader.read(65536):
-                writer.write(self.pass_on(data, up=up))
+                writer.write(self.forward(data, up=up))
         writer.close()

@@ -13,28 +13,28 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
 )
 
 OTHERS = ("node-2", "node-3", "node-4", "node-5")
-PRINTS = (("binary", "b"), ("genesis", "g"))
+FINGERPRINTS = (("binary", "b"), ("genesis", "g"))
 LIMITS = Limits(arm=60, freeze=30, agree=20, grace=2, silence=5)
 
 
-class Driven:
-    """A machine with a clock that the test moves, and all that it has asked for."""
+class MachineDriver:
+    """A state machine with a clock that the test advances, and a log of all its actions."""
 
     def __init__(self, side, me, begin=None, **plan):
-        self.plan = Plan(me, "node-1", OTHERS, fingerprints=PRINTS, limits=LIMITS, **plan)
+        self.plan = Plan(me, "node-1", OTHERS, fingerprints=FINGERPRINTS, limits=LIMITS, **plan)
         self.driver = Driver(side.step, self.plan, side.initial(self.plan))
         self.now = 0.0
         self.log = []
         self(begin or Begin())
 
     def __call__(self, *events):
-        """Deliver events and return what it asks for."""
+        """Deliver events, and return the resulting actions."""
         got = [action for event in events for action in self.driver.handle(event, self.now)]
         self.log += got
         return got
 
     def wait(self, seconds):
-        """Let time pass and return what it asks for."""
+        """Advance the clock, and return the resulting actions."""
         self.now += seconds
         return self(None)
 
@@ -43,14 +43,14 @@ class Driven:
         return self.driver.state.phase
 
     def of(self, kind):
-        """Return the actions of a kind, so far."""
+        """Return all actions of a type so far."""
         return [action for action in self.log if isinstance(action, kind)]
 
-    def said(self):
-        """Return the messages, so far."""
+    def sent_messages(self):
+        """Return all messages sent so far."""
         return [send.message for send in self.of(Send)]
 
 
 def kinds(actions):
-    """Return what actions are: those without fields are all equal."""
+    """Return the types of actions. Actions without fields all compare equal, so only their types tell them apart."""
     return [type(action) for action in actions]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a receipt says of the first blocks afterwards."""
+"""What a receipt records about the first blocks after a handover."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from tests.unit.plugins.module_utils.raft_log import entry, log_of
 
 @pytest.fixture
 def cluster(tmp_path):
-    """Three members that were just started as a cluster, after block 20."""
+    """Three members that have just started as a cluster, after block 20."""
     chain = Chain()
     for name in ("node-1", "node-2", "node-3"):
         settings = member(tmp_path / name, name, health=0.3)
@@ -35,16 +35,16 @@ def watch(node, outcome="committed"):
     return after.watch(machine(node.settings, node), outcome, 20, "h20")
 
 
-def test_a_member_shows_the_first_block_on_top_of_the_last_one(cluster):
+def test_member_records_the_first_block_on_top_of_the_last_one(cluster):
     found = watch(cluster[1])
     assert found["healthy"] and found["height"] > 20
     assert found["parent"] == "h20"
     assert found["block_time_ns"] == {height: height * 10**9 for height in range(12, 22)}
 
 
-def test_a_member_names_the_hash_of_the_first_block_its_role_and_its_port(cluster):
+def test_member_records_the_hash_of_the_first_block_its_role_and_its_port(cluster):
     node = cluster[1]
-    node.chain.go_on = lambda: None
+    node.chain.advance = lambda: None
     for other in cluster:
         other.height = 20
     with socket.create_server(("127.0.0.1", 0)) as port:
@@ -52,15 +52,15 @@ def test_a_member_names_the_hash_of_the_first_block_its_role_and_its_port(cluste
         node.height = 21
         found = watch(node)
     assert (found["hash_next"], found["leader"], found["raft_port_open"], found["restarts"]) == ("h21", True, True, 0)
-    # Only the newest header has its own hash, an older one is known by its child.
+    # Only the latest header has its own hash. That of an older one comes from its child.
     node.height, cluster[0].height = 22, 23
     found = watch(node)
     assert (found["hash_next"], found["leader"], found["raft_port_open"]) == ("h21", False, False)
 
 
-def test_a_first_block_whose_header_is_late_has_no_hash_yet_and_is_judged_all_the_same(cluster):
+def test_first_block_with_a_late_header_has_no_hash_but_is_still_checked(cluster):
     node = cluster[1]
-    node.chain.go_on, node.height, node.hashes = lambda: None, 21, {20: "other"}
+    node.chain.advance, node.height, node.hashes = lambda: None, 21, {20: "other"}
     node.p2p_head = lambda: {"height": 20, "hash": "other"}
     found = watch(node)
     assert (found["hash_next"], found["healthy"]) == (None, False)
@@ -71,31 +71,31 @@ def test_a_young_chain_has_the_times_of_all_its_blocks(cluster):
     assert sorted(found["block_time_ns"]) == [1, 2, 3, 4]
 
 
-def test_a_node_that_has_the_next_block_and_is_no_member_has_not_joined(cluster):
+def test_follower_with_the_next_block_has_not_joined(cluster):
     node = cluster[1]
-    node.chain.go_on = lambda: None
+    node.chain.advance = lambda: None
     node.runs_as, node.height = "follower", 21
     found = watch(node)
     assert not found["healthy"] and "height 21, no Raft answer" in found["problem"]
 
 
-def test_after_an_abort_the_longest_time_between_the_newest_blocks_is_told(tmp_path):
+def test_longest_block_gap_is_recorded_after_an_abort(tmp_path):
     node = Node(Chain(height=2), member(tmp_path, health=60))
-    node.chain.go_on = lambda: None
+    node.chain.advance = lambda: None
     heights = iter((2, 3))
     node.state = lambda: {"height": next(heights)}
     node.block = lambda height: {"time_ns": {1: 1.0, 2: 2.0, 3: 6.26}[height] * 1e9}
     assert watch(node, "aborted")["gap_s"] == 4.3
 
 
-def test_another_parent_is_another_history(cluster):
+def test_different_parent_hash_is_a_fork(cluster):
     cluster[1].hashes[20] = "other"
     found = watch(cluster[1])
     assert not found["healthy"]
     assert found["problem"] == "block 21 has the parent hash other, but the hash of block 20 was h20"
 
 
-def test_a_member_without_a_block_says_what_it_saw(cluster):
+def test_member_without_a_block_reports_what_it_saw(cluster):
     cluster[0].stop()
     cluster[2].stop()
     cluster[1].height = 20
@@ -106,15 +106,15 @@ def test_a_member_without_a_block_says_what_it_saw(cluster):
     assert "no quorum" in found["log"]
 
 
-@pytest.mark.parametrize("goes_on", [True, False])
-def test_who_was_to_go_on_after_an_abort_is_asked_for_a_new_block(tmp_path, goes_on):
-    node = Node(Chain(block_time=0.05 if goes_on else 1000), member(tmp_path, health=2 if goes_on else 0.1))
+@pytest.mark.parametrize("produces", [True, False])
+def test_producer_is_checked_for_a_new_block_after_an_abort(tmp_path, produces):
+    node = Node(Chain(block_time=0.05 if produces else 1000), member(tmp_path, health=2 if produces else 0.1))
     found = watch(node, "aborted")
-    assert found["healthy"] is goes_on
-    assert found["gap_s"] == 1.0 if goes_on else "node-1 saw no block above height 20" in found["problem"]
+    assert found["healthy"] is produces
+    assert found["gap_s"] == 1.0 if produces else "node-1 saw no block above height 20" in found["problem"]
 
 
-def test_what_ended_two_handovers_in_a_row_is_counted():
+def test_repeated_aborts_with_the_same_cause_are_counted():
     earlier = {"run": "r1", "outcome": "aborted", "reason": "node-3: at 17 of 20"}
     ended = Finish("aborted", "node-3: at 31 of 34")
     assert program._count_repeated_aborts(earlier, "r2", ended) == 1
@@ -128,7 +128,7 @@ def test_what_ended_two_handovers_in_a_row_is_counted():
     assert program._count_repeated_aborts({}, "r2", ended) == 0
 
 
-def test_nobody_waits_for_a_member_that_only_follows(tmp_path):
+def test_full_node_is_not_checked_for_new_blocks(tmp_path):
     settings = member(tmp_path, "node-2", to="single", health=60)
     node = Node(Chain(), settings)
     node.stop()
@@ -138,13 +138,13 @@ def test_nobody_waits_for_a_member_that_only_follows(tmp_path):
 
 @pytest.fixture
 def first_leader(cluster):
-    """The first leader, whose process has ended before the cluster had a block, and a function that writes its log."""
+    """The first leader, which has exited before the cluster's first block, and a function that writes its Raft log."""
     node = cluster[0]
     with subprocess.Popen(["true"]) as process:
         node.pid = process.pid
     for other in cluster:
         other.height, other.follows = 20, False
-    node.chain.go_on = lambda: None
+    node.chain.advance = lambda: None
 
     def propose(*entries):
         with open(os.path.join(node.settings.raft_dir, "raft-log.db"), "wb") as log:
@@ -155,20 +155,20 @@ def first_leader(cluster):
 
 
 def watched(node):
-    """Watch it for a moment; return what its journal says, and whether its unit was started anew."""
+    """Watch the node briefly. Return its journal entries, and whether its unit was restarted."""
     host = machine(node.settings, node)
     after.watch(host, "committed", 20, "h20")
     return host.notes, "systemctl restart --no-block -- ev-node.service" in node.commands
 
 
-def test_a_first_leader_that_ended_without_a_block_in_its_raft_log_starts_again_at_once(first_leader):
+def test_first_leader_that_exited_without_a_block_in_its_raft_log_is_restarted(first_leader):
     node, _propose = first_leader
     notes, restarted = watched(node)
     assert restarted and notes[0] == ("leader_ended", {"proposed": 0})
     assert len(notes) <= 3, "one that always ends is left to systemd"
 
 
-def test_a_first_leader_that_has_given_a_block_to_others_stays_out(first_leader):
+def test_first_leader_that_has_replicated_a_block_is_not_restarted(first_leader):
     """Its store may lack that block, and it would sign it again."""
     node, propose = first_leader
     propose(entry(0, b"\x08\x15"))

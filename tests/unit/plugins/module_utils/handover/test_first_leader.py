@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The first leader of a new cluster ends before the cluster has made a block."""
+"""The first leader of a new cluster exits before the cluster has produced a block."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from tests.unit.plugins.module_utils.handover.fake_cluster import Chain, Node, m
 
 
 class FirstLeader:
-    """Its process has ended since the handover looked at it."""
+    """A first leader whose process has exited since the handover last polled it."""
 
-    def __init__(self, place, monkeypatch, *, proposed):
-        settings = member(place)
+    def __init__(self, directory, monkeypatch, *, proposed):
+        settings = member(directory)
         self.node, self.asked = Node(Chain(), settings), []
         self.machine = machine(settings, self.node)
         monkeypatch.setattr(host, "newest_block", lambda *_where: proposed)
@@ -31,14 +31,14 @@ class FirstLeader:
         monkeypatch.setattr(threading, "Thread", lambda *, target, daemon: types.SimpleNamespace(start=target))
         with subprocess.Popen(["sleep", "600"]) as process:
             self.node.pid = process.pid
-            for _look in range(3):
+            for _poll in range(3):
                 self.machine.keep_leading()
             assert (self.restarts, self.asked) == (0, []), "while it runs"
             process.kill()
 
     @property
     def restarts(self):
-        return sum(said.startswith("systemctl restart") for said in self.node.commands)
+        return sum(command.startswith("systemctl restart") for command in self.node.commands)
 
 
 @pytest.fixture
@@ -46,19 +46,19 @@ def first_leader(tmp_path, monkeypatch):
     return lambda **given: FirstLeader(tmp_path, monkeypatch, **given)
 
 
-def test_one_that_has_sent_no_block_starts_again_at_once_three_times(first_leader):
-    it = first_leader(proposed=0)
-    for _look in range(10):
-        it.machine.keep_leading()
-    assert it.restarts == 3
-    assert "stood" in it.machine.marks
-    assert it.asked == [("127.0.0.1", True)] * 3
+def test_leader_that_sent_no_block_is_restarted_up_to_three_times(first_leader):
+    leader = first_leader(proposed=0)
+    for _poll in range(10):
+        leader.machine.keep_leading()
+    assert leader.restarts == 3
+    assert "stood" in leader.machine.marks
+    assert leader.asked == [("127.0.0.1", True)] * 3
 
 
-def test_one_that_has_sent_a_block_stays_stopped_and_another_member_leads(first_leader):
+def test_leader_that_sent_a_block_stays_stopped_and_another_member_leads(first_leader):
     """Its store may lack that block, and it would sign a second one at this height."""
-    it = first_leader(proposed=21)
-    for _look in range(10):
-        it.machine.keep_leading()
-    assert it.restarts == 0
-    assert it.asked == [("127.0.0.3", True)]
+    leader = first_leader(proposed=21)
+    for _poll in range(10):
+        leader.machine.keep_leading()
+    assert leader.restarts == 0
+    assert leader.asked == [("127.0.0.3", True)]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a handover has done to one member: by its files, its unit, and what it answers."""
+"""The effects of a handover on one member: its files, its unit and its responses."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.executio
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from tests.unit.plugins.module_utils.handover.fake_cluster import (
     HALTED,
-    PATIENCE_S,
+    TIMEOUT_S,
     Chain,
     Node,
     free_port,
@@ -46,43 +46,43 @@ from tests.unit.plugins.module_utils.handover.fake_cluster import (
 )
 from tests.unit.plugins.module_utils.raft_log import entry, log_of
 
-GO_ON = threading.Event()
+NOT_CANCELLED = threading.Event()
 
 
 def reason(result):
-    """Why something failed; empty where it did not."""
+    """Return the reason of a failure, or an empty string for any other result."""
     return result.reason if isinstance(result, Failed) else ""
 
 
 class Scene:
-    """The member that a test is about, and the others of its chain."""
+    """The member under test, and the other members of its chain."""
 
-    def __init__(self, place, name="node-1", to="cluster", block_time=0.05, **changes):
+    def __init__(self, directory, name="node-1", to="cluster", block_time=0.05, **changes):
         self.chain = Chain(block_time=block_time)
         self.others = [
-            Node(self.chain, member(place / other, other, to=to))
+            Node(self.chain, member(directory / other, other, to=to))
             for other in ("node-1", "node-2", "node-3")
             if other != name
         ]
-        self.settings = member(place / name, name, to=to, **changes)
+        self.settings = member(directory / name, name, to=to, **changes)
         self.node = Node(self.chain, self.settings)
         self.host = machine(self.settings, self.node)
         for node in self.chain.nodes:
             os.makedirs(node.settings.folder)
 
     def freeze(self):
-        """Stop the single sequencer for good, so that the commit is next."""
-        frozen = self.host.freeze(GO_ON)
+        """Stop and fence the single sequencer, so that the commit is the next step."""
+        frozen = self.host.freeze(NOT_CANCELLED)
         assert isinstance(frozen, Frozen), frozen
-        self.host._stopping.result(PATIENCE_S)
+        self.host._stopping.result(TIMEOUT_S)
         return frozen.n, f"h{frozen.n}"
 
     def leave(self):
-        """Have all members leave their cluster after its newest block; return that block."""
+        """Make all members leave their cluster after its latest block, and return that height."""
         n = max(node.state()["height"] for node in self.chain.nodes)
         for node in self.others:
-            assert machine(node.settings, node).pause(n, GO_ON) == Paused()
-        assert self.host.pause(n, GO_ON) == Paused()
+            assert machine(node.settings, node).pause(n, NOT_CANCELLED) == Paused()
+        assert self.host.pause(n, NOT_CANCELLED) == Paused()
         return max(node.state()["height"] for node in self.chain.nodes)
 
 
@@ -96,134 +96,136 @@ def scene(tmp_path):
 
 @pytest.mark.parametrize("to", ["cluster", "single"])
 @pytest.mark.parametrize("name", ["node-1", "node-2"])
-def test_a_member_that_is_ready_takes_part(scene, name, to):
+def test_ready_member_passes_the_check(scene, name, to):
     scene(name, to).host.check()
 
 
-def missing_file(it):
-    os.unlink(os.path.join(it.settings.config_dir, "ev-node", "raft", "evnode.yaml"))
+def missing_file(env):
+    os.unlink(os.path.join(env.settings.config_dir, "ev-node", "raft", "evnode.yaml"))
 
 
-def half_a_copy(it):
-    with open(os.path.join(it.settings.state, ".copying"), "w", encoding="utf-8") as marker:
+def incomplete_copy(env):
+    with open(os.path.join(env.settings.state, ".copying"), "w", encoding="utf-8") as marker:
         marker.write('{"/srv/reth": {"phase": "warm", "from": "10.0.0.1"}}')
 
 
-def other_raft_log(it):
-    with open(os.path.join(it.settings.raft_dir, "raft-log.db"), "w", encoding="utf-8") as log:
+def other_raft_log(env):
+    with open(os.path.join(env.settings.raft_dir, "raft-log.db"), "w", encoding="utf-8") as log:
         log.write("of another cluster")
 
 
 @pytest.mark.parametrize(
-    ("spoil", "reason"),
+    ("inject", "reason"),
     [
-        (lambda it: files.switch_link(it.settings.current, "raft"), "points at raft instead of single"),
+        (lambda env: files.switch_link(env.settings.current, "raft"), "points at raft instead of single"),
         (missing_file, "raft/evnode.yaml is missing"),
-        (half_a_copy, "the copy to /srv/reth was started but never verified"),
+        (incomplete_copy, "the copy to /srv/reth was started but never verified"),
         (other_raft_log, "has changed since it was sealed"),
-        (lambda it: setattr(it.node, "text", ""), "has no ConditionPathExists"),
-        (lambda it: it.node.loaded.update(NeedDaemonReload="yes"), "run systemctl daemon-reload"),
-        (lambda it: it.node.loaded.update(LoadState="not-found"), "systemd reports ev-node.service as not-found"),
+        (lambda env: setattr(env.node, "text", ""), "has no ConditionPathExists"),
+        (lambda env: env.node.loaded.update(NeedDaemonReload="yes"), "run systemctl daemon-reload"),
+        (lambda env: env.node.loaded.update(LoadState="not-found"), "systemd reports ev-node.service as not-found"),
     ],
 )
-def test_a_member_that_is_not_ready_says_why(scene, spoil, reason):
-    it = scene()
-    spoil(it)
+def test_member_that_is_not_ready_reports_why(scene, inject, reason):
+    env = scene()
+    inject(env)
     with pytest.raises(host.HostError, match=f"node-1 cannot take part: .*{reason}"):
-        it.host.check()
+        env.host.check()
 
 
-@pytest.mark.parametrize(("to", "trouble"), [("cluster", "its node does not respond"), ("single", "")])
-def test_a_node_that_is_down_may_leave_a_cluster_and_not_join_one(scene, to, trouble):
-    it = scene("node-2", to)
-    it.node.stop()
-    height, _follows, said = it.host.describe()
+@pytest.mark.parametrize(("to", "error"), [("cluster", "its node does not respond"), ("single", "")])
+def test_stopped_node_may_leave_a_cluster_but_not_join_one(scene, to, error):
+    env = scene("node-2", to)
+    env.node.stop()
+    height, _follows, text = env.host.describe()
     assert height == 0
-    assert said.startswith(trouble) and bool(said) is bool(trouble)
+    assert text.startswith(error) and bool(text) is bool(error)
 
 
 @pytest.mark.parametrize("name", ["node-1", "node-2"])
-def test_a_member_that_follows_may_leave_with_the_others(scene, name):
-    """It missed the start of its cluster, or fetches the blocks that it lacked."""
-    it = scene(name, "single")
-    files.switch_link(it.settings.current, "follower")
-    it.host.check()
+def test_follower_may_leave_with_the_others(scene, name):
+    """It missed the start of its cluster, or is catching up."""
+    env = scene(name, "single")
+    files.switch_link(env.settings.current, "follower")
+    env.host.check()
 
 
 # ---- the intake -------------------------------------------------------------------------------------------------
 
 
-def test_the_intake_is_closed_until_what_was_accepted_is_in_blocks(scene):
-    it = scene(intake_ports=(9090,), scrape_interval=0.1)
-    it.host.settings = dataclasses.replace(it.settings, block_time=PATIENCE_S)  # which limits the wait for a block
-    before = it.node.state()["height"]
-    assert it.host.close_intake(GO_ON) == IntakeClosed()
-    assert it.node.state()["height"] >= before + 4, "two blocks of the scrape, two after it"
-    [rules] = [said for said in it.node.commands if said.startswith("nft -f")]
+def test_intake_stays_closed_until_accepted_transactions_are_in_blocks(scene):
+    env = scene(intake_ports=(9090,), scrape_interval=0.1)
+    env.host.settings = dataclasses.replace(
+        env.settings, block_time=TIMEOUT_S
+    )  # the block time bounds the wait for a block
+    before = env.node.state()["height"]
+    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
+    assert env.node.state()["height"] >= before + 4, "two blocks of the scrape, two after it"
+    [rules] = [text for text in env.node.commands if text.startswith("nft -f")]
     assert "tcp dport { 9090 } reject with tcp reset" in rules
-    assert it.host.back() == Returned()
-    assert it.node.commands.count(f"nft delete table inet {it.settings.table}") == 1
+    assert env.host.back() == Returned()
+    assert env.node.commands.count(f"nft delete table inet {env.settings.table}") == 1
 
 
-def test_two_blocks_after_the_last_scrape_hold_what_was_accepted(scene, monkeypatch):
-    it = scene(scrape_interval=0, block_time=1000, limits=Limits(freeze=10))
+def test_intake_waits_for_two_blocks_after_the_last_scrape(scene, monkeypatch):
+    env = scene(scrape_interval=0, block_time=1000, limits=Limits(freeze=10))
     heights = iter([5, 6, 7])
-    monkeypatch.setattr(it.host, "head", lambda: next(heights, 7))
-    assert it.host.close_intake(GO_ON) == IntakeClosed()
+    monkeypatch.setattr(env.host, "head", lambda: next(heights, 7))
+    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
 
 
 @pytest.mark.parametrize(
     ("to", "lazy", "closed"), [("cluster", False, False), ("cluster", True, True), ("single", False, True)]
 )
-def test_a_chain_that_may_stand_still_needs_no_block_to_close_its_intake(scene, to, lazy, closed):
-    it = scene(to=to, lazy=lazy, scrape_interval=0, block_time=1000, limits=Limits(freeze=0.1))
-    assert (it.host.close_intake(GO_ON) == IntakeClosed()) is closed
+def test_chain_that_may_be_idle_needs_no_block_to_close_its_intake(scene, to, lazy, closed):
+    env = scene(to=to, lazy=lazy, scrape_interval=0, block_time=1000, limits=Limits(freeze=0.1))
+    assert (env.host.close_intake(NOT_CANCELLED) == IntakeClosed()) is closed
 
 
 @pytest.mark.parametrize("required", [True, False], ids=["named by the operator", "found by itself"])
-def test_an_intake_that_cannot_be_closed_matters_only_where_its_ports_are_named(scene, required):
-    it = scene(intake_ports=(9090,), intake_required=required)
-    it.node.fails.update({"nft -f": "no nft"})
-    closed = it.host.close_intake(GO_ON)
+def test_failure_to_close_the_intake_is_an_error_only_for_configured_ports(scene, required):
+    env = scene(intake_ports=(9090,), intake_required=required)
+    env.node.fails.update({"nft -f": "no nft"})
+    closed = env.host.close_intake(NOT_CANCELLED)
     assert "no nft" in reason(closed) if required else closed == IntakeClosed()
 
 
 # ---- the single sequencer's last block --------------------------------------------------------------------------
 
 
-def test_it_stops_right_after_a_block_and_nothing_can_start_it(scene):
-    it = scene()
-    before = it.node.height
-    n, _hash = it.freeze()
-    assert n == it.node.height > before
-    it.node.start()
-    assert not it.node.runs_as
-    assert os.stat(os.path.dirname(it.settings.fence)).st_mode & 0o777 == 0o700
+def test_sequencer_stops_right_after_a_block_and_is_fenced(scene):
+    env = scene()
+    before = env.node.height
+    n, _hash = env.freeze()
+    assert n == env.node.height > before
+    env.node.start()
+    assert not env.node.runs_as
+    assert os.stat(os.path.dirname(env.settings.fence)).st_mode & 0o777 == 0o700
 
 
-def test_a_block_that_the_node_shows_while_it_stops_has_its_hash(scene):
-    it, asked = scene(block_time=0.2), []
+def test_block_reported_during_the_stop_has_its_hash(scene):
+    env, asked = scene(block_time=0.2), []
 
     def p2p_head():
-        head = Node.p2p_head(it.node)
+        head = Node.p2p_head(env.node)
         asked.append(head["height"])
         return head
 
     def stop():
-        seen, deadline = max(asked), time.monotonic() + PATIENCE_S
+        seen, deadline = max(asked), time.monotonic() + TIMEOUT_S
         while max(asked) == seen and time.monotonic() < deadline:
             time.sleep(0.005)
-        it.chain.block_time = 1000
-        Node.stop(it.node)
+        env.chain.block_time = 1000
+        Node.stop(env.node)
 
-    it.node.p2p_head, it.node.stop = p2p_head, stop
-    assert it.host.freeze(GO_ON) == Frozen(it.node.height, f"h{it.node.height}")
+    env.node.p2p_head, env.node.stop = p2p_head, stop
+    assert env.host.freeze(NOT_CANCELLED) == Frozen(env.node.height, f"h{env.node.height}")
 
 
-def test_a_block_that_only_the_log_tells_of_has_no_hash_yet(scene):
-    it = scene()
-    it.node.last_words = [json.dumps({"height": 500, "message": "produced block"}), HALTED]
-    assert it.host.freeze(GO_ON) == Frozen(500, "")
+def test_block_known_only_from_the_log_has_no_hash_yet(scene):
+    env = scene()
+    env.node.shutdown_log = [json.dumps({"height": 500, "message": "produced block"}), HALTED]
+    assert env.host.freeze(NOT_CANCELLED) == Frozen(500, "")
 
 
 def without_a_log(node, *lines):
@@ -231,130 +233,130 @@ def without_a_log(node, *lines):
 
 
 def without_the_last_block(node):
-    """As where journald has dropped lines."""
+    """As if journald had dropped lines."""
     without_a_log(node, "produced block height=7")
 
 
-@pytest.mark.parametrize("spoil", [without_a_log, without_the_last_block])
-def test_where_the_log_does_not_tell_the_last_block_the_store_does(scene, spoil):
-    it = scene()
-    spoil(it.node)
-    n, digest = it.freeze()
-    assert (n, digest) == (it.node.height, f"h{it.node.height}")
-    assert [mode for mode, _height in it.node.starts] == ["single", "follower"], "a plain full node makes no block"
-    assert (it.node.runs_as, mode_of(it.settings), os.path.exists(it.settings.fence)) == ("", "single", True)
-    assert it.host.commit(n, digest) == Committed()
-    assert it.chain.wrong == []
+@pytest.mark.parametrize("inject", [without_a_log, without_the_last_block])
+def test_last_block_is_read_from_the_store_if_the_log_lacks_it(scene, inject):
+    env = scene()
+    inject(env.node)
+    n, digest = env.freeze()
+    assert (n, digest) == (env.node.height, f"h{env.node.height}")
+    assert [mode for mode, _height in env.node.starts] == ["single", "follower"], "a plain full node makes no block"
+    assert (env.node.runs_as, mode_of(env.settings), os.path.exists(env.settings.fence)) == ("", "single", True)
+    assert env.host.commit(n, digest) == Committed()
+    assert env.chain.violations == []
 
 
 def test_a_node_that_is_killed_at_the_stop_may_lack_blocks(scene):
-    it = scene()
-    it.node.last_words, it.node.result, it.node.status = [], "timeout", "9"
-    assert "result timeout and exit code 9, and did not log" in reason(it.host.freeze(GO_ON))
+    env = scene()
+    env.node.shutdown_log, env.node.result, env.node.status = [], "timeout", "9"
+    assert "result timeout and exit code 9, and did not log" in reason(env.host.freeze(NOT_CANCELLED))
 
 
-def test_nothing_is_stopped_where_neither_log_nor_store_could_tell_the_last_block(scene):
-    it = scene()
-    without_a_log(it.node)
-    shutil.rmtree(os.path.join(it.settings.config_dir, "ev-node", "follower"))
-    assert "run the config stage" in reason(it.host.freeze(GO_ON))
-    assert it.node.runs_as == "single"
+def test_nothing_is_stopped_if_neither_log_nor_store_can_provide_the_last_block(scene):
+    env = scene()
+    without_a_log(env.node)
+    shutil.rmtree(os.path.join(env.settings.config_dir, "ev-node", "follower"))
+    assert "run the config stage" in reason(env.host.freeze(NOT_CANCELLED))
+    assert env.node.runs_as == "single"
 
 
-def test_a_store_that_ends_below_what_was_shown_is_a_contradiction(scene):
-    it = scene()
-    without_a_log(it.node)
-    for node in it.others:
+def test_store_below_the_reported_height_is_an_error(scene):
+    env = scene()
+    without_a_log(env.node)
+    for node in env.others:
         node.stop()
         node.height = 19
 
     def stop():
-        Node.stop(it.node)
-        it.node.height = 19
+        Node.stop(env.node)
+        env.node.height = 19
 
-    it.node.stop = stop
-    assert "ends at block 19, but its RPC had reported block " in reason(it.host.freeze(GO_ON))
+    env.node.stop = stop
+    assert "ends at block 19, but its RPC had reported block " in reason(env.host.freeze(NOT_CANCELLED))
 
 
 def test_without_a_new_block_nothing_is_stopped(scene):
-    it, called_off = scene(block_time=1000, limits=Limits(freeze=0.1)), threading.Event()
-    assert it.host.freeze(GO_ON) == Failed("no new block within 0.1 s; last seen height 20")
-    called_off.set()
-    assert it.host.freeze(called_off) == Failed("aborted before the sequencer was stopped")
-    assert it.node.runs_as == "single" and not os.path.exists(it.settings.fence)
+    env, cancelled = scene(block_time=1000, limits=Limits(freeze=0.1)), threading.Event()
+    assert env.host.freeze(NOT_CANCELLED) == Failed("no new block within 0.1 s; last seen height 20")
+    cancelled.set()
+    assert env.host.freeze(cancelled) == Failed("aborted before the sequencer was stopped")
+    assert env.node.runs_as == "single" and not os.path.exists(env.settings.fence)
 
 
 # ---- leaving a cluster ------------------------------------------------------------------------------------------
 
 
-def test_a_member_leaves_its_cluster_after_the_block_that_it_was_told(scene):
-    it = scene("node-2", "single")
-    it.node.follows = False
-    it.node.height = 18
-    threading.Timer(0.02, lambda: setattr(it.node, "follows", True)).start()
-    assert it.host.pause(20, GO_ON) == Paused()
-    assert (it.node.runs_as, mode_of(it.settings)) == ("follower", "follower")
-    assert it.node.height >= 20
-    assert record.begin(it.settings) == Begin("open", 20)
+def test_member_leaves_its_cluster_after_the_requested_block(scene):
+    env = scene("node-2", "single")
+    env.node.follows = False
+    env.node.height = 18
+    threading.Timer(0.02, lambda: setattr(env.node, "follows", True)).start()
+    assert env.host.pause(20, NOT_CANCELLED) == Paused()
+    assert (env.node.runs_as, mode_of(env.settings)) == ("follower", "follower")
+    assert env.node.height >= 20
+    assert record.begin(env.settings) == Begin("open", 20)
 
 
-def test_with_members_away_a_block_counts_that_was_only_agreed_to(scene):
-    it = scene("node-2", "single", away=2, block_time=1000)
-    assert "is not a readable Raft log" in reason(it.host.pause(20, GO_ON))
-    with open(os.path.join(it.settings.raft_dir, "raft-log.db"), "wb") as log:
+def test_with_members_away_a_block_only_in_the_raft_log_counts(scene):
+    env = scene("node-2", "single", away=2, block_time=1000)
+    assert "is not a readable Raft log" in reason(env.host.pause(20, NOT_CANCELLED))
+    with open(os.path.join(env.settings.raft_dir, "raft-log.db"), "wb") as log:
         log.write(log_of([entry(0, b"\x08\x14"), entry(0, b"\x08\x15"), entry(4)]))
-    assert it.host.pause(20, GO_ON) == Paused()
-    assert (it.node.height, it.host.head()) == (20, 21)
-    assert it.host.describe() == (21, True, "")
+    assert env.host.pause(20, NOT_CANCELLED) == Paused()
+    assert (env.node.height, env.host.head()) == (20, 21)
+    assert env.host.describe() == (21, True, "")
 
 
 def test_a_member_that_cannot_be_stopped_does_not_leave(scene):
-    it = scene("node-2", "single")
-    it.node.fails["systemctl stop"] = "Job canceled"
-    assert "Job canceled" in reason(it.host.pause(20, GO_ON))
-    assert mode_of(it.settings) == "raft"
+    env = scene("node-2", "single")
+    env.node.fails["systemctl stop"] = "Job canceled"
+    assert "Job canceled" in reason(env.host.pause(20, NOT_CANCELLED))
+    assert mode_of(env.settings) == "raft"
 
 
 # ---- block N ----------------------------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(("name", "runs_as"), [("node-2", ""), ("node-3", "follower")])
-def test_joiners_stop_at_the_last_block_but_for_the_one_that_serves_it(scene, name, runs_as):
-    it = scene(name)
-    it.others[0].stop()
-    n = it.others[0].height
-    assert it.host.reach(n, f"h{n}", GO_ON) == Reached(n, f"h{n}")
-    assert (it.node.runs_as, mode_of(it.settings)) == (runs_as, "follower")
+def test_joiners_stop_at_the_last_block_except_the_serving_one(scene, name, runs_as):
+    env = scene(name)
+    env.others[0].stop()
+    n = env.others[0].height
+    assert env.host.reach(n, f"h{n}", NOT_CANCELLED) == Reached(n, f"h{n}")
+    assert (env.node.runs_as, mode_of(env.settings)) == (runs_as, "follower")
 
 
-def test_a_joiner_that_ended_with_an_error_has_to_have_halted_by_its_log(scene):
-    it = scene("node-2", block_time=1000)
-    it.node.result, it.node.status = "exit-code", "1"
-    assert it.host.reach(20, "h20", GO_ON) == Reached(20, "h20")
+def test_joiner_that_exited_with_an_error_is_accepted_if_its_log_shows_a_clean_halt(scene):
+    env = scene("node-2", block_time=1000)
+    env.node.result, env.node.status = "exit-code", "1"
+    assert env.host.reach(20, "h20", NOT_CANCELLED) == Reached(20, "h20")
 
 
 @pytest.mark.parametrize(("name", "runs_as"), [("node-2", "follower"), ("node-1", "")])
-def test_a_member_that_left_promises_on_disk_and_only_the_one_that_will_produce_stops(scene, name, runs_as):
-    it = scene(name, "single")
-    n = it.leave()
-    assert it.host.reach(n, "", GO_ON) == Reached(n, f"h{n}")
-    it.node.start()
-    assert it.node.runs_as == runs_as
-    assert name == "node-1" or record.begin(it.settings) == ("promised", n, f"h{n}")
+def test_member_that_left_persists_its_promise_and_only_the_future_producer_stops(scene, name, runs_as):
+    env = scene(name, "single")
+    n = env.leave()
+    assert env.host.reach(n, "", NOT_CANCELLED) == Reached(n, f"h{n}")
+    env.node.start()
+    assert env.node.runs_as == runs_as
+    assert name == "node-1" or record.begin(env.settings) == ("promised", n, f"h{n}")
 
 
-def test_where_the_operators_word_counts_any_store_will_do(scene):
-    it = scene("node-2", "single", trust=True)
-    it.node.stop()
-    assert it.host.reach(900, "", GO_ON) == Reached(900, "")
-    assert record.begin(it.settings).before == "promised"
+def test_with_trust_any_store_is_accepted(scene):
+    env = scene("node-2", "single", trust=True)
+    env.node.stop()
+    assert env.host.reach(900, "", NOT_CANCELLED) == Reached(900, "")
+    assert record.begin(env.settings).before == "promised"
 
 
-def test_a_joiner_waits_for_a_last_block_that_is_still_on_its_way(scene):
-    it = scene("node-2", block_time=1000)
-    it.node.follows, it.node.height = False, 19
-    threading.Timer(0.1, lambda: setattr(it.node, "height", 20)).start()
-    assert it.host.reach(20, "h20", GO_ON) == Reached(20, "h20")
+def test_joiner_waits_for_a_last_block_that_has_not_arrived_yet(scene):
+    env = scene("node-2", block_time=1000)
+    env.node.follows, env.node.height = False, 19
+    threading.Timer(0.1, lambda: setattr(env.node, "height", 20)).start()
+    assert env.host.reach(20, "h20", NOT_CANCELLED) == Reached(20, "h20")
 
 
 @pytest.mark.parametrize(
@@ -368,11 +370,11 @@ def test_a_joiner_waits_for_a_last_block_that_is_still_on_its_way(scene):
     ],
 )
 def test_another_last_block_is_refused_and_nothing_is_stopped(scene, height, header, hashes, reason):
-    it = scene("node-2", block_time=1000, limits=Limits(agree=0.4))
-    it.node.follows, it.node.height, it.node.hashes = False, height, hashes
-    it.node.p2p_head = lambda: {"height": header, "hash": it.node.hash(header)}
-    assert it.host.reach(20, "h20", GO_ON) == Failed(reason)
-    assert it.node.runs_as == "follower"
+    env = scene("node-2", block_time=1000, limits=Limits(agree=0.4))
+    env.node.follows, env.node.height, env.node.hashes = False, height, hashes
+    env.node.p2p_head = lambda: {"height": header, "hash": env.node.hash(header)}
+    assert env.host.reach(20, "h20", NOT_CANCELLED) == Failed(reason)
+    assert env.node.runs_as == "follower"
 
 
 @pytest.mark.parametrize(
@@ -382,7 +384,7 @@ def test_another_last_block_is_refused_and_nothing_is_stopped(scene, height, hea
         ("cluster", 19, "its execution client is at block 19, but its node stopped at 20"),
         ("cluster", 21, "its execution client is at block 21, but its node stopped at 20"),
         ("cluster", None, "its execution client did not return block 20: gave no answer"),
-        ("single", 21, ""),  # a leader may have run a block that was never agreed on
+        ("single", 21, ""),  # a leader may have executed a block that was never committed
     ],
 )
 def test_an_execution_client_has_to_hold_the_last_block_too(scene, monkeypatch, to, height, reason):
@@ -396,83 +398,83 @@ def test_an_execution_client_has_to_hold_the_last_block_too(scene, monkeypatch, 
             return {"height": wanted or height, "hash": f"e{wanted or height}"}
 
     monkeypatch.setattr(host, "ExecutionClient", Client)
-    it = scene("node-2", to, block_time=1000, execution_rpc="http://127.0.0.1:8545")
-    assert it.host.reach(20, "h20", GO_ON) == (Failed(reason) if reason else Reached(20, "h20", "e20"))
+    env = scene("node-2", to, block_time=1000, execution_rpc="http://127.0.0.1:8545")
+    assert env.host.reach(20, "h20", NOT_CANCELLED) == (Failed(reason) if reason else Reached(20, "h20", "e20"))
 
 
 # ---- the commit -------------------------------------------------------------------------------------------------
 
 
-def test_the_commit_of_a_cluster_turns_the_link_and_the_member_starts(scene):
-    it = scene()
-    last_block = it.freeze()
-    assert it.host.commit(*last_block) == Committed()
-    assert (mode_of(it.settings), it.node.runs_as) == ("raft", "")
-    assert it.host.start(*last_block) == Started()
-    assert it.node.runs_as == "raft"
-    assert files.read_bytes(it.settings.number) == b"1\n"
+def test_cutover_commit_switches_the_link_and_the_member_starts(scene):
+    env = scene()
+    last_block = env.freeze()
+    assert env.host.commit(*last_block) == Committed()
+    assert (mode_of(env.settings), env.node.runs_as) == ("raft", "")
+    assert env.host.start(*last_block) == Started()
+    assert env.node.runs_as == "raft"
+    assert files.read_bytes(env.settings.number) == b"1\n"
 
 
 def test_a_node_that_may_lead_already_is_not_asked_to_stand_for_election(scene, monkeypatch):
-    """A leader that is asked steps down, and its process ends."""
+    """A leader that receives the request steps down, and its process exits."""
     asked = []
-    it = scene()
-    n, digest = it.freeze()
-    assert it.host.commit(n, digest) == Committed()
+    env = scene()
+    n, digest = env.freeze()
+    assert env.host.commit(n, digest) == Committed()
     monkeypatch.setattr(host.election, "lead", lambda own, others, again: asked.append(own))
     monkeypatch.setattr(threading, "Thread", lambda *, target, daemon: types.SimpleNamespace(start=target))
-    it.host.start(n, digest)
+    env.host.start(n, digest)
     assert len(asked) == 1
-    again = machine(it.settings, it.node)
+    again = machine(env.settings, env.node)
     assert again.start(n, digest) == Started()
     assert len(asked) == 1, "its handover was interrupted, and the node was started meanwhile"
 
 
-def test_the_commit_of_a_single_sequencer_turns_the_link_and_it_produces(scene):
-    it = scene(to="single")
-    n = it.leave()
-    it.host.reach(n, "", GO_ON)
-    assert it.host.commit(n, f"h{n}") == Committed()
-    assert it.host.start(n, f"h{n}") == Started()
-    assert (mode_of(it.settings), it.node.runs_as) == ("single", "single")
+def test_rollback_commit_switches_the_link_and_the_sequencer_produces(scene):
+    env = scene(to="single")
+    n = env.leave()
+    env.host.reach(n, "", NOT_CANCELLED)
+    assert env.host.commit(n, f"h{n}") == Committed()
+    assert env.host.start(n, f"h{n}") == Started()
+    assert (mode_of(env.settings), env.node.runs_as) == ("single", "single")
 
 
 def test_no_commit_without_a_stop_of_this_handover(scene):
-    it = scene()
-    assert it.host.commit(20, "h20") == Failed("the node was not stopped by this handover")
-    assert mode_of(it.settings) == "single"
+    env = scene()
+    assert env.host.commit(20, "h20") == Failed("the node was not stopped by this handover")
+    assert mode_of(env.settings) == "single"
 
 
 @pytest.mark.parametrize(
-    ("spoil", "expected"),
+    ("inject", "expected"),
     [
-        (lambda it: os.unlink(it.settings.fence), "was removed during the handover"),
-        (lambda it: setattr(it.node, "runs_as", "single"), "should be stopped, but is active (running)"),
-        (lambda it: files.switch_link(it.settings.current, "follower"), "points at follower instead of single"),
+        (lambda env: os.unlink(env.settings.fence), "was removed during the handover"),
+        (lambda env: setattr(env.node, "runs_as", "single"), "should be stopped, but is active (running)"),
+        (lambda env: files.switch_link(env.settings.current, "follower"), "points at follower instead of single"),
     ],
 )
-def test_no_commit_where_anything_changed_since_the_stop(scene, spoil, expected):
-    it = scene()
-    last_block = it.freeze()
-    spoil(it)
-    assert expected in reason(it.host.commit(*last_block))
-    assert mode_of(it.settings) != "raft"
+def test_no_commit_if_anything_changed_since_the_stop(scene, inject, expected):
+    env = scene()
+    last_block = env.freeze()
+    inject(env)
+    assert expected in reason(env.host.commit(*last_block))
+    assert mode_of(env.settings) != "raft"
 
 
 def test_no_commit_while_a_process_holds_the_store(scene):
-    it = scene()
-    last_block = it.freeze()
-    with open(os.path.join(it.settings.store_paths[0], "000001.vlog"), "w", encoding="utf-8") as store:
+    env = scene()
+    last_block = env.freeze()
+    with open(os.path.join(env.settings.store_paths[0], "000001.vlog"), "w", encoding="utf-8") as store:
         holder = subprocess.Popen(["sleep", "30"], stdout=store)
     try:
-        assert f"is still held open by {holder.pid} (sleep)" in reason(it.host.commit(*last_block))
+        assert f"is still held open by {holder.pid} (sleep)" in reason(env.host.commit(*last_block))
     finally:
         holder.kill()
         holder.wait()
 
 
 def broken_disk(monkeypatch, *, times, stuck=False):
-    """Refuse to force the mode's directory to disk so many times; ``stuck``: and no link can be put back."""
+    """Fail the fsync of the mode's directory ``times`` times. With ``stuck``, restoring the link fails too."""
     real_fsync, real_switch, refused = files.fsync_dir, files.switch_link, []
 
     def fsync(path):
@@ -491,119 +493,119 @@ def broken_disk(monkeypatch, *, times, stuck=False):
     return refused
 
 
-def test_a_rename_that_cannot_be_forced_to_disk_is_taken_back(scene, monkeypatch):
-    it = scene()
-    last_block = it.freeze()
+def test_rename_is_undone_if_its_fsync_fails(scene, monkeypatch):
+    env = scene()
+    last_block = env.freeze()
     broken_disk(monkeypatch, times=1)
-    assert "Input/output error" in reason(it.host.commit(*last_block))
-    assert mode_of(it.settings) == "single"
+    assert "Input/output error" in reason(env.host.commit(*last_block))
+    assert mode_of(env.settings) == "single"
 
 
 @pytest.mark.parametrize(("stuck", "end", "mode"), [(False, Failed, "single"), (True, Committed, "raft")])
-def test_nothing_is_said_of_a_commit_until_the_disk_says_the_one_or_the_other(scene, monkeypatch, stuck, end, mode):
-    it = scene()
-    n, digest = it.freeze()
+def test_commit_result_is_reported_only_once_either_state_is_durable(scene, monkeypatch, stuck, end, mode):
+    env = scene()
+    n, digest = env.freeze()
     refused = broken_disk(monkeypatch, times=5, stuck=stuck)
-    assert isinstance(it.host.commit(n, digest), end)
-    assert mode_of(it.settings) == mode and len(refused) == 5
+    assert isinstance(env.host.commit(n, digest), end)
+    assert mode_of(env.settings) == mode and len(refused) == 5
 
 
 # ---- joining ----------------------------------------------------------------------------------------------------
 
 
-def test_the_last_joiner_serves_the_last_block_until_the_cluster_has_made_one(scene):
-    it = scene("node-3")
-    it.others[0].stop()
-    n = it.others[0].height
-    it.host.reach(n, f"h{n}", GO_ON)
-    for node in it.others:
+def test_last_joiner_serves_the_last_block_until_the_cluster_produces(scene):
+    env = scene("node-3")
+    env.others[0].stop()
+    n = env.others[0].height
+    env.host.reach(n, f"h{n}", NOT_CANCELLED)
+    for node in env.others:
         node.stop()
         files.switch_link(node.settings.current, "raft")
-    threading.Timer(0.1, lambda: [node.start() for node in it.others]).start()
-    assert it.host.start(n, f"h{n}") == Started()
-    assert it.node.runs_as == "raft" and it.node.height > n
+    threading.Timer(0.1, lambda: [node.start() for node in env.others]).start()
+    assert env.host.start(n, f"h{n}") == Started()
+    assert env.node.runs_as == "raft" and env.node.height > n
 
 
-def test_the_last_joiner_joins_too_where_the_cluster_makes_no_block_without_it(scene, monkeypatch):
+def test_last_joiner_also_joins_if_the_cluster_cannot_produce_without_it(scene, monkeypatch):
     monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.05)
-    it = scene("node-3", block_time=1000)
-    it.host.reach(20, "h20", GO_ON)
-    assert it.host.start(20, "h20") == Started()
-    assert (it.node.runs_as, it.node.height) == ("raft", 20)
+    env = scene("node-3", block_time=1000)
+    env.host.reach(20, "h20", NOT_CANCELLED)
+    assert env.host.start(20, "h20") == Started()
+    assert (env.node.runs_as, env.node.height) == ("raft", 20)
 
 
 @pytest.mark.parametrize(("digest", "mode"), [("h20", "raft"), ("other", "follower")])
 def test_a_joiner_that_was_away_joins_only_with_the_last_block(scene, digest, mode):
-    it = scene("node-2", block_time=1000, limits=Limits(agree=0.1))
-    trouble = it.host.start(20, digest).trouble
-    assert (it.node.runs_as, mode_of(it.settings)) == (mode, mode)
-    assert bool(trouble) is (mode == "follower")
+    env = scene("node-2", block_time=1000, limits=Limits(agree=0.1))
+    error = env.host.start(20, digest).trouble
+    assert (env.node.runs_as, mode_of(env.settings)) == (mode, mode)
+    assert bool(error) is (mode == "follower")
 
 
-def test_a_joiner_whose_disk_is_full_joins_as_soon_as_there_is_room(scene, monkeypatch, capsys):
-    it = scene("node-2")
-    n, digest = it.others[0].height, f"h{it.others[0].height}"
+def test_joiner_with_a_full_disk_joins_once_there_is_space(scene, monkeypatch, capsys):
+    env = scene("node-2")
+    n, digest = env.others[0].height, f"h{env.others[0].height}"
     refused, write = [], files.write_atomic
 
     def full(path, *what, **more):
-        if path == it.settings.number and len(refused) < 3:
+        if path == env.settings.number and len(refused) < 3:
             refused.append(path)
             raise files.FileError("no space left on device")
         write(path, *what, **more)
 
     monkeypatch.setattr(files, "write_atomic", full)
-    assert it.host.start(n, digest) == Started()
-    assert it.node.runs_as == "raft" and len(refused) == 3
+    assert env.host.start(n, digest) == Started()
+    assert env.node.runs_as == "raft" and len(refused) == 3
     assert "no space left on device" in capsys.readouterr().err, "what it waits for"
 
 
-# ---- coming back ------------------------------------------------------------------------------------------------
+# ---- returning to the previous mode ----------------------------------------------------------------------------
 
 
-def test_an_abort_before_the_stop_leaves_the_node_alone_and_tells_what_goes_wrong(scene):
-    it = scene()
-    assert it.host.back() == Returned()
-    assert not [said for said in it.node.commands if said.startswith("systemctl stop")]
-    it.node.fails["systemctl start"] = "Unit is masked"
-    assert "Unit is masked" in it.host.back().trouble
+def test_abort_before_the_stop_leaves_the_node_running_and_reports_errors(scene):
+    env = scene()
+    assert env.host.back() == Returned()
+    assert not [text for text in env.node.commands if text.startswith("systemctl stop")]
+    env.node.fails["systemctl start"] = "Unit is masked"
+    assert "Unit is masked" in env.host.back().trouble
 
 
-def test_no_start_cancels_a_stop_that_is_under_way(scene):
-    it, stopping = scene(), concurrent.futures.Future()
-    it.host._stopping = stopping
+def test_start_waits_for_a_stop_in_progress(scene):
+    env, stopping = scene(), concurrent.futures.Future()
+    env.host._stopping = stopping
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        back = pool.submit(it.host.back)
+        back = pool.submit(env.host.back)
         with pytest.raises(concurrent.futures.TimeoutError):
             back.result(0.3)
         stopping.set_result("")
-        assert back.result(PATIENCE_S) == Returned()
+        assert back.result(TIMEOUT_S) == Returned()
 
 
-def test_the_single_sequencer_goes_on_where_it_was_stopped(scene):
-    it = scene()
-    n, _digest = it.freeze()
-    assert it.host.back() == Returned()
-    assert it.node.runs_as == "single" and it.node.height >= n
-    assert it.chain.wrong == []
+def test_single_sequencer_resumes_where_it_was_stopped(scene):
+    env = scene()
+    n, _digest = env.freeze()
+    assert env.host.back() == Returned()
+    assert env.node.runs_as == "single" and env.node.height >= n
+    assert env.chain.violations == []
 
 
 @pytest.mark.parametrize("name", ["node-1", "node-2"])
-def test_who_left_a_cluster_is_a_member_again_with_its_last_block(scene, name):
-    it = scene(name, "single")
-    n = it.leave()
-    it.host.reach(n, "", GO_ON)
-    assert it.host.back() == Returned()
-    assert it.node.starts[-1] == ("raft", n)
-    assert record.begin(it.settings).before == "open"
+def test_member_that_left_rejoins_with_its_last_block(scene, name):
+    env = scene(name, "single")
+    n = env.leave()
+    env.host.reach(n, "", NOT_CANCELLED)
+    assert env.host.back() == Returned()
+    assert env.node.starts[-1] == ("raft", n)
+    assert record.begin(env.settings).before == "open"
 
 
-def test_after_a_reboot_it_is_a_member_again_once_it_has_the_block_after_which_it_left(scene):
-    it = scene("node-2", "single", block_time=1000)
-    n = it.leave()
-    it.node.follows, it.node.height = False, n - 2
-    threading.Timer(0.1, lambda: setattr(it.node, "follows", True)).start()
-    assert machine(it.settings, it.node).back() == Returned()
-    assert it.node.starts[-1] == ("raft", n)
+def test_rebooted_member_rejoins_once_it_has_the_block_after_which_it_left(scene):
+    env = scene("node-2", "single", block_time=1000)
+    n = env.leave()
+    env.node.follows, env.node.height = False, n - 2
+    threading.Timer(0.1, lambda: setattr(env.node, "follows", True)).start()
+    assert machine(env.settings, env.node).back() == Returned()
+    assert env.node.starts[-1] == ("raft", n)
 
 
 @pytest.fixture
@@ -614,45 +616,45 @@ def raft_ports():
         yield port
 
 
-def test_a_member_that_lags_follows_until_it_is_level_while_the_others_are_a_quorum(scene, monkeypatch, raft_ports):
+def test_lagging_member_follows_until_in_sync_while_the_others_are_a_quorum(scene, monkeypatch, raft_ports):
     monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.0)
-    it = scene("node-2", "single", block_time=1000, raft_address=f"127.0.0.2:{raft_ports}")
-    n = it.leave()
-    it.node.follows, it.node.height = False, n - 2
+    env = scene("node-2", "single", block_time=1000, raft_address=f"127.0.0.2:{raft_ports}")
+    n = env.leave()
+    env.node.follows, env.node.height = False, n - 2
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        back = pool.submit(it.host.back)
+        back = pool.submit(env.host.back)
         with pytest.raises(concurrent.futures.TimeoutError):
             back.result(0.3)
-        assert mode_of(it.settings) == "follower"
-        it.node.follows = True
-        assert back.result(PATIENCE_S) == Returned()
-    assert it.node.starts[-1] == ("raft", n)
+        assert mode_of(env.settings) == "follower"
+        env.node.follows = True
+        assert back.result(TIMEOUT_S) == Returned()
+    assert env.node.starts[-1] == ("raft", n)
 
 
-def test_a_member_that_lags_and_is_needed_says_that_it_went_back_so(scene, monkeypatch):
+def test_lagging_member_that_is_needed_rejoins_and_reports_its_lag(scene, monkeypatch):
     monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.0)
-    it = scene("node-2", "single", block_time=1000)
-    n = it.leave()
-    it.node.follows, it.node.height = False, n - 2
-    assert f"its block store at block {n - 2}, although block {n} was produced" in it.host.back().trouble
-    assert it.host.notes == [("behind", {"height": n - 2, "expected": n})]
-    assert mode_of(it.settings) == "raft"
+    env = scene("node-2", "single", block_time=1000)
+    n = env.leave()
+    env.node.follows, env.node.height = False, n - 2
+    assert f"its block store at block {n - 2}, although block {n} was produced" in env.host.back().trouble
+    assert env.host.notes == [("behind", {"height": n - 2, "expected": n})]
+    assert mode_of(env.settings) == "raft"
 
 
-def test_who_was_no_member_does_not_become_one_by_an_abort(scene):
-    it = scene("node-2", "single", was="follower")
-    files.switch_link(it.settings.current, "follower")
-    assert it.host.back() == Returned()
-    assert mode_of(it.settings) == "follower"
+def test_abort_does_not_turn_a_follower_into_a_member(scene):
+    env = scene("node-2", "single", was="follower")
+    files.switch_link(env.settings.current, "follower")
+    assert env.host.back() == Returned()
+    assert mode_of(env.settings) == "follower"
 
 
 def test_a_full_disk_does_not_keep_a_member_from_coming_back(scene, monkeypatch):
-    it = scene("node-2", "single")
-    it.leave()
+    env = scene("node-2", "single")
+    env.leave()
 
     def full(*_what):
         raise files.FileError("no space left on device")
 
     monkeypatch.setattr(record, "write", full)
-    assert "no space left" in it.host.back().trouble
-    assert it.node.runs_as == "raft"
+    assert "no space left" in env.host.back().trouble
+    assert env.node.runs_as == "raft"

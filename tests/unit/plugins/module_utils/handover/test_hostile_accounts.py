@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""An account of a member, or a host between the members, takes ports and connections and answers as node-1."""
+"""An account on a member, or a host between the members, takes over ports and connections and impersonates node-1."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from tests.unit.plugins.conftest import CHAIN_USER, attacker
 from tests.unit.plugins.module_utils.handover import fake_cluster
 from tests.unit.plugins.module_utils.handover.fake_cluster import Fleet, free_port, until
 
-# What a member answers on its Raft port.
+# A member's response on its Raft port.
 FORGED = b"\xa0\x84\xa2ID\xa6node-1\xa4Addr\xa1x\xa4Term\x02\xa7LastLog\x07"
 
-# Answers so on all ports that it is given, and says each time that it did.
-LIAR = f"""
+# Sends that response on all given ports, and prints a line each time.
+IMPOSTOR = f"""
 import select
 listeners = [socket.create_server(("0.0.0.0", int(port))) for port in sys.argv[2:]]
 print("ready", flush=True)
@@ -39,42 +39,42 @@ while True:
             link.sendall({FORGED!r})
         print("lied", flush=True)
 """
-# Whoever has made no promise goes back at once.
+# A member that has made no promise returns to its cluster immediately.
 QUICK = dataclasses.replace(fake_cluster.LIMITS, silence=0.3)
 
 
-def test_an_account_that_answers_as_node_1_starts_nothing(public_dir: Path) -> None:
+def test_account_that_impersonates_node_1_starts_nothing(public_dir: Path) -> None:
     raft_port = free_port()
     fleet = Fleet(public_dir, to="single", limits=QUICK, raft_address=f"127.0.0.1:{raft_port}")
     fleet.hold("node-1", "commit")
 
-    async def lie() -> None:
+    async def impersonate() -> None:
         await until(lambda: fleet.state("node-1").phase == "committing")
         await fleet.kill("node-1")
-        with attacker(LIAR, raft_port, fleet.settings["node-1"].port) as liar:
-            assert liar.stdout
-            assert liar.stdout.readline() == "ready\n"
+        with attacker(IMPOSTOR, raft_port, fleet.settings["node-1"].port) as impostor:
+            assert impostor.stdout
+            assert impostor.stdout.readline() == "ready\n"
             assert raft_probe.query_member(f"127.0.0.1:{raft_port}").node_id == "node-1", "the lie is a good one"
             for _each in range(10):
-                heard = await asyncio.get_running_loop().run_in_executor(None, liar.stdout.readline)
+                heard = await asyncio.get_running_loop().run_in_executor(None, impostor.stdout.readline)
                 assert heard == "lied\n"
             assert fleet.modes() == ["follower"] * 3
             assert fleet.chain.writers() == []
             fleet.begin("node-1")
             await until(lambda: all(task.done() for task in fleet.tasks.values()))
 
-    assert {receipt["outcome"] for receipt in fleet.run(lie).values()} == {"aborted"}
-    assert (fleet.modes(), fleet.chain.wrong) == (["raft"] * 3, [])
+    assert {receipt["outcome"] for receipt in fleet.run(impersonate).values()} == {"aborted"}
+    assert (fleet.modes(), fleet.chain.violations) == (["raft"] * 3, [])
 
 
-class Between(fake_cluster.Wire):
-    """Withholds the acknowledgements, cuts the coordinator off, and answers in its place."""
+class ManInTheMiddle(fake_cluster.Proxy):
+    """Withholds the acknowledgements, disconnects the coordinator, and responds in its place."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.withheld = self.lies = 0
+        self.withheld = self.forgeries = 0
 
-    def pass_on(self, data: bytes, *, up: bool) -> bytes:
+    def forward(self, data: bytes, *, up: bool) -> bytes:
         if not up or b'"type":"ack"' not in data:
             return data
         self.withheld += 1
@@ -86,7 +86,7 @@ class Between(fake_cluster.Wire):
         if self.cut:
             await reader.read(4096)
             writer.write(FORGED)
-            self.lies += 1
+            self.forgeries += 1
         await super()._accept(reader, writer)
 
 
@@ -97,23 +97,23 @@ class Between(fake_cluster.Wire):
         ("single", ["raft", "follower", "follower"], ["raft", "raft", "raft"]),
     ],
 )
-def test_a_host_between_the_members_makes_no_second_writer(
+def test_man_in_the_middle_cannot_cause_a_split_brain(
     tmp_path: Path, to: str, cut_off: list[str], healed: list[str]
 ) -> None:
-    fleet, liar = Fleet(tmp_path, to=to, limits=QUICK), Between()
+    fleet, impostor = Fleet(tmp_path, to=to, limits=QUICK), ManInTheMiddle()
 
-    async def lie() -> None:
+    async def impersonate() -> None:
         await until(lambda: fleet.state("node-1").phase == "done")
-        told = liar.lies
-        await until(lambda: liar.lies >= told + 10)
+        count = impostor.forgeries
+        await until(lambda: impostor.forgeries >= count + 10)
         assert fleet.modes() == cut_off
-        liar.cut, liar.withheld = False, 3
+        impostor.cut, impostor.withheld = False, 3
 
-    assert {receipt["outcome"] for receipt in fleet.run(lie, wire=liar).values()} == {"aborted"}
-    assert (fleet.modes(), fleet.chain.wrong) == (healed, [])
+    assert {receipt["outcome"] for receipt in fleet.run(impersonate, wire=impostor).values()} == {"aborted"}
+    assert (fleet.modes(), fleet.chain.violations) == (healed, [])
 
 
-# Takes the port as soon as nobody else has it, says so, and keeps it.
+# Binds the port as soon as it is free, prints a line, and keeps it.
 THIEF = """
 while True:
     port = socket.socket()
@@ -134,7 +134,7 @@ def port_of(settings: fake_cluster.Settings) -> int:
     return int(settings.listen[0].rpartition(":")[2])
 
 
-class Listening(fake_cluster.Node):
+class ListeningNode(fake_cluster.Node):
     """A node that does not start without its port."""
 
     port: socket.socket | None = None
@@ -151,9 +151,9 @@ class Listening(fake_cluster.Node):
             self.port.close()
 
 
-def test_a_port_that_was_taken_from_the_node_is_freed_and_named(public_dir: Path) -> None:
+def test_port_taken_from_the_node_is_freed_and_recorded(public_dir: Path) -> None:
     settings = fake_cluster.member(public_dir, listen=(f"127.0.0.1:{free_port()}",))
-    node = Listening(fake_cluster.Chain(), settings)
+    node = ListeningNode(fake_cluster.Chain(), settings)
     node.loaded["User"] = CHAIN_USER
     host = fake_cluster.machine(settings, node)
     with attacker(THIEF, port_of(settings)) as thief:
@@ -164,16 +164,16 @@ def test_a_port_that_was_taken_from_the_node_is_freed_and_named(public_dir: Path
         assert host.back() == Returned()
         assert node.runs_as == "single"
         node.stop()
-        assert thief.wait(fake_cluster.PATIENCE_S) == -9
+        assert thief.wait(fake_cluster.TIMEOUT_S) == -9
     [(event, facts)] = host.notes
     assert event == "port_freed"
     assert facts["process"].startswith(f"{thief.pid} (") and facts["user"] == pwd.getpwnam(CHAIN_USER).pw_uid
 
 
 @pytest.mark.parametrize("to", ["cluster", "single"])
-def test_the_coordinators_port_is_freed_for_one_that_comes_back(public_dir: Path, to: str) -> None:
+def test_port_of_a_restarted_coordinator_is_freed(public_dir: Path, to: str) -> None:
     fleet = Fleet(public_dir, to=to)
-    go_on = fleet.hold("node-2", "reach")
+    release = fleet.hold("node-2", "reach")
 
     async def steal() -> None:
         await until(lambda: fleet.state("node-3").phase == "holding")
@@ -182,14 +182,14 @@ def test_the_coordinators_port_is_freed_for_one_that_comes_back(public_dir: Path
             assert thief.stdout
             assert await asyncio.get_running_loop().run_in_executor(None, thief.stdout.readline) == "mine\n"
             fleet.begin("node-1")
-            go_on.set()
+            release.set()
             await until(lambda: all(task.done() for task in fleet.tasks.values()))
 
     receipts = fleet.run(steal)
     assert {receipt["outcome"] for receipt in receipts.values()} == {"aborted"}
     assert "interrupted on node-1 before the commit" in receipts["node-1"]["reason"]
     assert fleet.modes() == (["single", "follower", "follower"] if to == "cluster" else ["raft", "raft", "raft"])
-    assert fleet.chain.wrong == []
+    assert fleet.chain.violations == []
     assert "port_freed" in fleet.events("node-1")
 
 
@@ -197,7 +197,7 @@ def test_the_coordinators_port_is_freed_for_one_that_comes_back(public_dir: Path
 @pytest.mark.parametrize(
     "source", ["127.0.0.99", "127.0.0.1", "127.0.0.2"], ids=["another-host", "an-account-of-node-1", "one-of-node-2"]
 )
-def test_idle_connections_keep_no_member_away(tmp_path: Path, source: str) -> None:
+def test_idle_connections_do_not_block_members(tmp_path: Path, source: str) -> None:
     fleet = Fleet(tmp_path)
     opened: list[int] = []
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a handover is started, found again and ended, and that nothing is left of it, for systemd either."""
+"""How a handover is started, rediscovered and ended, and that it leaves nothing behind, not even in systemd."""
 
 from __future__ import annotations
 
@@ -35,16 +35,16 @@ def node(settings):
     return Node(Chain(), settings)
 
 
-def leave_receipt(settings, **told):
+def leave_receipt(settings, **fields):
     with open(settings.receipt, "w", encoding="utf-8") as receipt:
-        json.dump({"run": settings.run, "outcome": "aborted", "final": True, **told}, receipt)
+        json.dump({"run": settings.run, "outcome": "aborted", "final": True, **fields}, receipt)
 
 
-def tools(place, *, without=()):
-    """Put programs into a directory that write down how they were called; those in ``without`` fail."""
+def tools(directory, *, without=()):
+    """Write fake tools that log their arguments. Those in ``without`` fail."""
     for name in ("systemctl", "journalctl", "sync", "nft"):
-        write_script(place / "bin" / name, f'echo {name} "$@" >> {place}/said\nexit {int(name in without)}')
-    return {"PATH": f"{place}/bin:/usr/bin:/bin"}
+        write_script(directory / "bin" / name, f'echo {name} "$@" >> {directory}/said\nexit {int(name in without)}')
+    return {"PATH": f"{directory}/bin:/usr/bin:/bin"}
 
 
 # ---- starting ---------------------------------------------------------------------------------------------------
@@ -52,18 +52,18 @@ def tools(place, *, without=()):
 
 def test_the_key_is_in_no_argument_and_in_one_file_of_root(settings, node, tmp_path):
     assert launch.start(settings, KEY, run=node)
-    assert not any(KEY in said for said in node.commands)
+    assert not any(KEY in logged for logged in node.commands)
     found = [
-        os.path.join(place, name)
-        for place, _folders, names in os.walk(tmp_path)
+        os.path.join(directory, name)
+        for directory, _folders, names in os.walk(tmp_path)
         for name in names
-        if KEY.encode() in (files.read_bytes(os.path.join(place, name)) or b"")
+        if KEY.encode() in (files.read_bytes(os.path.join(directory, name)) or b"")
     ]
     assert found == [os.path.join(settings.folder, "key")]
     assert os.stat(found[0]).st_mode & 0o777 == 0o600
 
 
-def test_a_handover_is_started_once_and_another_runs_is_left_alone_while_it_is_busy(settings, node):
+def test_handover_starts_once_and_a_busy_one_of_another_run_is_left_alone(settings, node):
     assert launch.start(settings, KEY, run=node)
     assert not launch.start(settings, KEY, run=node), "it is under way"
     with pytest.raises(launch.LaunchError, match="the handover of run run-cluster is in progress on this host"):
@@ -75,7 +75,7 @@ def test_a_handover_is_started_once_and_another_runs_is_left_alone_while_it_is_b
 
 
 @pytest.mark.parametrize("why", ["it-has-ended-here", "it-waits-for-ever"])
-def test_what_another_run_has_left_is_ended(settings, node, why):
+def test_stale_handover_of_another_run_is_removed(settings, node, why):
     launch.start(settings, KEY, run=node)
     if why == "it-has-ended-here":
         leave_receipt(settings)
@@ -86,7 +86,7 @@ def test_what_another_run_has_left_is_ended(settings, node, why):
     assert launch.under_way(settings.state).run == "run-2"
 
 
-def test_what_is_left_of_a_handover_that_was_killed_while_it_cleaned_up_does_not_count(settings, node):
+def test_leftovers_of_an_interrupted_cleanup_are_ignored(settings, node):
     os.makedirs(settings.folder)
     record.write(settings, record.PROMISED, 7)
     record.heard(settings, {"node-2"})
@@ -94,7 +94,7 @@ def test_what_is_left_of_a_handover_that_was_killed_while_it_cleaned_up_does_not
     assert record.begin(settings) == Begin() and record.heard(settings, set()) == set()
 
 
-def test_a_handover_runs_now_and_after_a_boot_and_knows_the_mode_to_return_to(settings, node):
+def test_handover_is_enabled_started_and_records_the_previous_mode(settings, node):
     launch.start(dataclasses.replace(settings, was=""), KEY, run=node)
     own = [command.split()[1] for command in node.commands if command.endswith(settings.own_unit)]
     assert own[-2:] == ["enable", "start"]
@@ -108,7 +108,7 @@ def test_starting_a_handover_leaves_no_reload_pending(settings, node):
     assert node.loaded["NeedDaemonReload"] == "no"
 
 
-def test_a_rehearsal_finds_a_handover_and_leaves_it(settings, node):
+def test_check_mode_finds_a_handover_without_removing_it(settings, node):
     assert not launch.end(settings.state, run=node)
     launch.start(settings, KEY, run=node)
     assert launch.end(settings.state, check=True, run=node) and launch.under_way(settings.state)
@@ -116,7 +116,7 @@ def test_a_rehearsal_finds_a_handover_and_leaves_it(settings, node):
     assert any(command.startswith("systemctl disable") for command in node.commands)
 
 
-def test_a_unit_that_systemd_remembers_as_failed_is_no_obstacle(settings, node):
+def test_failed_state_of_the_unit_is_reset(settings, node):
     failed = {settings.own_unit}
 
     def systemd(argv, **more):
@@ -129,15 +129,15 @@ def test_a_unit_that_systemd_remembers_as_failed_is_no_obstacle(settings, node):
     assert launch.start(settings, KEY, run=systemd)
 
 
-def test_settings_survive_their_file_also_one_of_another_version(settings):
+def test_settings_load_from_their_file_even_of_another_version(settings):
     assert Settings.load(json.loads(json.dumps(settings.dump()))) == settings
     left = {**settings.dump(), "closed_ports": [7331, 7676]}
     del left["listen"]
     assert Settings.load(left) == dataclasses.replace(settings, listen=())
 
 
-def test_the_units_program_runs_from_its_one_file_and_leaves_a_receipt_only(tmp_path):
-    """Alone, and with a systemd that knows no node, so it is called off at once."""
+def test_packed_service_runs_from_one_file_and_leaves_only_a_receipt(tmp_path):
+    """It is the only member, and systemd knows no node, so it aborts immediately."""
     settings = member(tmp_path, of=1, health=0)
     launch.start(settings, KEY, python=sys.executable, run=Node(Chain(), settings))
     unit = os.path.join(settings.units, settings.own_unit)
@@ -151,21 +151,21 @@ def test_the_units_program_runs_from_its_one_file_and_leaves_a_receipt_only(tmp_
     assert "systemctl start --no-block -- ev-node.service" in (tmp_path / "said").read_text()
 
 
-# ---- what systemd does when the program has ended ---------------------------------------------------------------
+# ---- what systemd does after the service has exited ------------------------------------------------------------
 
 
 @pytest.mark.parametrize("disk", ["sound", "broken"])
-def test_the_node_starts_whatever_became_of_the_program_but_on_no_mode_that_may_be_undone(tmp_path, disk):
+def test_node_starts_after_the_service_exits_but_only_if_its_mode_is_durable(tmp_path, disk):
     settings = member(tmp_path, intake_ports=(9090,))
     files.make_dirs(os.path.dirname(settings.fence), mode=0o700, uid=os.geteuid(), gid=os.getegid())
     files.write_atomic(settings.fence, b"", mode=0o600)
     script = tmp_path / "restore.sh"
     script.write_text(launch.restore_script(settings))
     subprocess.run(["/bin/sh", script], env=tools(tmp_path, without=["sync"] if disk == "broken" else []), check=False)
-    said = (tmp_path / "said").read_text()
+    logged = (tmp_path / "said").read_text()
     starts = disk == "sound"
-    assert ("systemctl start --no-block -- ev-node.service" in said) is starts
-    assert (f"nft delete table inet {settings.table}" in said) is starts
+    assert ("systemctl start --no-block -- ev-node.service" in logged) is starts
+    assert (f"nft delete table inet {settings.table}" in logged) is starts
     assert os.path.exists(settings.fence) is not starts
 
 
@@ -184,8 +184,8 @@ def test_the_receipt_is_returned_once_it_is_final(settings, node, fake_clock):
 
 
 @pytest.mark.parametrize("written", [True, False])
-def test_what_was_committed_is_told_so_whatever_failed_afterwards(settings, node, fake_clock, written):
-    """Its disk may have been full; a run that took it for called off would go on as if the sequencer produced."""
+def test_commit_is_reported_whatever_failed_afterwards(settings, node, fake_clock, written):
+    """Its disk may have been full. A run that assumed an abort would continue as if the sequencer were producing."""
     if written:
         leave_receipt(settings, outcome="committed", n=21, final=False)
     files.switch_link(settings.current, "raft")
@@ -194,7 +194,7 @@ def test_what_was_committed_is_told_so_whatever_failed_afterwards(settings, node
     assert not found.get("healthy")
 
 
-def test_systemd_forgets_the_unit_before_its_folder_goes(tmp_path):
+def test_unit_is_unloaded_before_its_directory_is_removed(tmp_path):
     settings = member(tmp_path)
     unit = tmp_path / "units" / settings.own_unit
     unit.write_text("[Unit]")
@@ -207,5 +207,5 @@ def test_systemd_forgets_the_unit_before_its_folder_goes(tmp_path):
 
     remove_handover(settings, run=run)
     assert not os.path.exists(settings.folder)
-    # Until then systemd may start the program again, which needs its folder.
+    # Until then systemd may restart the service, which needs its directory.
     assert seen[-1] == ("daemon-reload", False, True)

@@ -44,11 +44,11 @@ def test_a_message_arrives_as_it_was_sent(message):
     assert messages.decode(raw, member="node-2") == message
 
 
-def test_the_sender_is_the_connections_and_not_the_messages():
+def test_sender_is_taken_from_the_connection_not_the_message():
     assert messages.decode(messages.encode(Ack("node-5", 7, "ab")), member="node-2") == Ack("node-2", 7, "ab")
 
 
-def test_frames_may_come_in_pieces_and_together():
+def test_frames_may_be_split_or_merged():
     below, above = pair()
     data = below.pack({"type": "alive"}) + below.pack(messages.encode(Nack("node-2", "x")))
     received = [[item["type"] for item in above.feed(data[at : at + 1])] for at in range(len(data))]
@@ -57,7 +57,7 @@ def test_frames_may_come_in_pieces_and_together():
 
 
 @pytest.mark.parametrize("at", [3, 4, 10, -1, -32], ids=["length", "first", "middle", "last", "mark"])
-def test_a_changed_byte_ends_the_connection(at):
+def test_modified_byte_closes_the_connection(at):
     below, above = pair()
     data = bytearray(below.pack(messages.encode(Ack("node-2", 7, "ab"))))
     data[at] -= 1
@@ -66,7 +66,7 @@ def test_a_changed_byte_ends_the_connection(at):
 
 
 @pytest.mark.parametrize("order", [(0, 0), (1, 0), (1,)], ids=["repeated", "in another order", "one left out"])
-def test_frames_in_another_order_than_they_were_sent_end_the_connection(order):
+def test_reordered_frames_close_the_connection(order):
     below, above = pair()
     frames = below.pack({"type": "alive"}), below.pack(messages.encode(Ack("node-2", 7, "ab")))
     with pytest.raises(MessageError, match=f"frame {int(order == (0, 0))} failed authentication"):
@@ -83,14 +83,14 @@ def test_frames_in_another_order_than_they_were_sent_end_the_connection(order):
         pytest.param(None, id="the-other-direction"),
     ],
 )
-def test_a_frame_of_another_connection_does_not_pass(other):
+def test_frame_of_another_connection_is_rejected(other):
     _below, above = pair()
     sender = above if other is None else pair(**other)[0]
     with pytest.raises(MessageError):
         above.feed(sender.pack({"type": "alive"}))
 
 
-def test_a_frame_that_is_too_long_or_nested_too_deep_ends_the_connection():
+def test_oversized_or_deeply_nested_frame_closes_the_connection():
     with pytest.raises(MessageError, match="more than"):
         pair()[1].feed(struct.pack(">I", 1 << 30))
     body = b"[" * messages.MAX_FRAME
@@ -107,13 +107,13 @@ def test_the_longest_frame_passes_and_a_longer_one_is_not_sent():
         below.pack({"type": longest["type"] + "x"})
 
 
-def test_a_reason_that_quotes_a_long_answer_is_cut_and_arrives():
+def test_long_reason_is_truncated():
     below, above = pair()
     (raw,) = above.feed(below.pack(messages.encode(Nack("node-2", "\0" * messages.MAX_FRAME))))
     assert messages.decode(raw, member="node-2") == Nack("node-2", "\0" * messages.MAX_TEXT)
 
 
-def test_an_opening_names_the_member():
+def test_hello_identifies_the_member():
     data = messages.hello(KEY, RUN, "node-2", NONCES[0])
     assert messages.read_hello(KEY, RUN, data + b"rest") == ("node-2", NONCES[0], len(data))
     assert all(messages.read_hello(KEY, RUN, data[:at]) is None for at in range(len(data)))
@@ -128,7 +128,7 @@ def test_an_opening_names_the_member():
     ],
     ids=["another key", "another run", "another protocol, at its first byte"],
 )
-def test_another_opening_is_refused(opening, reason):
+def test_invalid_hello_is_refused(opening, reason):
     with pytest.raises(MessageError, match=reason):
         messages.read_hello(KEY, RUN, opening)
 
@@ -153,6 +153,6 @@ def test_a_welcome_proves_the_key_for_this_nonce():
         {},
     ],
 )
-def test_what_is_no_message_is_refused(raw):
+def test_malformed_message_is_refused(raw):
     with pytest.raises(MessageError):
         messages.decode(raw, member="node-2")

@@ -21,7 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_lo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.module_utils.handover.fake_cluster import (
     HALTED,
-    PATIENCE_S,
+    TIMEOUT_S,
     Chain,
     Node,
     free_port,
@@ -55,7 +55,7 @@ def test_produced_blocks_are_read_from_text_and_json(line, height):
 
 @contextlib.contextmanager
 def listener(host, port):
-    """Run another program that listens there."""
+    """Run another process that listens at this address."""
     argv = [sys.executable, "-c", LISTEN, host, str(port)]
     with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as other:
         assert other.stdout.readline() == "open\n"
@@ -64,7 +64,7 @@ def listener(host, port):
 
 
 @pytest.mark.parametrize(
-    ("node_at", "other_at", "stopped", "ended"),
+    ("node_at", "other_at", "stopped", "killed"),
     [
         pytest.param("127.0.0.1", "127.0.0.1", True, True, id="at-the-nodes-address"),
         pytest.param("127.0.0.1", "0.0.0.0", True, True, id="at-all-addresses"),
@@ -74,7 +74,7 @@ def listener(host, port):
         pytest.param("127.0.0.1", "127.0.0.1", False, False, id="while-the-node-runs"),
     ],
 )
-def test_only_what_keeps_the_stopped_node_from_its_address_is_ended(tmp_path, node_at, other_at, stopped, ended):
+def test_only_a_process_that_blocks_the_stopped_nodes_address_is_killed(tmp_path, node_at, other_at, stopped, killed):
     port = free_port()
     settings = member(tmp_path, listen=(f"{node_at}:{port}",))
     node = Node(Chain(), settings)
@@ -84,18 +84,18 @@ def test_only_what_keeps_the_stopped_node_from_its_address_is_ended(tmp_path, no
     with listener(other_at, port) as other:
         host.start_node()
         assert node.runs_as == "single"
-        assert [facts["process"].split()[0] for _event, facts in host.notes] == ([str(other.pid)] if ended else [])
-        assert other.wait(PATIENCE_S) == -signal.SIGKILL if ended else other.poll() is None
+        assert [facts["process"].split()[0] for _event, facts in host.notes] == ([str(other.pid)] if killed else [])
+        assert other.wait(TIMEOUT_S) == -signal.SIGKILL if killed else other.poll() is None
 
 
 def started_by(monkeypatch, unit, *, container=None):
-    """Have every process look as if this unit, or a container in it, had started it."""
+    """Make every process appear to have been started by this unit, or by a container in it."""
     cgroup = Cgroup(container or unit, unit, container, "docker" if container else "", None)
     monkeypatch.setattr(_node, "read_cgroup", lambda _path: cgroup)
 
 
 @pytest.mark.parametrize(
-    ("unit", "container", "main_pid", "ended"),
+    ("unit", "container", "main_pid", "killed"),
     [
         pytest.param("ev-node.service", None, "0", True, id="the-nodes-unit"),
         pytest.param("session-3.scope", None, "0", True, id="a-terminal"),
@@ -104,7 +104,7 @@ def started_by(monkeypatch, unit, *, container=None):
         pytest.param("docker.service", "f" * 64, "0", False, id="a-container"),
     ],
 )
-def test_a_process_of_another_unit_or_container_is_never_ended(tmp_path, monkeypatch, unit, container, main_pid, ended):
+def test_process_of_another_unit_or_container_is_never_killed(tmp_path, monkeypatch, unit, container, main_pid, killed):
     started_by(monkeypatch, unit, container=container)
     settings = member(tmp_path, listen=(f"127.0.0.1:{free_port()}",))
 
@@ -113,8 +113,8 @@ def test_a_process_of_another_unit_or_container_is_never_ended(tmp_path, monkeyp
 
     with listener("127.0.0.1", int(settings.listen[0].rpartition(":")[2])) as other:
         processes = end_listeners(settings.listen[0], settings, run=run)
-        assert [process["process"].split()[0] for process in processes] == ([str(other.pid)] if ended else [])
-        assert other.wait(PATIENCE_S) == -signal.SIGKILL if ended else other.poll() is None
+        assert [process["process"].split()[0] for process in processes] == ([str(other.pid)] if killed else [])
+        assert other.wait(TIMEOUT_S) == -signal.SIGKILL if killed else other.poll() is None
 
 
 def test_systemd_is_not_taken_for_a_stray_process_of_a_node_that_runs_as_root():
@@ -124,7 +124,7 @@ def test_systemd_is_not_taken_for_a_stray_process_of_a_node_that_runs_as_root():
 
 
 def test_an_address_is_free_as_soon_as_its_connections_are_closed():
-    """The kernel remembers them for a minute, which keeps no program from listening."""
+    """The kernel keeps them in TIME_WAIT for a minute, which does not prevent listening."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         client = socket.create_connection(server.getsockname())
         accepted, _peer = server.accept()
@@ -148,11 +148,11 @@ def test_an_address_is_free_as_soon_as_its_connections_are_closed():
 def test_a_stop_is_proven_by_its_result_or_by_the_last_line_of_the_log(tmp_path, result, status, last_words, proven):
     settings = member(tmp_path)
     node = Node(Chain(), settings)
-    node.result, node.status, node.last_words = result, status, last_words
+    node.result, node.status, node.shutdown_log = result, status, last_words
     unit = machine(settings, node).unit
     unit.remember_start()
-    trouble = unit.stop_proven()
-    assert (trouble == "") is proven, trouble
+    error = unit.stop_proven()
+    assert (error == "") is proven, error
 
 
 @pytest.mark.parametrize("facts", [{"ActiveState": "inactive", "MainPID": "7"}, {"ActiveState": "deactivating"}])
@@ -161,7 +161,7 @@ def test_a_unit_has_stopped_once_its_process_is_gone_too(tmp_path, facts):
     assert "should be stopped" in machine(settings, Node(Chain(), settings)).unit.stopped_trouble(facts)
 
 
-def test_only_who_listens_at_an_address_is_found_there():
+def test_only_listeners_at_the_address_are_found():
     port = free_port()
     with subprocess.Popen([sys.executable, "-c", LISTEN, "127.0.0.1", str(port)], stdout=subprocess.PIPE) as process:
         assert process.stdout.readline()
@@ -175,18 +175,18 @@ def test_a_restart_that_systemd_refuses_is_an_error(tmp_path):
     node = Node(Chain(), settings)
     unit = machine(settings, node).unit
     unit.restart()
-    assert [said.split()[1] for said in node.commands][-2:] == ["reset-failed", "restart"]
+    assert [command.split()[1] for command in node.commands][-2:] == ["reset-failed", "restart"]
     node.fails["systemctl restart"] = "a dependency failed"
     with pytest.raises(_node.NodeError, match=r"restart ev-node\.service failed: a dependency failed"):
         unit.restart()
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
-def test_a_process_of_another_account_that_was_sent_the_socket_goes_on():
-    """The account of the chain can send its sockets to a service of root."""
+def test_process_of_another_account_that_was_passed_the_socket_is_not_killed():
+    """The service account can pass its sockets to a service of root's."""
     with socket.create_server(("127.0.0.1", 0)) as opened_by_root:
         address = f"127.0.0.1:{opened_by_root.getsockname()[1]}"
-        # It changes its account itself: the other one may have no right to this Python.
+        # It switches accounts itself, because the other account may be unable to execute this Python.
         script = "import os, time; os.setgid(65534); os.setuid(65534); print('open', flush=True); time.sleep(60)"
         argv = [sys.executable, "-c", script]
         with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True, pass_fds=[opened_by_root.fileno()]) as holder:
@@ -197,7 +197,7 @@ def test_a_process_of_another_account_that_was_sent_the_socket_goes_on():
 
 
 @pytest.mark.parametrize("taken", ["raft", "handover"])
-def test_a_handover_is_refused_while_another_program_has_one_of_its_ports(tmp_path, monkeypatch, taken):
+def test_handover_is_refused_while_another_process_has_one_of_its_ports(tmp_path, monkeypatch, taken):
     started_by(monkeypatch, "ev-node-testnet.service")
     port = free_port()
     ports = {"raft_address": f"127.0.0.1:{port}"} if taken == "raft" else {"port": port}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""An old node that somebody starts beside the unit around the commit, where the last proof cannot see it."""
+"""An old node that is started outside the unit around the commit, too late for the last check to see it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Committed, Frozen
 from tests.unit.plugins.module_utils.handover.fake_cluster import (
-    PATIENCE_S,
+    TIMEOUT_S,
     Chain,
     Fleet,
     Node,
@@ -29,7 +29,7 @@ from tests.unit.plugins.module_utils.handover.fake_cluster import (
 
 @pytest.fixture
 def old_node(monkeypatch):
-    """Have an old node open the store once the last proof is through, just before the rename."""
+    """Make an old node open the store after the last check, just before the rename."""
     started = []
     write = record.write
 
@@ -46,20 +46,20 @@ def old_node(monkeypatch):
         process.wait()
 
 
-def test_it_is_ended_before_anybody_hears_of_the_commit(tmp_path, old_node):
+def test_old_node_is_killed_before_the_commit_is_announced(tmp_path, old_node):
     settings = member(tmp_path / "node-1", "node-1", to="cluster")
     host = machine(settings, Node(Chain(), settings))
     os.makedirs(settings.folder)
     frozen = host.freeze(threading.Event())
     assert isinstance(frozen, Frozen), frozen
-    host._stopping.result(PATIENCE_S)
+    host._stopping.result(TIMEOUT_S)
     assert host.commit(frozen.n, frozen.hash) == Committed()
     assert mode_of(settings) == "raft"
     (process,) = old_node
-    assert process.wait(PATIENCE_S) == -signal.SIGKILL
+    assert process.wait(TIMEOUT_S) == -signal.SIGKILL
 
 
-def test_it_is_ended_too_where_the_handover_ended_before_it_looked(tmp_path, old_node):
+def test_old_node_is_killed_after_a_restart_that_preceded_the_check(tmp_path, old_node):
     fleet = Fleet(tmp_path)
     fleet.hold("node-1", "end_old_nodes")
 
@@ -69,7 +69,7 @@ def test_it_is_ended_too_where_the_handover_ended_before_it_looked(tmp_path, old
         assert old_node[0].poll() is None and fleet.modes() == ["raft", "follower", "follower"]
         fleet.begin("node-1")
         await until(lambda: "raft" in fleet.modes()[1:])
-        assert old_node[0].wait(PATIENCE_S) == -signal.SIGKILL
+        assert old_node[0].wait(TIMEOUT_S) == -signal.SIGKILL
 
     fleet.run(meanwhile)
-    assert fleet.modes() == ["raft"] * 3 and fleet.chain.wrong == []
+    assert fleet.modes() == ["raft"] * 3 and fleet.chain.violations == []

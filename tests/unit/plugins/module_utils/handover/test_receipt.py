@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the handover's process writes into its receipt once the outcome is known, and when it lets clients in again."""
+"""What the handover service writes to its receipt once the outcome is known, and when it reopens the client ports."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
 from tests.unit.plugins.conftest import journal
 from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, Chain, Node, machine, member
 
-CALLED_OFF = Finish("aborted", "node-3: connection lost")
+ABORTED = Finish("aborted", "node-3: connection lost")
 
 
-def ending(node, *, n=0, digest="", marks=None):
-    """The process on this node's host, whose state machine has come to its end."""
+def finished_handover(node, *, n=0, digest="", marks=None):
+    """Return the handover service on this node's host, with a state machine that has finished."""
     handover = program.Handover(node.settings)
     handover.machine = machine(node.settings, node)
     state = SimpleNamespace(n=n, hash=digest)
@@ -33,7 +33,7 @@ def test_the_outcome_is_on_disk_before_the_wait_for_a_block_and_final_after_it(t
     node = Node(Chain(), member(tmp_path))
     meanwhile, state = [], node.state
     node.state = lambda: meanwhile.append(launch.receipt(node.settings)) or state()
-    ending(node, n=20, digest="h20").ended(CALLED_OFF)
+    finished_handover(node, n=20, digest="h20").ended(ABORTED)
     assert (meanwhile[0]["outcome"], meanwhile[0]["final"]) == ("aborted", False)
     found = launch.receipt(node.settings)
     assert (found["final"], found["healthy"], found["n"], found["hash"]) == (True, True, 20, "h20")
@@ -42,32 +42,32 @@ def test_the_outcome_is_on_disk_before_the_wait_for_a_block_and_final_after_it(t
 
 def test_without_a_last_block_the_receipt_names_none(tmp_path):
     node = Node(Chain(), member(tmp_path, "node-2"))
-    ending(node).ended(CALLED_OFF)
+    finished_handover(node).ended(ABORTED)
     found = launch.receipt(node.settings)
     assert (found["n"], found["hash"], "problem" in found) == (None, None, False)
 
 
-def test_a_member_that_went_back_without_its_newest_blocks_says_so(tmp_path):
+def test_member_that_rejoined_without_its_latest_blocks_reports_it(tmp_path):
     node = Node(Chain(), member(tmp_path, "node-2", to="single"))
-    handover = ending(node)
+    handover = finished_handover(node)
     handover.machine.behind = "its store is at block 17"
-    handover.ended(CALLED_OFF)
+    handover.ended(ABORTED)
     assert launch.receipt(node.settings)["problem"] == "its store is at block 17"
 
 
 @pytest.mark.parametrize(
     ("earlier", "stays"), [({"final": True}, True), ({"final": False}, False), ({"final": True, "run": "old"}, False)]
 )
-def test_a_process_that_was_started_again_leaves_the_final_receipt_of_its_run(tmp_path, earlier, stays):
+def test_restarted_service_keeps_the_final_receipt_of_its_run(tmp_path, earlier, stays):
     node = Node(Chain(), member(tmp_path, "node-2"))
     with open(node.settings.receipt, "w", encoding="utf-8") as receipt:
         json.dump({"run": node.settings.run, "reason": "of before", **earlier}, receipt)
-    ending(node).ended(CALLED_OFF)
-    assert launch.receipt(node.settings)["reason"] == ("of before" if stays else CALLED_OFF.reason)
+    finished_handover(node).ended(ABORTED)
+    assert launch.receipt(node.settings)["reason"] == ("of before" if stays else ABORTED.reason)
 
 
 @pytest.mark.parametrize(
-    ("name", "goes_on", "named_by_operator", "opened"),
+    ("name", "produces", "named_by_operator", "opened"),
     [
         ("node-1", True, True, True),
         ("node-1", False, True, False),
@@ -75,22 +75,22 @@ def test_a_process_that_was_started_again_leaves_the_final_receipt_of_its_run(tm
         ("node-2", False, True, True),
     ],
 )
-def test_clients_stay_out_where_the_chain_does_not_go_on(tmp_path, name, goes_on, named_by_operator, opened):
+def test_client_ports_stay_closed_if_no_blocks_are_produced(tmp_path, name, produces, named_by_operator, opened):
     """A transaction that is accepted then would be lost with the next stop of the node."""
-    changes = {"intake_ports": (9090,), "intake_required": named_by_operator, "health": 60 if goes_on else 0}
-    node = Node(Chain(block_time=0.05 if goes_on else 1000), member(tmp_path, name, **changes))
-    ending(node).ended(CALLED_OFF)
+    changes = {"intake_ports": (9090,), "intake_required": named_by_operator, "health": 60 if produces else 0}
+    node = Node(Chain(block_time=0.05 if produces else 1000), member(tmp_path, name, **changes))
+    finished_handover(node).ended(ABORTED)
     assert any(command.startswith("nft delete") for command in node.commands) is opened
 
 
-def test_only_parts_that_have_begun_and_ended_have_a_duration(tmp_path):
+def test_only_completed_phases_have_a_duration(tmp_path):
     marks = {"freeze": 10.0, "block": 10.0, "frozen": 12.0, "paused": 11.0, "agreed": 12.25, "told": 14, "started": 13}
-    parts = ending(Node(Chain(), member(tmp_path)), marks={**marks, "asked": 11.0}).parts()
+    parts = finished_handover(Node(Chain(), member(tmp_path)), marks={**marks, "asked": 11.0}).parts()
     parts.pop("arm_s", None)  # it begins with the process
     assert parts == {"wait_block_s": 0.0, "last_block_s": 2.0, "agree_s": 0.25}
 
 
-def test_a_process_that_cannot_write_ends_with_an_error_and_leaves_the_handover_to_its_next_start(tmp_path, capsys):
+def test_service_that_cannot_write_exits_with_an_error_and_keeps_the_handover(tmp_path, capsys):
     settings = member(tmp_path)
     launch.start(settings, KEY, run=Node(Chain(), settings))
     os.mkdir(os.path.join(settings.folder, "record.json"))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a member goes on with after a restart: a wrong answer would be a second writer, or none."""
+"""The state that a member resumes from after a restart. A wrong one would cause a split brain or an outage."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from tests.unit.plugins.module_utils.handover.fake_cluster import member
         pytest.param("single", "node-2", "promised", "follower", "promised", id="a-promise-holds"),
     ],
 )
-def test_what_a_restart_goes_on_with(tmp_path, to, name, written, mode, before):
+def test_state_after_a_restart(tmp_path, to, name, written, mode, before):
     settings = member(tmp_path, name, to=to)
     os.mkdir(settings.folder)
     assert record.begin(settings).before == "", "nothing was begun yet"
@@ -41,7 +41,7 @@ def test_what_a_restart_goes_on_with(tmp_path, to, name, written, mode, before):
 
 
 @pytest.mark.parametrize("where", ["etc/ev-node", "handover"], ids=["a-commit", "a-promise"])
-def test_nobody_goes_on_from_what_may_not_be_on_disk(tmp_path, monkeypatch, where):
+def test_no_member_resumes_from_a_state_that_may_not_be_durable(tmp_path, monkeypatch, where):
     settings = member(tmp_path, "node-2", to="single")
     os.mkdir(settings.folder)
     record.write(settings, record.PROMISED, 21, "h21")

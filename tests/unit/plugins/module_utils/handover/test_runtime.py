@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whole handovers over sockets of loopback, with the real program on every member; only the nodes are made up."""
+"""Whole handovers over loopback sockets, with the real service on every member. Only the nodes are fake."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover impo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Limits
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import root_port
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import switch_link
-from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, LIMITS, PATIENCE_S, Fleet, Wire, free_port, until
+from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, LIMITS, TIMEOUT_S, Fleet, Proxy, free_port, until
 
 BEFORE = {"cluster": ["single", "follower", "follower"], "single": ["raft", "raft", "raft"]}
 AFTER = {"cluster": ["raft", "raft", "raft"], "single": ["single", "follower", "follower"]}
-BOTH_WAYS = pytest.mark.parametrize("to", ["cluster", "single"])
+BOTH_DIRECTIONS = pytest.mark.parametrize("to", ["cluster", "single"])
 
 
 @pytest.fixture(autouse=True)
-def short_farewells(monkeypatch):
+def short_exit_timeouts(monkeypatch):
     monkeypatch.setattr(runtime, "LINGER_TIMEOUT_S", 1.0)
     monkeypatch.setattr(runtime, "GRACE_PERIOD_S", 0.3)
 
@@ -36,22 +36,22 @@ def outcomes(receipts):
     return {receipt["outcome"] for receipt in receipts.values() if receipt}
 
 
-def goes_on(fleet, to):
-    """Expect the chain to run so, and to have had one writer at any moment."""
+def assert_producing(fleet, to):
+    """Assert that the members run in these modes and produce blocks, and that there was never a split brain."""
     height = fleet.nodes["node-1"].state()["height"]
     assert fleet.modes() == to
     assert [node.runs_as for node in fleet.nodes.values()] == to
-    assert fleet.chain.wrong == []
+    assert fleet.chain.violations == []
     asyncio.run(until(lambda: fleet.nodes["node-1"].state()["height"] > height))
 
 
-def test_a_single_sequencer_becomes_a_cluster_and_a_single_one_again(tmp_path):
+def test_cutover_and_rollback(tmp_path):
     fleet = Fleet(tmp_path, intake_ports=(9090,))
     for to in ("cluster", "single"):
-        fleet.turn(to, intake_ports=(9090,))
+        fleet.prepare_next(to, intake_ports=(9090,))
         receipts = fleet.run()
         assert outcomes(receipts) == {"committed"}
-        goes_on(fleet, AFTER[to])
+        assert_producing(fleet, AFTER[to])
         own = receipts["node-1"]
         assert {(receipt["n"], receipt["hash"]) for receipt in receipts.values()} == {(own["n"], f"h{own['n']}")}
         assert (own["healthy"], own["parent"]) == (True, own["hash"])
@@ -66,18 +66,18 @@ def test_a_single_sequencer_becomes_a_cluster_and_a_single_one_again(tmp_path):
             assert not said or said[-1].startswith("nft delete"), f"{name} keeps clients out"
 
 
-def test_the_sequencers_host_may_follow_when_the_members_leave_their_cluster(tmp_path):
-    """It has fetched the blocks that it lacked, so that it does not do so while the chain stands still."""
+def test_sequencer_host_may_be_a_follower_when_the_members_leave(tmp_path):
+    """It has caught up beforehand, so that this does not add to the downtime."""
     fleet = Fleet(tmp_path, to="single")
     node = fleet.nodes["node-1"]
     node.stop()
     switch_link(node.settings.current, "follower")
     node.start()
     assert {receipt["outcome"] for receipt in fleet.run().values()} == {"committed"}
-    goes_on(fleet, AFTER["single"])
+    assert_producing(fleet, AFTER["single"])
 
 
-def test_a_port_that_somebody_uses_stops_nothing_and_is_named(tmp_path):
+def test_port_in_use_aborts_without_a_stop_and_is_reported(tmp_path):
     fleet = Fleet(tmp_path, limits=Limits(arm=0.5, freeze=0.5))
     taken = free_port()
     with socket.create_server(("127.0.0.1", taken)):
@@ -87,7 +87,7 @@ def test_a_port_that_somebody_uses_stops_nothing_and_is_named(tmp_path):
     assert all(len(node.starts) == 1 for node in fleet.nodes.values())
 
 
-def test_a_host_that_fails_in_a_way_nobody_thought_of_ends_it(tmp_path):
+def test_unexpected_exception_on_a_host_aborts(tmp_path):
     fleet = Fleet(tmp_path)
 
     async def break_it():
@@ -96,53 +96,53 @@ def test_a_host_that_fails_in_a_way_nobody_thought_of_ends_it(tmp_path):
 
     receipts = fleet.run(break_it)
     assert outcomes(receipts) == {"aborted"} and "TypeError" in receipts["node-1"]["reason"]
-    goes_on(fleet, BEFORE["cluster"])
+    assert_producing(fleet, BEFORE["cluster"])
 
 
-async def commit_alone(fleet, wire, go_on):
-    """Cut the participants off while the coordinator, which ``go_on`` has held, commits."""
+async def commit_alone(fleet, wire, release):
+    """Disconnect the participants while the coordinator, which ``release`` has held back, commits."""
     await until(lambda: fleet.state("node-1").phase == "committing")
     wire.hang_up(cut=True)
-    go_on.set()
+    release.set()
     await until(lambda: fleet.state("node-1").phase == "committed")
 
 
-# ---- connections and processes that are lost --------------------------------------------------------------------
+# ---- lost connections and processes -----------------------------------------------------------------------------
 
 
-@BOTH_WAYS
-def test_who_was_away_at_the_commit_hears_it_from_a_coordinator_that_was_restarted(tmp_path, to):
-    fleet, wire = Fleet(tmp_path, to=to), Wire()
-    go_on = fleet.hold("node-1", "commit")
+@BOTH_DIRECTIONS
+def test_member_that_missed_the_commit_learns_it_from_a_restarted_coordinator(tmp_path, to):
+    fleet, wire = Fleet(tmp_path, to=to), Proxy()
+    release = fleet.hold("node-1", "commit")
 
-    async def be_away():
-        await commit_alone(fleet, wire, go_on)
+    async def disconnect():
+        await commit_alone(fleet, wire, release)
         await fleet.kill("node-1")
         assert fleet.modes()[1:] != AFTER["cluster"][1:]
         fleet.begin("node-1")
         await until(lambda: "committed" in fleet.events("node-1"))
         wire.cut = False
 
-    assert outcomes(fleet.run(be_away, wire=wire)) == {"committed"}
-    goes_on(fleet, AFTER[to])
+    assert outcomes(fleet.run(disconnect, wire=wire)) == {"committed"}
+    assert_producing(fleet, AFTER[to])
 
 
-@BOTH_WAYS
-def test_a_coordinator_that_was_restarted_does_not_wait_for_who_had_heard_it(tmp_path, to):
+@BOTH_DIRECTIONS
+def test_restarted_coordinator_does_not_wait_for_members_that_know_the_outcome(tmp_path, to):
     fleet = Fleet(tmp_path, to=to)
-    go_on = fleet.hold("node-3", "start")
+    release = fleet.hold("node-3", "start")
 
     async def restart():
         await until(lambda: "node-2" in fleet.tasks and fleet.tasks["node-2"].done())
         await fleet.kill("node-1")
         fleet.begin("node-1")
-        go_on.set()
+        release.set()
 
     assert outcomes(fleet.run(restart)) == {"committed"}
-    goes_on(fleet, AFTER[to])
+    assert_producing(fleet, AFTER[to])
 
 
-def test_who_is_not_told_that_it_was_heard_ends_once_the_coordinator_has(tmp_path, monkeypatch):
+def test_member_without_a_confirmation_exits_once_the_coordinator_has(tmp_path, monkeypatch):
     monkeypatch.setattr(runtime, "LINGER_TIMEOUT_S", 60.0)
     monkeypatch.setattr(runtime, "MAX_REFUSALS", 5)
     fleet = Fleet(tmp_path)
@@ -155,11 +155,11 @@ def test_who_is_not_told_that_it_was_heard_ends_once_the_coordinator_has(tmp_pat
         fleet.begin("node-2")
 
     assert outcomes(fleet.run(boot)) == {"committed"}
-    goes_on(fleet, AFTER["cluster"])
+    assert_producing(fleet, AFTER["cluster"])
 
 
-def test_a_cancellation_that_gets_lost_does_not_keep_the_program_alive(tmp_path):
-    """Before Python 3.12 ``asyncio.wait_for`` loses one that comes at the same moment as its answer."""
+def test_lost_cancellation_does_not_keep_the_service_alive(tmp_path):
+    """Before Python 3.12, ``asyncio.wait_for`` loses a cancellation that coincides with its result."""
     fleet = Fleet(tmp_path)
 
     async def lose_one():
@@ -176,7 +176,7 @@ def test_a_cancellation_that_gets_lost_does_not_keep_the_program_alive(tmp_path)
 
 def test_a_promise_outlives_a_reboot(tmp_path):
     fleet = Fleet(tmp_path, to="single")
-    go_on = fleet.hold("node-3", "reach")
+    release = fleet.hold("node-3", "reach")
 
     async def boot():
         await until(lambda: fleet.state("node-2").phase == "holding")
@@ -184,47 +184,47 @@ def test_a_promise_outlives_a_reboot(tmp_path):
         fleet.begin("node-2")
         await until(lambda: fleet.state("node-2").connected)
         assert fleet.state("node-2").phase == "holding"
-        go_on.set()
+        release.set()
 
     assert outcomes(fleet.run(boot)) == {"committed"}
-    goes_on(fleet, AFTER["single"])
+    assert_producing(fleet, AFTER["single"])
 
 
 def test_a_coordinator_waits_for_the_members_that_it_has_stopped(tmp_path):
-    """They cannot go on without the outcome, however long they are away."""
-    fleet, wire = Fleet(tmp_path), Wire()
-    go_on = fleet.hold("node-1", "commit")
+    """They cannot continue without the outcome, however long they are away."""
+    fleet, wire = Fleet(tmp_path), Proxy()
+    release = fleet.hold("node-1", "commit")
 
-    async def be_away():
-        await commit_alone(fleet, wire, go_on)
+    async def disconnect():
+        await commit_alone(fleet, wire, release)
         done, _pending = await asyncio.wait([fleet.tasks["node-1"]], timeout=5 * runtime.GRACE_PERIOD_S)
         assert not done
         wire.cut = False
 
-    assert outcomes(fleet.run(be_away, wire=wire)) == {"committed"}
-    goes_on(fleet, AFTER["cluster"])
+    assert outcomes(fleet.run(disconnect, wire=wire)) == {"committed"}
+    assert_producing(fleet, AFTER["cluster"])
 
 
-def test_members_that_have_left_and_promised_nothing_go_back_without_their_coordinator(tmp_path):
-    """They are a quorum, and the chain would stand still for as long as node-1 is away."""
-    fleet, wire = Fleet(tmp_path, to="single", limits=dataclasses.replace(LIMITS, silence=1)), Wire()
-    go_on = fleet.hold("node-1", "pause")
+def test_members_without_a_promise_rejoin_without_their_coordinator(tmp_path):
+    """They are a quorum. Otherwise block production would stop for as long as node-1 is away."""
+    fleet, wire = Fleet(tmp_path, to="single", limits=dataclasses.replace(LIMITS, silence=1)), Proxy()
+    release = fleet.hold("node-1", "pause")
 
     async def cut_off():
         await until(lambda: fleet.modes()[1:] == ["follower", "follower"])
         wire.hang_up(cut=True)
         await until(lambda: fleet.modes()[1:] == ["raft", "raft"])
         wire.cut = False
-        go_on.set()
+        release.set()
 
     receipts = fleet.run(cut_off, wire=wire)
     assert outcomes(receipts) == {"aborted"} and "no contact with node-1" in receipts["node-2"]["reason"]
-    goes_on(fleet, BEFORE["single"])
+    assert_producing(fleet, BEFORE["single"])
 
 
-def test_both_sides_go_on_saying_that_they_live(tmp_path):
+def test_both_sides_send_keepalives(tmp_path):
     fleet = Fleet(tmp_path)
-    go_on = fleet.hold("node-1", "freeze")
+    release = fleet.hold("node-1", "freeze")
 
     async def listen():
         await until(lambda: "node-2" in fleet.programs and fleet.state("node-2").connected)
@@ -233,19 +233,19 @@ def test_both_sides_go_on_saying_that_they_live(tmp_path):
             "down": fleet.programs["node-1"].runtime._peers["node-2"],
             "up": fleet.programs["node-2"].runtime._connection,
         }
-        said = {way: [] for way in ends}
-        for way, end in ends.items():
-            end.send = said[way].append
+        said = {direction: [] for direction in ends}
+        for direction, end in ends.items():
+            end.send = said[direction].append
         await until(lambda: all(any(message["type"] == "alive" for message in sent) for sent in said.values()))
         for end in ends.values():
             del end.send
-        go_on.set()
+        release.set()
 
     assert outcomes(fleet.run(listen)) == {"committed"}
 
 
 @pytest.mark.parametrize("kind", ["path", "abstract"])
-def test_the_watchdog_of_systemd_hears_from_the_event_loop(tmp_path, monkeypatch, kind):
+def test_event_loop_notifies_the_systemd_watchdog(tmp_path, monkeypatch, kind):
     name = str(tmp_path / "notify") if kind == "path" else f"@evnode-test-{os.getpid()}"
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         systemd.bind(name.replace("@", "\0"))
@@ -254,11 +254,11 @@ def test_the_watchdog_of_systemd_hears_from_the_event_loop(tmp_path, monkeypatch
         assert systemd.recv(64) == b"WATCHDOG=1"
 
 
-def test_a_host_does_one_thing_after_the_other_and_tells_it_in_this_order(tmp_path):
-    fleet, order, go_on = Fleet(tmp_path), [], threading.Event()
+def test_host_work_and_journal_entries_are_serialized(tmp_path):
+    fleet, order, release = Fleet(tmp_path), [], threading.Event()
 
     def first(*_given):
-        assert go_on.wait(PATIENCE_S)
+        assert release.wait(TIMEOUT_S)
         order.append("first")
 
     async def begin():
@@ -273,7 +273,7 @@ def test_a_host_does_one_thing_after_the_other_and_tells_it_in_this_order(tmp_pa
         program._note("of the test", {})
         await asyncio.sleep(0.1)
         assert order == []
-        go_on.set()
+        release.set()
         await until(lambda: len(order) == 4)
         program._journal = journal
 
@@ -281,10 +281,10 @@ def test_a_host_does_one_thing_after_the_other_and_tells_it_in_this_order(tmp_pa
     assert sorted(order) == ["first", "first", "second", "second"] and order[0] == "first"
 
 
-# ---- strangers --------------------------------------------------------------------------------------------------
+# ---- unauthorized peers -----------------------------------------------------------------------------------------
 
 
-def test_who_may_only_use_ports_of_other_accounts_is_turned_away(tmp_path):
+def test_connection_from_an_unprivileged_port_is_rejected(tmp_path):
     """Every account of a member's host can connect from its address."""
     fleet = Fleet(tmp_path)
 
@@ -301,12 +301,12 @@ def test_who_may_only_use_ports_of_other_accounts_is_turned_away(tmp_path):
     assert f"from 127.0.0.2, port {root_port.PORTS.stop}" in fleet.events("node-1")["stranger"]["reason"]
 
 
-def test_who_has_another_key_takes_no_part(tmp_path):
+def test_peer_with_another_key_is_rejected(tmp_path):
     fleet = Fleet(tmp_path, limits=Limits(arm=2, freeze=0.5))
     fleet.keys["node-3"] = "x" * 64
     assert outcomes(fleet.run()) == {"aborted"}
     assert fleet.events("node-1")["stranger"]["reason"] == "the peer uses a different handover key"
-    goes_on(fleet, BEFORE["cluster"])
+    assert_producing(fleet, BEFORE["cluster"])
 
 
 @pytest.mark.parametrize(
@@ -314,11 +314,11 @@ def test_who_has_another_key_takes_no_part(tmp_path):
     [
         b"GET / HTTP/1.0\r\n\r\n",
         b"evnode-ha handover 1\n\xff\xff\xff\xff",
-        # A recorded opening: what follows it cannot be made without the key.
+        # A replayed hello. What follows it cannot be produced without the key.
         messages.hello(KEY.encode(), "run-cluster", "node-2", b"n" * 32) + b"\0" * 200,
     ],
 )
-def test_noise_on_the_port_disturbs_nobody(tmp_path, noise):
+def test_garbage_on_the_port_is_ignored(tmp_path, noise):
     fleet, links = Fleet(tmp_path), []
 
     async def disturb():
@@ -331,4 +331,4 @@ def test_noise_on_the_port_disturbs_nobody(tmp_path, noise):
             links.append(link)
 
     assert outcomes(fleet.run(disturb)) == {"committed"}
-    goes_on(fleet, AFTER["cluster"])
+    assert_producing(fleet, AFTER["cluster"])

@@ -13,8 +13,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
 
 STORE = "/home/chain/data"
-# Like a node it goes on from the last block in its store. It has no children: with control groups of version 1 systemd
-# can miss the end of one in a container, and a stop then takes 90 s.
+# Like a node, it continues from the last block in its store. It has no children: with cgroup v1, systemd can miss the
+# exit of one in a container, and a stop then takes 90 s.
 NODE = f"""\
 import time
 with open("{STORE}/log", "a+") as log:
@@ -54,7 +54,7 @@ else:
 
 
 class Sequencer:
-    """A node that writes to its store all the time, on a host of its own."""
+    """A node that writes to its store continuously, on its own host."""
 
     def __init__(self, machine: PrivateSystemd) -> None:
         self.machine, self.store = machine, machine.root / STORE.lstrip("/")
@@ -76,12 +76,12 @@ class Sequencer:
         self.table = self._table()
 
     def checkpoint(self, step: int) -> bool:
-        """Make a checkpoint whose process is killed before this step; False if it has fewer steps."""
+        """Run a checkpoint whose process is killed before this step. Return False if it has fewer steps."""
         self.machine.kill_before(step)
-        self.said = self.machine.run("/usr/bin/python3", "/run.py", "checkpoint", limit=900)
+        self.output = self.machine.run("/usr/bin/python3", "/run.py", "checkpoint", limit=900)
         return self.machine.was_killed
 
-    def produces_again(self) -> None:
+    def assert_produces_again(self) -> None:
         before = len(self._blocks())
         self.machine.wait(lambda: len(self._blocks()) > before + 2, "the node makes blocks again")
         blocks = self._blocks()
@@ -89,7 +89,7 @@ class Sequencer:
         assert self._table() == self.table
 
     def leftovers(self) -> list[str]:
-        """What the next run finds, and does not remove."""
+        """Return what remains after the next run's cleanup."""
         self.machine.run("/usr/bin/python3", "/run.py", "next")
         found = self.machine.run("find", "/run", "/var/lib/evnode-ha", "/home/chain", "-name", "*evnode-*").split()
         return [path for path in found if path != "/var/lib/evnode-ha" and "/systemd/" not in path]
@@ -101,21 +101,21 @@ class Sequencer:
         return hashlib.sha256((self.store / "000001.sst").read_bytes()).hexdigest()
 
 
-def test_the_node_produces_again_whenever_its_checkpoint_ends(private_systemd: PrivateSystemd) -> None:
-    """Killed before every second step, and the power cut before the others."""
+def test_node_resumes_whenever_its_checkpoint_is_interrupted(private_systemd: PrivateSystemd) -> None:
+    """The process is killed before each step, and every second time the host also loses power."""
     sequencer, step = Sequencer(private_systemd), 1
     while sequencer.checkpoint(step):
         if step % 2 == 0:
             private_systemd.end()
             private_systemd.boot()
-        sequencer.produces_again()
+        sequencer.assert_produces_again()
         assert sequencer.leftovers() == [], f"step {step}"
         step += 1
-    assert step > 7 and float(sequencer.said) < 600, sequencer.said
-    sequencer.produces_again()
+    assert step > 7 and float(sequencer.output) < 600, sequencer.output
+    sequencer.assert_produces_again()
 
 
-def test_a_checkpoint_is_completed_without_the_run_that_began_it(private_systemd: PrivateSystemd) -> None:
+def test_checkpoint_completes_without_the_run_that_started_it(private_systemd: PrivateSystemd) -> None:
     sequencer = Sequencer(private_systemd)
     private_systemd.kill_before(0)  # never
     service = "evnode-checkpoint-chain.service"
@@ -127,5 +127,5 @@ def test_a_checkpoint_is_completed_without_the_run_that_began_it(private_systemd
     )
     names = sequencer.store / ".evnode-checkpoint/.evnode-names"
     private_systemd.wait(names.exists, "the checkpoint is complete")
-    sequencer.produces_again()
+    sequencer.assert_produces_again()
     assert sequencer.leftovers() == []

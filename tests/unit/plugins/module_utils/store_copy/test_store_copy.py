@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A store is copied by the real tar and the real script of the source; only the ssh connection is left out."""
+"""A store is copied with the real tar and the source's real script. Only the SSH connection is left out."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ HOLE = 1 << 30
 
 
 class Node:
-    """systemctl for a node that makes and removes files and writes to one as long as it runs."""
+    """A fake systemctl for a node that creates, removes and appends to files while it runs."""
 
     def __init__(self, store: Path, *, restarted: bool = False) -> None:
         self.starts, self._store, self._restarted = 0, store, restarted
@@ -85,7 +85,7 @@ class Node:
 
 
 def held(store: Path) -> dict[str, bytes]:
-    """The files below a directory by name, without a checkpoint."""
+    """Return the files below a directory by name, without a checkpoint."""
     files = (file for file in store.rglob("*") if file.is_file())
     return {
         str(path.relative_to(store)): path.read_bytes()
@@ -95,7 +95,7 @@ def held(store: Path) -> dict[str, bytes]:
 
 
 class Pair:
-    """A store on its own host, and the place for it on this one; the nodes of both are stopped."""
+    """A source store and its destination on another host. Both nodes are stopped."""
 
     def __init__(self, base: Path, commands: Commands, monkeypatch: pytest.MonkeyPatch) -> None:
         self.there, self.here, self.state = base / "there/data", base / "here/data", str(base / "state")
@@ -127,12 +127,12 @@ class Pair:
         return transfer.copy(self.target, source, "10.0.0.2", "key", self.state, limit, changed=changed, run=self.run)
 
     def served_now(self) -> None:
-        """What was written before is not among the changes: time stamps are a few milliseconds coarse."""
+        """Exclude earlier writes from the changes. Timestamps have a resolution of a few milliseconds."""
         time.sleep(0.02)
         self._served = time.time_ns()
 
     def copy_checkpoint(self, node: Node | None = None, limit: int = 60) -> int:
-        """Copy what has changed, out of one stop of the node."""
+        """Copy the changed files, with one stop of the node."""
         node = node or Node(self.there)
         try:
             checkpoint.make([self.source], self._served, limit, run=node)
@@ -177,7 +177,7 @@ def test_what_has_not_changed_is_not_sent_again(pair: Pair) -> None:
 
 
 def test_a_write_through_a_memory_map_is_not_missed(pair: Pair) -> None:
-    """It moves no time stamp while its page waits to be written out."""
+    """Such a write updates no timestamp while its page is dirty."""
     path = pair.put("chain/1.vlog", bytes(8192))
     with path.open("r+b") as file, mmap.mmap(file.fileno(), 8192) as mapped:
         mapped[:3] = b"old"
@@ -188,7 +188,7 @@ def test_a_write_through_a_memory_map_is_not_missed(pair: Pair) -> None:
     assert pair.held()["chain/1.vlog"][:3] == b"new"
 
 
-def test_a_hole_stays_a_hole_and_takes_no_time(pair: Pair) -> None:
+def test_sparse_file_stays_sparse_and_its_holes_are_not_sent(pair: Pair) -> None:
     with pair.put("chain/1.vlog", b"start").open("r+b") as file:
         file.truncate(HOLE)
     assert pair.copy() < 100_000
@@ -196,7 +196,7 @@ def test_a_hole_stays_a_hole_and_takes_no_time(pair: Pair) -> None:
     assert found.st_size == HOLE and found.st_blocks * 512 < 100_000
 
 
-def test_what_belongs_to_one_host_is_neither_sent_nor_removed(pair: Pair) -> None:
+def test_host_specific_files_are_neither_sent_nor_removed(pair: Pair) -> None:
     for name in ("nodes/peers", "chain/LOCK", "signer.json"):
         pair.put(name, b"theirs")
     for name in ("nodes/peers", "chain/LOCK", "jwt.hex", "old/file"):
@@ -227,16 +227,14 @@ def test_a_store_may_lie_partly_behind_a_link(pair: Pair, tmp_path: Path) -> Non
     assert pair.held()["chain/ancient/old"] == b"old blocks"
 
 
-def test_a_store_is_half_a_copy_until_the_checkpoint_has_come(pair: Pair) -> None:
+def test_copy_is_incomplete_until_the_checkpoint_has_arrived(pair: Pair) -> None:
     pair.copy()
     assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
     pair.copy_checkpoint()
     assert not os.listdir(pair.state)
 
 
-def test_a_store_on_which_a_node_ran_during_the_copy_stays_half_a_copy(
-    pair: Pair, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_copy_stays_incomplete_if_a_node_ran_on_it(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
     pair.copy()
     receive = transfer._receive
 
@@ -258,7 +256,7 @@ def test_a_checkpoint_alone_is_no_copy(pair: Pair) -> None:
     assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
 
 
-def test_a_copy_that_was_broken_off_is_begun_again(pair: Pair) -> None:
+def test_interrupted_copy_is_restarted(pair: Pair) -> None:
     pair.copy()
     (pair.here / "chain/000001.sst").write_bytes(b"broken")
     pair.copy()
@@ -272,7 +270,7 @@ def test_nothing_is_written_under_a_node_that_runs(pair: Pair) -> None:
     assert not pair.here.exists()
 
 
-def test_a_node_that_runs_while_its_checkpoint_is_made_spoils_it(pair: Pair) -> None:
+def test_checkpoint_fails_if_the_node_runs_meanwhile(pair: Pair) -> None:
     pair.copy()
     with pytest.raises(StoreError, match=r"chain\.service was running during the checkpoint"):
         pair.copy_checkpoint(Node(pair.there, restarted=True))
@@ -280,7 +278,7 @@ def test_a_node_that_runs_while_its_checkpoint_is_made_spoils_it(pair: Pair) -> 
         pair.copy(changed=True)
 
 
-def test_node_and_client_are_copied_out_of_one_stop(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_node_and_client_are_copied_with_one_stop(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
     client = pair.there.parent / "client"
     client.mkdir()
     (client / "mdbx.dat").write_bytes(b"state")
@@ -294,7 +292,7 @@ def test_node_and_client_are_copied_out_of_one_stop(pair: Pair, monkeypatch: pyt
     assert (client / store_files.CHECKPOINT_DIR / "files/mdbx.dat").read_bytes() == b"state"
 
 
-def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) -> None:
+def test_checkpoint_process_reports_why_it_failed(tmp_path: Path) -> None:
     started: list[str] = []
 
     def run(argv: t.Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
@@ -321,7 +319,7 @@ def test_the_program_that_makes_a_checkpoint_says_why_it_failed(tmp_path: Path) 
         (0, 1 << 40, r"keeps changing took .* more than the limit of 0 s, so the node was not stopped"),
     ],
 )
-def test_no_node_is_stopped_for_a_checkpoint_that_would_not_be_made(
+def test_node_is_not_stopped_for_a_checkpoint_that_would_fail(
     pair: Pair, monkeypatch: pytest.MonkeyPatch, limit: int, free: int, message: str
 ) -> None:
     monkeypatch.setattr(disk, "free_bytes", lambda _path: free)
@@ -343,7 +341,7 @@ def test_a_node_runs_again_when_its_disk_is_full(pair: Pair) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can mount a small disk")
-def test_a_copy_for_which_the_disk_is_too_small_is_begun_again_later(pair: Pair) -> None:
+def test_copy_that_filled_the_disk_can_be_repeated(pair: Pair) -> None:
     pair.put("chain/000002.sst", os.urandom(1_000_000))
     pair.here.mkdir()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=100k", "tmpfs", pair.here], check=True)
@@ -359,9 +357,7 @@ def test_a_copy_for_which_the_disk_is_too_small_is_begun_again_later(pair: Pair)
 
 
 @pytest.mark.parametrize(("limit", "silence"), [(0.2, 600), (600, 0.2)])
-def test_a_source_that_sends_nothing_more_is_not_waited_for(
-    pair: Pair, monkeypatch: pytest.MonkeyPatch, limit: float, silence: float
-) -> None:
+def test_stalled_source_times_out(pair: Pair, monkeypatch: pytest.MonkeyPatch, limit: float, silence: float) -> None:
     """Its disk may stall while its ssh server still answers."""
     monkeypatch.setattr(store_files, "_IDLE_TIMEOUT_S", silence)
     monkeypatch.setattr(transfer, "_ssh_command", lambda *_connection: ["sh", "-c", "printf some; exec sleep 1000"])
@@ -370,14 +366,14 @@ def test_a_source_that_sends_nothing_more_is_not_waited_for(
     assert incomplete_copy.list_directories(pair.state)
 
 
-def test_a_source_fills_no_disk_with_messages(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_source_cannot_fill_the_disk_with_error_messages(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(transfer, "_ssh_command", lambda *_connection: ["sh", "-c", "exec yes >&2"])
     monkeypatch.setattr(transfer, "MAX_OUTPUT", 10_000)
     with pytest.raises(StoreError, match=r"could not be read on 10\.0\.0\.1: y$"):
         pair.copy()
 
 
-def test_a_copy_takes_no_more_than_its_bandwidth(
+def test_copy_respects_its_bandwidth_limit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -390,15 +386,13 @@ def test_a_copy_takes_no_more_than_its_bandwidth(
     assert (tmp_path / "000001.sst").stat().st_size == 3_000_000
 
 
-def test_a_source_that_serves_nothing_says_why(pair: Pair) -> None:
+def test_source_reports_why_it_cannot_serve(pair: Pair) -> None:
     pair.source = pair.source._replace(path="/no/such/place")
     with pytest.raises(StoreError, match=r"could not be read on 10\.0\.0\.1: .*no/such/place"):
         pair.copy()
 
 
-def test_a_copied_store_gives_the_account_nothing_that_it_did_not_have(
-    public_dir: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_copied_store_gives_the_account_no_new_privileges(public_dir: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     pair = Pair(public_dir, Commands(), monkeypatch)
     shutil.chown(pair.here.parent, CHAIN_USER, CHAIN_USER)
     pair.target = pair.target._replace(user=CHAIN_USER, group=CHAIN_USER)
@@ -406,7 +400,7 @@ def test_a_copied_store_gives_the_account_nothing_that_it_did_not_have(
     pair.copy()
     found = os.stat(pair.here / "chain/000001.sst")
     assert (found.st_uid != 0, stat.S_IMODE(found.st_mode)) == (True, 0o755)
-    # The account puts a link to a directory of root's in the place of its store.
+    # The account replaces its store with a symlink to a directory of root's.
     (public_dir / "roots").mkdir()
     (public_dir / "roots/file").write_text("of root")
     shutil.rmtree(pair.here)
@@ -429,7 +423,7 @@ def _link(name: str, target: str | Path, kind: bytes = tarfile.SYMTYPE) -> tarfi
 
 
 class HostileSource:
-    """Serves what the account on the other host likes, and has a store of the chain's account to send it to."""
+    """Serves any archive that a compromised account on the source likes, to a store of the service account."""
 
     def __init__(self, base: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.home, self.archive = base / "home", base / "archive"
@@ -453,7 +447,7 @@ class HostileSource:
         transfer.copy(directory, SHARE, "10.0.0.2", "key", self._state, 60, changed=changed, run=self._run)
 
     def check(self) -> None:
-        """What is not the chain's is as it was."""
+        """Assert that everything outside the chain data is unchanged."""
         assert self.login.read_text() == "the operator's"
         assert (self.store / "node_key.json").read_text() == "of this host"
 
@@ -464,12 +458,12 @@ def hostile_source(public_dir: Path, monkeypatch: pytest.MonkeyPatch) -> Hostile
 
 
 def test_a_source_writes_nothing_outside_the_store(hostile_source: HostileSource) -> None:
-    """Links in a first archive, and files behind them in a second."""
+    """Links in a first archive, and files behind them in a second one."""
     folder = hostile_source.login.parent
     for link in (_link("x", folder), _link("x", "../.ssh"), _link("x", "node_key.json", tarfile.LNKTYPE)):
         with pytest.raises(StoreError, match=r"sent 'x', which is not a regular file or directory of the chain data"):
             hostile_source.send(link)
-    # As if a link had come in all the same.
+    # As if a link had been created anyway.
     (hostile_source.store / "x").symlink_to(folder)
     names = b"7 x/authorized_keys\0"
     with pytest.raises(StoreError):
@@ -479,15 +473,13 @@ def test_a_source_writes_nothing_outside_the_store(hostile_source: HostileSource
     hostile_source.check()
 
 
-def test_the_process_that_writes_sees_the_store_alone(
-    hostile_source: HostileSource, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_writing_process_sees_only_the_store(hostile_source: HostileSource, monkeypatch: pytest.MonkeyPatch) -> None:
     """An account of this host may put a link into the store while files are written."""
 
-    def look(*_archive: object, changed: bool) -> int:
+    def report_identity(*_archive: object, changed: bool) -> int:
         raise StoreError(f"{os.listdir('/')} {os.getresuid()} {os.getresgid()} {os.getgroups()}")
 
-    monkeypatch.setattr(store_files, "update", look)
+    monkeypatch.setattr(store_files, "update", report_identity)
     account = pwd.getpwnam(CHAIN_USER)
     with pytest.raises(StoreError) as seen:
         hostile_source.send()
@@ -499,13 +491,13 @@ def test_the_process_that_writes_sees_the_store_alone(
 
 
 @pytest.mark.parametrize("name", ["node_key.json", "chain/../node_key.json", "./node_key.json", "/node_key.json"])
-def test_a_source_changes_nothing_that_makes_this_host_itself(hostile_source: HostileSource, name: str) -> None:
+def test_source_cannot_change_the_identity_files_of_this_host(hostile_source: HostileSource, name: str) -> None:
     with pytest.raises(StoreError, match=r"sent 'node_key.json'"):
         hostile_source.send(_file(name, 7))
     hostile_source.check()
 
 
-def test_a_source_fills_no_memory(hostile_source: HostileSource, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_source_cannot_exhaust_memory(hostile_source: HostileSource, monkeypatch: pytest.MonkeyPatch) -> None:
     endless_name = _link("././@LongLink", "", tarfile.GNUTYPE_LONGNAME)
     endless_name.size = 1 << 40
     hostile_source.archive.write_bytes(endless_name.tobuf(tarfile.GNU_FORMAT))
