@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Inject a fault into a member for a failover drill; a timer on its host ends the fault, even if the run is gone."""
+"""Inject a fault into a member for a failover drill. A timer on its host reverts it, even if the run is killed."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 KINDS = ("stopped", "killed", "frozen", "cut off")
-_SECONDS = 10
+_FAULT_DURATION_S = 10
 
 
 def _table(unit: str) -> str:
     return table_name("evnode_drill_", unit)
 
 
-def way_back(unit: str) -> str:
-    """Return the shell commands that end a fault of any kind; they are harmless without a fault."""
+def recovery_script(unit: str) -> str:
+    """Return the shell commands that revert a fault of any kind. They are harmless without a fault."""
     service = shlex.quote(f"{unit}.service")
     return (
         f"nft delete table inet {_table(unit)} 2>/dev/null; systemctl kill --signal=CONT {service} 2>/dev/null; "
@@ -35,14 +35,16 @@ def way_back(unit: str) -> str:
     )
 
 
-def begin(member: Member, kind: str, *, run: Runner = _run) -> None:
-    """Inject the fault. The timer that ends it is armed first, so the fault always has a limit."""
+def inject(member: Member, kind: str, *, run: Runner = _run) -> None:
+    """Inject the fault. The timer that reverts it is started first, so the fault is always limited in time."""
     service = member.service
-    run_after(f"evnode-drill-{member.unit}", _SECONDS, ["/bin/sh", "-c", way_back(member.unit)], run=run)
+    run_after(
+        f"evnode-drill-{member.unit}", _FAULT_DURATION_S, ["/bin/sh", "-c", recovery_script(member.unit)], run=run
+    )
     if kind == "stopped":
         systemd.stop(service, run=run)
     elif kind == "cut off":
-        done = run(["nft", "-f", "-"], stdin=_rules(member))
+        done = run(["nft", "-f", "-"], stdin=_isolation_rules(member))
         if done.rc != 0:
             raise UnitError(f"nft could not isolate the member from its peers: {done.stderr.strip()}")
     else:
@@ -52,7 +54,7 @@ def begin(member: Member, kind: str, *, run: Runner = _run) -> None:
             raise UnitError(f"systemctl kill failed for {service}: {done.stderr.strip()}")
 
 
-def _rules(member: Member) -> str:
+def _isolation_rules(member: Member) -> str:
     table = _table(member.unit)
     lines = [f"add table inet {table}"]
     for chain, direction in (("input", "saddr"), ("output", "daddr")):

@@ -25,31 +25,31 @@ if t.TYPE_CHECKING:
 def leave(member: Member, *, check: bool = False, run: Runner = _run) -> list[str]:
     """Remove the remains of the former cluster; return what was done, or with ``check`` what would be done.
 
-    Call it only if the single sequencer is known to make blocks: this host's node is a plain full node afterwards.
+    Call it only if the single sequencer is known to produce blocks: this host's node is a full node afterwards.
     """
-    service, done = member.service, []
+    service, changes = member.service, []
     if launch.end(member.state, check=check, run=run):
-        done.append("clean up a leftover handover")
+        changes.append("clean up a leftover handover")
     if mode.current(member.config_dir, member.unit) == "raft":
-        done.append(f"detach {service} from its old cluster and run it as a full node")
+        changes.append(f"detach {service} from its old cluster and run it as a full node")
         if not check:
             systemd.stop(service, run=run)
             mode.switch(member.config_dir, member.unit, "follower")
             systemd.start(service, run=run)
     seal = record_path(member.state_dir, member.unit)
     if os.path.exists(seal):
-        done.append(f"remove {seal}")
+        changes.append(f"remove {seal}")
         if not check:
             files.remove_files([seal])
     owner = service_account(member.profile, may_be_missing=True)
-    if as_account(rights_in(member.raft_dir, owner), lambda: _holds_anything(member.raft_dir)):
-        done.append(f"empty {member.raft_dir}")
+    if as_account(rights_in(member.raft_dir, owner), lambda: _has_files(member.raft_dir)):
+        changes.append(f"empty {member.raft_dir}")
         if not check:
             wipe(member.raft_dir, owner)
-    if done and not check:
-        journal.append(member.journal, member.run, "cleaned", {"changes": done})
-    return done
+    if changes and not check:
+        journal.append(member.journal, member.run, "cleaned", {"changes": changes})
+    return changes
 
 
-def _holds_anything(folder: str) -> bool:
-    return os.path.isdir(folder) and bool(os.listdir(folder))
+def _has_files(directory: str) -> bool:
+    return os.path.isdir(directory) and bool(os.listdir(directory))

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read what decides whether the stopped node of a member may start while another host is off.
+"""Read the state that decides whether a member's stopped node may start while another host is down.
 
-It needs no configuration but the name of the unit, because the sequencer's host may be the one that is off.
+This needs only the name of the unit, because the host that is down may be the sequencer's.
 """
 
 from __future__ import annotations
@@ -42,21 +42,21 @@ def report(
     run_dir: TrustedPath = RUNTIME_DIR,
     run: Runner = _run,
 ) -> dict[str, t.Any]:
-    """Return the fields of ``plugin_utils._revival.Report`` that this host knows; ``recorded`` is by node id."""
+    """Return this host's fields of the ``Report`` in ``_decisions.revival``. ``recorded`` is keyed by node ID."""
     facts = systemd.show(f"{unit}.service", ["ActiveState", "LoadState"], run=run)
     exists = facts.get("LoadState") != "not-found"
     return {
         "mode": _mode.detect(config_dir, unit, exists=exists, state_dir=state_dir),
         "runs": facts.get("ActiveState") not in _STOPPED,
         "cluster": _mode.cluster_number(unit, state_dir=state_dir),
-        "log": _raft_log(unit, state_dir),
+        "log": _last_raft_index(unit, state_dir),
         "recorded": highest_indexes(unit),
-        "obstacles": list(_obstacles(unit, join(state_dir, unit), run_dir, run)),
+        "obstacles": list(_find_start_blockers(unit, join(state_dir, unit), run_dir, run)),
     }
 
 
-def _raft_log(unit: str, state_dir: TrustedPath) -> int:
-    """Return the last index of the Raft log, 0 where there is none but the membership."""
+def _last_raft_index(unit: str, state_dir: TrustedPath) -> int:
+    """Return the last index of the Raft log, 0 if it is missing or contains only the membership."""
     try:
         record = json.loads(read_bytes(record_path(state_dir, unit)) or b"")
         log, owner = os.path.join(record["raft_dir"], LOG), Account(*record["owner"])
@@ -66,7 +66,7 @@ def _raft_log(unit: str, state_dir: TrustedPath) -> int:
     return index if index > 1 else 0
 
 
-def _obstacles(unit: str, state: TrustedPath, run_dir: TrustedPath, run: Runner) -> Iterator[str]:
+def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, run: Runner) -> Iterator[str]:
     if os.path.exists(fence_path(unit, run_dir)):
         yield "a handover fence"
     if under_way(state):

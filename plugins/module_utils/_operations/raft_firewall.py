@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Let only members reach the Raft port of a host: ev-node's Raft has no authentication.
+"""Restrict a host's Raft port to the other members, because ev-node's Raft has no authentication.
 
-A rule that refuses a member can cost the quorum. So the port is closed only after a connection of every other member
-has arrived from the address that the rules are to accept, and opened again unless each of them arrives afterwards too.
+A rule that blocks a member can cost the quorum. So the rules are loaded only after every other member has connected
+from the address that they accept, and are removed again unless each member can still connect afterwards.
 """
 
 from __future__ import annotations
@@ -40,20 +40,20 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-ARRIVAL_S = 15.0
-"""Longest time until a connection of every other member has arrived; each begins ten a second."""
-_UNDO_S = 90
+CONNECTION_TIMEOUT_S = 15.0
+"""How long to wait for a test connection from every other member. Each opens ten per second."""
+_UNDO_DELAY_S = 90
 """Seconds after which a timer opens the port again if this process has died meanwhile."""
-_RESTORED_EVERY_S = 30
-_CALLS_S = 600
+_RESTORE_INTERVAL_S = 30
+_TEST_CONNECTIONS_TIMEOUT_S = 600
 _ADDRESS = re.compile(r"[0-9A-Fa-f:.]+")
-# Restores the table where somebody has removed it, and removes it from a host that has left its cluster.
-_RESTORE = (
+# Restores the table if another tool has removed it, and removes it from a host that has left its cluster.
+_RESTORE_SCRIPT = (
     '[ "$(readlink "$2")" = raft ] || { nft delete table inet "$1" 2>/dev/null; exit 0; }; '
     'nft list table inet "$1" 2>/dev/null | grep -q reject || exec nft -f "$3"'
 )
 # Connects as Raft does, from the address that the kernel chooses, and sends nothing.
-_CALLER = """
+_CONNECT_SCRIPT = """
 import socket, sys, time
 while True:
     links = []
@@ -70,7 +70,7 @@ while True:
 
 
 class RaftPort(t.NamedTuple):
-    """The Raft port of a member, and the files and units that keep other hosts away from it."""
+    """The files and units of the firewall for the Raft port of one member."""
 
     unit: str
     config_dir: TrustedPath = CONFIG_DIR
@@ -101,8 +101,8 @@ class RaftPort(t.NamedTuple):
 class Peer(t.NamedTuple):
     """Another member: its name, ``host:port`` of its Raft transport, and the addresses that it may connect from.
 
-    ``sources`` begins with the address from which it connects now, and is empty where nobody knows it. The kernel
-    chooses among the addresses of an interface, and may choose another one after the next boot.
+    ``sources`` begins with its current source address, and is empty if that is unknown. The kernel chooses among the
+    addresses of an interface, and may choose another one after a reboot.
     """
 
     name: str
@@ -123,7 +123,7 @@ class Peer(t.NamedTuple):
 
 
 class Rules(t.NamedTuple):
-    """Who may reach a port: the other members, and addresses of hosts that are about to become members."""
+    """The hosts that may connect to a port: the other members, and the addresses of future members."""
 
     port: int
     members: Sequence[Peer]
@@ -134,15 +134,15 @@ class Rules(t.NamedTuple):
         return sorted({address for peer in self.members for address in peer.accepted} | set(self.joining))
 
 
-class Closed(t.NamedTuple):
-    """What was changed, and why the port is still open to other hosts, if it is."""
+class CloseResult(t.NamedTuple):
+    """The changes, and a warning if the port is still open to other hosts."""
 
     changes: Sequence[str] = ()
     warning: str = ""
 
 
 def peers_of(member: Member) -> tuple[Peer, list[Peer]]:
-    """Return this member and the others, each with the addresses from which it may connect, where they are known."""
+    """Return this member and the others, each with its source addresses if they are known."""
     peers = [
         Peer(name, str(other["raft_address"]), tuple(member.addresses.get(name) or ()))
         for name, other in ((str(other["name"]), other) for other in (member.me, *member.others))
@@ -150,8 +150,8 @@ def peers_of(member: Member) -> tuple[Peer, list[Peer]]:
     return peers[0], peers[1:]
 
 
-def sources(peers: Iterable[Peer], *, run: Runner = _run) -> dict[str, list[str]]:
-    """Return the addresses from which this host may connect to each peer, the present one first; nothing is sent."""
+def find_source_addresses(peers: Iterable[Peer], *, run: Runner = _run) -> dict[str, list[str]]:
+    """Return this host's possible source addresses for each peer, the current one first. No packet is sent."""
     links = json.loads(run(["ip", "-json", "address", "show", "scope", "global"]).stdout or "[]")
     # ip leaves an empty entry for each address of another scope.
     interfaces = [[str(entry["local"]) for entry in link.get("addr_info") or [] if entry] for link in links]
@@ -164,23 +164,23 @@ def sources(peers: Iterable[Peer], *, run: Runner = _run) -> dict[str, list[str]
                 addresses[peer.name] = []  # there is no route
                 continue
             source = str(probe.getsockname()[0])
-        beside = {address for interface in interfaces if source in interface for address in interface}
-        of_family = sorted(address for address in beside - {source} if (":" in address) is (":" in source))
+        same_interface = {address for interface in interfaces if source in interface for address in interface}
+        of_family = sorted(address for address in same_interface - {source} if (":" in address) is (":" in source))
         addresses[peer.name] = [source, *of_family]
     return addresses
 
 
-def closed_for(port: RaftPort, *, run: Runner = _run) -> Rules | None:
-    """Return the installed rules, None without rules or where a part of them is missing."""
-    rules = _read(port)
-    texts = _texts(port, rules) if rules else {}
+def installed_rules(port: RaftPort, *, run: Runner = _run) -> Rules | None:
+    """Return the installed rules, None if there are none or they are incomplete."""
+    rules = _read_rules(port)
+    texts = _render_files(port, rules) if rules else {}
     if any(_files.needs_write(path, text.encode(), mode=0o644) for path, text in texts.items()):
         return None
     is_enabled = systemd.show(port.timer, ["UnitFileState"], run=run).get("UnitFileState") == "enabled"
     return rules if is_enabled else None
 
 
-def _read(port: RaftPort) -> Rules | None:
+def _read_rules(port: RaftPort) -> Rules | None:
     first_line = (_files.read_bytes(port.rules_path) or b"").decode("utf-8", "replace").partition("\n")[0]
     try:
         accepted = json.loads(first_line[2:])
@@ -193,23 +193,25 @@ def _read(port: RaftPort) -> Rules | None:
         return None
 
 
-def call(port: RaftPort, peers: Iterable[Peer], *, run: Runner = _run) -> None:
-    """Connect to the Raft port of every peer again and again, so that each sees where this member comes from."""
-    argv = [sys.executable, "-c", _CALLER, *(peer.raft_address for peer in peers)]
+def start_test_connections(port: RaftPort, peers: Iterable[Peer], *, run: Runner = _run) -> None:
+    """Keep connecting to the Raft port of every peer, so that each sees this member's source address."""
+    argv = [sys.executable, "-c", _CONNECT_SCRIPT, *(peer.raft_address for peer in peers)]
     properties = {
         "CapabilityBoundingSet": "",
         "NoNewPrivileges": "yes",
         "ProtectSystem": "strict",
         "ProtectHome": "yes",
     }
-    systemd.launch(systemd.TransientUnit(calls_unit(port.unit), argv, _CALLS_S, properties), run=run)
+    systemd.launch(
+        systemd.TransientUnit(connection_test_unit(port.unit), argv, _TEST_CONNECTIONS_TIMEOUT_S, properties), run=run
+    )
 
 
-def calls_unit(unit: str) -> str:
+def connection_test_unit(unit: str) -> str:
     return f"evnode-raft-calls-{unit}.service"
 
 
-def close(
+def close_port(
     port: RaftPort,
     me: Peer,
     peers: Sequence[Peer],
@@ -218,56 +220,56 @@ def close(
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
     proc: TrustedPath = PROC,
-) -> Closed:
-    """Refuse connections to this member's Raft port that come from no member; ``call`` has to run on the peers."""
+) -> CloseResult:
+    """Restrict this member's Raft port to the peers, which must be running ``start_test_connections``."""
     number = me.port
-    before = closed_for(port, run=run)
+    before = installed_rules(port, run=run)
     known = {peer.name: peer.sources for peer in before.members} if before else {}
-    # A member that is away keeps the addresses that it had.
+    # An unreachable member keeps its recorded addresses.
     peers = [peer._replace(sources=peer.sources or known.get(peer.name, ())) for peer in peers]
     rules = Rules(number, peers)
     if before == rules:
-        return Closed()
+        return CloseResult()
     if problem := nft_problem(run):
         # Outdated rules would lock new members out as soon as nft works again.
         removed = open_port(port, check=check, run=run) if before else []
-        return Closed(removed, _still_open(me, *problem))
+        return CloseResult(removed, _open_port_warning(me, *problem))
     unknown = ", ".join(peer.name for peer in peers if not peer.sources)
     if unknown:
-        return Closed(
+        return CloseResult(
             open_port(port, check=check, run=run),
-            _still_open(me, f"the source address of {unknown} is unknown"),
+            _open_port_warning(me, f"the source address of {unknown} is unknown"),
         )
     changes = [f"restrict port {number} to {', '.join(peer.name for peer in peers)}"]
     if check:
-        return Closed(changes)
+        return CloseResult(changes)
     try:
         removed = open_port(port, run=run)
-        missing = _missing(number, peers, set(), clock, proc)
-        trouble = f"no connection arrived from {missing}" if missing else _try(port, me, rules, run, clock, proc)
-        if not trouble:
+        missing = _wait_for_connections(number, peers, set(), clock, proc)
+        error = f"no connection arrived from {missing}" if missing else _test_rules(port, me, rules, run, clock, proc)
+        if not error:
             _install(port, rules, run)
-            systemd.stop(f"{_undo(port)}.timer", run=run)
-            return Closed(changes)
+            systemd.stop(f"{_undo_unit(port)}.timer", run=run)
+            return CloseResult(changes)
     except HaError as exc:
-        trouble, removed = exc.message, []
+        error, removed = exc.message, []
     with contextlib.suppress(HaError):
         removed += open_port(port, run=run)
-        systemd.stop(f"{_undo(port)}.timer", run=run)  # only now: it tries again where nft has failed
-    return Closed(removed, _still_open(me, trouble))
+        systemd.stop(f"{_undo_unit(port)}.timer", run=run)  # last, so that it retries if nft has failed
+    return CloseResult(removed, _open_port_warning(me, error))
 
 
-def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
-    """Load the rules, and return what they have broken, if anything; a timer removes them in any case."""
-    systemd.stop(f"{_undo(port)}.timer", run=run)  # of a run that was killed
-    systemd.run_after(_undo(port), _UNDO_S, delete_table_command(port.table), run=run)
+def _test_rules(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
+    """Load the rules, and return what they have broken, empty if nothing. A timer removes them unless it is stopped."""
+    systemd.stop(f"{_undo_unit(port)}.timer", run=run)  # left by a killed run
+    systemd.run_after(_undo_unit(port), _UNDO_DELAY_S, delete_table_command(port.table), run=run)
     earlier = {(sock.peer_ip, sock.peer_port) for sock in _connections(rules.port, proc)}
-    load_rules(_script(port, rules), run=run)
-    missing = _missing(rules.port, rules.members, earlier, clock, proc)
+    load_rules(_nft_script(port, rules), run=run)
+    missing = _wait_for_connections(rules.port, rules.members, earlier, clock, proc)
     if missing:
         return f"no connection arrived from {missing} with the firewall rules in place"
 
-    def behind() -> str:
+    def describe_lag() -> str:
         try:
             newest = max(query_member(peer.raft_address).last_index for peer in rules.members)
             index = query_member(me.raft_address).last_index
@@ -275,24 +277,24 @@ def _try(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc
             return exc.message
         return "" if index >= newest else f"its Raft log ends at index {index}, while another member is at {newest}"
 
-    waited = wait_until(behind, lambda trouble: not trouble, timeout=ARRIVAL_S, interval=0.1, clock=clock)
+    waited = wait_until(describe_lag, lambda error: not error, timeout=CONNECTION_TIMEOUT_S, interval=0.1, clock=clock)
     return str(waited.last)
 
 
 def _install(port: RaftPort, rules: Rules, run: Runner) -> None:
-    for path, text in _texts(port, rules).items():
+    for path, text in _render_files(port, rules).items():
         _files.write_atomic(path, text.encode(), mode=0o644)
     systemd.enable(f"{port.name}.service", port.timer, run=run)
     systemd.start(port.timer, run=run)
 
 
 def open_port(port: RaftPort, *, check: bool = False, run: Runner = _run) -> list[str]:
-    """Let every host reach the Raft port again, for good; return what was changed."""
+    """Remove the Raft firewall permanently, and return the changes."""
     existing = [path for path in port.paths if os.path.exists(path)]
     if check:
         return [f"remove {path}" for path in existing]
     if existing:
-        systemd.stop(f"{_undo(port)}.timer", run=run)
+        systemd.stop(f"{_undo_unit(port)}.timer", run=run)
         units = (port.timer, f"{port.name}.service")
         systemd.disable(*(unit for unit in units if os.path.exists(join(port.unit_dir, unit))), run=run)
         _files.remove_files(existing)
@@ -302,16 +304,16 @@ def open_port(port: RaftPort, *, check: bool = False, run: Runner = _run) -> lis
 
 
 def admit(port: RaftPort, peers: Iterable[Peer], *, check: bool = False, run: Runner = _run) -> list[str]:
-    """Let hosts that are about to become members reach the port too, if there are rules; return what was changed.
+    """Allow future members in the Raft firewall, if there is one, and return the changes.
 
-    They connect to it in preflight, and before they are level. ``close`` then leaves out who is no member.
+    They connect to the port before they are in sync. ``close_port`` later removes every host that is not a member.
     """
-    before = _read(port)
+    before = _read_rules(port)
     if before is None:
         return []
     new = sorted({address for peer in peers for address in peer.accepted} - set(before.accepted))
     if new and not check:
-        script = _texts(port, before._replace(joining=(*before.joining, *new)))[port.rules_path]
+        script = _render_files(port, before._replace(joining=(*before.joining, *new)))[port.rules_path]
         _files.write_atomic(port.rules_path, script.encode(), mode=0o644)
         load_rules(script, run=run)
     return [f"allow {', '.join(new)} to connect to port {before.port}"] if new else []
@@ -321,7 +323,7 @@ def is_member(port: RaftPort) -> bool:
     return current(port.config_dir, port.unit) == "raft"
 
 
-def _undo(port: RaftPort) -> str:
+def _undo_unit(port: RaftPort) -> str:
     return f"evnode-raft-open-{port.unit}"
 
 
@@ -329,10 +331,10 @@ def _connections(number: int, proc: TrustedPath) -> list[t.Any]:
     return [sock for sock in tcp_sockets(proc) if sock.state == ESTABLISHED and sock.port == number]
 
 
-def _missing(
+def _wait_for_connections(
     number: int, peers: Sequence[Peer], earlier: set[tuple[t.Any, int]], clock: Clock, proc: TrustedPath
 ) -> str:
-    """Wait for a connection from the address of every peer, besides ``earlier`` ones; return the peers without one."""
+    """Wait for a connection from every peer, ignoring ``earlier`` ones, and return the peers without one."""
     arrived: set[str] = set()
 
     def missing() -> list[str]:
@@ -341,17 +343,21 @@ def _missing(
         )
         return [f"{peer.name} ({peer.sources[0]})" for peer in peers if peer.sources[0] not in arrived]
 
-    return ", ".join(wait_until(missing, lambda names: not names, timeout=ARRIVAL_S, interval=0.05, clock=clock).last)
+    return ", ".join(
+        wait_until(missing, lambda names: not names, timeout=CONNECTION_TIMEOUT_S, interval=0.05, clock=clock).last
+    )
 
 
-def _still_open(me: Peer, reason: str, remedy: str = "run the same command again when all members are up") -> str:
+def _open_port_warning(
+    me: Peer, reason: str, remedy: str = "run the same command again when all members are up"
+) -> str:
     return (
         f"The Raft port {me.port} of {me.name} is open to every host, because {reason}. To fix it, {remedy}; or "
         "restrict the port in your own firewall and set evnode_close_raft_ports: false"
     )
 
 
-def _script(port: RaftPort, rules: Rules) -> str:
+def _nft_script(port: RaftPort, rules: Rules) -> str:
     """Return the nft script of the rules."""
     lines = ['iifname "lo" accept']
     for address in rules.accepted:
@@ -367,10 +373,18 @@ def _script(port: RaftPort, rules: Rules) -> str:
     return replace_table_script(port.table, [*lines, f"tcp dport {rules.port} reject with tcp reset"])
 
 
-def _texts(port: RaftPort, rules: Rules) -> dict[TrustedPath, str]:
-    """Return the files that keep the rules in place, by path."""
+def _render_files(port: RaftPort, rules: Rules) -> dict[TrustedPath, str]:
+    """Return the files that make the rules persistent, by path."""
     node = f"{port.unit}.service"
-    arguments = ["/bin/sh", "-c", _RESTORE, "sh", port.table, link_path(port.config_dir, port.unit), port.rules_path]
+    arguments = [
+        "/bin/sh",
+        "-c",
+        _RESTORE_SCRIPT,
+        "sh",
+        port.table,
+        link_path(port.config_dir, port.unit),
+        port.rules_path,
+    ]
     service = unit_writer.unit(
         {
             "Unit": [
@@ -394,12 +408,12 @@ def _texts(port: RaftPort, rules: Rules) -> dict[TrustedPath, str]:
             "Unit": [("Description", f"Restores the rules for the Raft port of {port.unit}")],
             "Timer": [
                 ("OnActiveSec", "1"),
-                ("OnUnitInactiveSec", str(_RESTORED_EVERY_S)),
+                ("OnUnitInactiveSec", str(_RESTORE_INTERVAL_S)),
                 ("AccuracySec", "1"),
             ],
             "Install": [("WantedBy", "timers.target")],
         },
         comments=[MARK],
     )
-    script = f"# {json.dumps(rules._asdict())}\n{_script(port, rules)}"
+    script = f"# {json.dumps(rules._asdict())}\n{_nft_script(port, rules)}"
     return dict(zip(port.paths, (timer, service, script)))

@@ -34,7 +34,7 @@ class RebuildError(HaError):
     """The member's data cannot be moved aside."""
 
 
-class Emptied(t.NamedTuple):
+class MoveResult(t.NamedTuple):
     """``moved``: the new path of each directory, by its old one. ``is_empty``: whether the sync has yet to begin."""
 
     moved: dict[str, str]
@@ -43,7 +43,7 @@ class Emptied(t.NamedTuple):
 
 def move_data_aside(
     member: Member, *, check: bool = False, run: Runner = _run, client: NodeClient | None = None
-) -> Emptied:
+) -> MoveResult:
     """Leave the member stopped, in the mode of a full node, with an empty block store and Raft directory.
 
     A member whose data was moved by an interrupted run keeps what it has synced since.
@@ -54,15 +54,15 @@ def move_data_aside(
         is_empty = bool(incomplete_copy.list_directories(member.state)) or not with_account(owner, store, _has_files)
         if is_empty and not check:
             systemd.stop(member.service, run=run)
-        return Emptied({}, is_empty)
+        return MoveResult({}, is_empty)
     # The Raft log goes first: without it, no run switches the member back to Raft mode.
     directories = (member.raft_dir, store)
     suffix = f".before-rebuild-{member.run}"
-    _refuse_obstacles(member, owner, directories, check)
+    _require_movable(member, owner, directories, check)
     if _is_leader(client or NodeClient(member.profile["rpc_address"])):
         raise RebuildError(f"{member.name} has just become the leader. Nothing was changed. Run the command again.")
     if check:
-        return Emptied({path: path + suffix for path in directories}, True)
+        return MoveResult({path: path + suffix for path in directories}, True)
     journal.append(member.journal, member.run, "emptying", {"suffix": suffix})
     files.write_atomic(marker, b"", mode=0o600)
     # Disabled too: after a reboot, a node without blocks would roll its execution client back to genesis.
@@ -76,11 +76,11 @@ def move_data_aside(
     files.fsync_dir(parent(marker))
     systemd.daemon_reload(run=run)
     journal.append(member.journal, member.run, "emptied", {"moved": moved})
-    return Emptied(moved, True)
+    return MoveResult(moved, True)
 
 
-def _refuse_obstacles(member: Member, owner: Account, directories: t.Sequence[str], check: bool) -> None:
-    problems = [with_account(owner, path, _find_obstacle, limit=_SIZE_TIMEOUT_S) for path in directories]
+def _require_movable(member: Member, owner: Account, directories: t.Sequence[str], check: bool) -> None:
+    problems = [with_account(owner, path, _find_move_problem, limit=_SIZE_TIMEOUT_S) for path in directories]
     problems += [
         f"{path} is missing. Run the playbook without tags to restore it"
         for name in ("follower", "raft")
@@ -96,15 +96,15 @@ def _refuse_obstacles(member: Member, owner: Account, directories: t.Sequence[st
         raise RebuildError(f"Cannot rebuild {member.name}: {'; '.join(filter(None, problems))}. Nothing was changed.")
 
 
-def _find_obstacle(path: TrustedPath) -> str | None:
+def _find_move_problem(path: TrustedPath) -> str | None:
     """Return why a directory cannot be moved aside and filled again, with the remedy."""
     directory = os.path.realpath(path)
-    above = os.path.dirname(directory)
+    parent_dir = os.path.dirname(directory)
     if os.path.ismount(directory):
         return f"{directory} is a mount point, which cannot be renamed. Replace the host with evnode_wiped instead"
-    if not os.access(above, os.W_OK | os.X_OK):
-        return f"the node's account cannot rename {directory}. Let it write to {above}"
-    needed, free = disk.allocated_bytes(directory) or 0, disk.free_bytes(above)
+    if not os.access(parent_dir, os.W_OK | os.X_OK):
+        return f"the node's account cannot rename {directory}. Let it write to {parent_dir}"
+    needed, free = disk.allocated_bytes(directory) or 0, disk.free_bytes(parent_dir)
     if free is not None and free < needed:
         return (
             f"a second copy of {directory} needs {needed >> 20} MiB, but only {free >> 20} MiB are free. Free up disk "

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restart one member of a running cluster, and wait until it follows again."""
+"""Restart one member of a running cluster, and wait until it has caught up."""
 
 from __future__ import annotations
 
@@ -28,15 +28,15 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 # Seconds after which a timer on the host reopens the client ports, even if this process has died.
-_LONGEST = 60
-_CLIENT_S = 180
+_REOPEN_TIMEOUT_S = 60
+_CLIENT_RESUME_TIMEOUT_S = 180
 
 
-class SettleError(HaError):
+class RestartError(HaError):
     """A member may not be restarted now, or did not come back."""
 
 
-class Settled(t.NamedTuple):
+class RestartResult(t.NamedTuple):
     """Whether the member was (or would be) restarted and why, with its height and role afterwards."""
 
     changed: bool
@@ -51,8 +51,8 @@ def _expected_peers(member: Member) -> list[t.Mapping[str, t.Any]]:
     return [peer for peer in member.others if peer["name"] not in member.members_down]
 
 
-def peer_indexes(member: Member) -> list[int]:
-    """Return the last Raft index of each other member that answers."""
+def read_peer_indexes(member: Member) -> list[int]:
+    """Return the last Raft index of each other member that responds."""
     indexes = []
     for peer in _expected_peers(member):
         try:
@@ -62,31 +62,31 @@ def peer_indexes(member: Member) -> list[int]:
     return indexes
 
 
-def guard(member: Member, clock: Clock) -> list[int]:
-    """Wait until all other members are level, and return their Raft indexes: a failed restart then costs one member.
+def wait_for_peers_in_sync(member: Member, clock: Clock) -> list[int]:
+    """Wait until all other members are in sync, and return their Raft indexes. A failed restart then keeps the quorum.
 
-    The members are asked one after the other while the chain grows. So each index is compared with the highest one of
-    the round before. Those in ``members_down`` are left out, if the rest are a quorum.
+    The members are queried one after the other while the chain grows, so each index is compared with the highest one of
+    the previous round. Those in ``members_down`` are skipped, if the rest are a quorum.
     """
     peer_count, size = len(_expected_peers(member)), len(member.others) + 1
     if peer_count <= size // 2:
-        raise SettleError(
+        raise RestartError(
             f"{member.name} was not restarted: without it, only {peer_count} of {size} members would be up, which is "
             "no quorum. Repair the other members first."
         )
-    reference = max(peer_indexes(member), default=0)
+    reference = max(read_peer_indexes(member), default=0)
 
-    def level() -> list[int]:
+    def poll() -> list[int]:
         nonlocal reference
-        indexes = peer_indexes(member)
+        indexes = read_peer_indexes(member)
         reached = [index for index in indexes if index >= reference]
         reference = max(indexes, default=0)
         return reached
 
-    waited = wait_until(level, lambda reached: len(reached) == peer_count, timeout=10, interval=0.5, clock=clock)
+    waited = wait_until(poll, lambda reached: len(reached) == peer_count, timeout=10, interval=0.5, clock=clock)
     if not waited.ok:
         up = f"only {len(waited.last)} of the {peer_count} other members are up and in sync"
-        raise SettleError(f"{member.name} was not restarted: {up}. Repair the other members first.")
+        raise RestartError(f"{member.name} was not restarted: {up}. Repair the other members first.")
     return t.cast("list[int]", waited.last)
 
 
@@ -101,28 +101,28 @@ def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, bi
     return reason, upgrade
 
 
-def settle(
+def restart_if_needed(
     member: Member,
     *,
     check: bool = False,
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
     client: NodeClient | None = None,
-) -> Settled:
-    """Restart the member if needed, and wait until it is level with the others and grows with the chain."""
+) -> RestartResult:
+    """Restart the member if needed, and wait until it is in sync and receives new blocks."""
     mode = current(member.config_dir, member.unit)
     if mode != "raft":
-        raise SettleError(
+        raise RestartError(
             f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
         )
     node = client or NodeClient(member.profile["rpc_address"])
     reason, upgrade = find_pending_restart(member, run=run)
-    role = _role(node)
-    level: list[int] = []
+    role = _read_raft_role(node)
+    peer_indexes: list[int] = []
     active = False
     warnings: list[str] = []
-    leads = bool(role and role.get("is_leader"))
-    if leads and not member.leader_too:
+    is_leader = bool(role and role.get("is_leader"))
+    if is_leader and not member.leader_too:
         # A restart would stop block production. The changes take effect at the next start.
         reason, upgrade = "", None
     with contextlib.ExitStack() as stack:
@@ -133,41 +133,43 @@ def settle(
         if reason:
             active = systemd.active_state(member.service, run=run) == "active"
             # A node that is stopped or has no Raft role does not count for the quorum, and its restart may restore it.
-            level = guard(member, clock) if active and role is not None else peer_indexes(member)
+            peer_indexes = (
+                wait_for_peers_in_sync(member, clock) if active and role is not None else read_peer_indexes(member)
+            )
         if check:
-            return Settled(bool(reason), reason, 0, leads, 0.0)
+            return RestartResult(bool(reason), reason, 0, is_leader, 0.0)
 
         def restart(active: bool) -> tuple[int, float]:
-            _start_again(member, active, run, clock)
-            return growth()
+            _restart_service(member, active, run, clock)
+            return catch_up()
 
-        def growth() -> tuple[int, float]:
-            return await_growth(member, max(level, default=0), node, run, clock)
+        def catch_up() -> tuple[int, float]:
+            return wait_until_caught_up(member, max(peer_indexes, default=0), node, run, clock)
 
         if reason:
-            journal.append(member.journal, member.run, "settling", {"reason": reason, "level_peers": len(level)})
+            journal.append(member.journal, member.run, "settling", {"reason": reason, "level_peers": len(peer_indexes)})
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
-        if reason and leads and member.intake_ports:
-            stack.enter_context(clients_kept_out(member, node, run, clock))
-        with _with_new_program(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
-            height, seconds = restart(active) if reason else growth()
+        if reason and is_leader and member.intake_ports:
+            stack.enter_context(drain_clients(member, node, run, clock))
+        with _with_new_binary(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
+            height, seconds = restart(active) if reason else catch_up()
             if upgrade:
                 warnings = _require_working_guard(member, node, run, clock)
     if member.intake_ports:
-        # A handover leaves the client ports closed if the first leader made no block in time.
+        # A handover leaves the client ports closed if the first leader produced no block in time.
         open_intake(intake_table(member.unit), run=run)
     if reason:
         journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
-    is_leader = bool((_role(node) or {}).get("is_leader"))
-    return Settled(bool(reason), reason, height, is_leader, round(seconds, 3), warnings)
+    is_leader = bool((_read_raft_role(node) or {}).get("is_leader"))
+    return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), warnings)
 
 
 def _require_working_guard(member: Member, node: NodeClient, run: Runner, clock: Clock) -> list[str]:
-    """Raise SettleError if the guard cannot read the new binary's Raft log. Return a warning if that is not checked."""
+    """Raise RestartError if the guard cannot read the new binary's Raft log. Warn if that was not checked."""
     if skip_reason := guard_check.find_skip_reason(member, run):
         return [f"It was not checked whether the guard can read the Raft log of the new binary: {skip_reason}."]
     if problem := guard_check.wait_for_guard(member, node, clock):
-        raise SettleError(
+        raise RestartError(
             f"With the new binary, the guard on {member.name} cannot read the Raft log, so it could not prevent "
             f"double-signing: {problem}. Upgrade the collection first, or accept that risk with "
             "-e evnode_allow_unguarded=true"
@@ -175,41 +177,41 @@ def _require_working_guard(member: Member, node: NodeClient, run: Runner, clock:
     return []
 
 
-def _start_again(member: Member, active: bool, run: Runner, clock: Clock) -> None:
+def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) -> None:
     systemd.reset_failed(member.service, run=run)
     try:
         if member.client and pause.is_outdated(member.client, run=run):
             # A client may take long to stop. A timer on the host starts both again if this process dies.
             if active:
-                pause.pause(member.unit, _CLIENT_S, client=member.client, run=run)
+                pause.pause(member.unit, _CLIENT_RESUME_TIMEOUT_S, client=member.client, run=run)
             else:
                 systemd.stop(member.client.service, run=run)
             pause.resume(member.unit, client=member.client, run=run, clock=clock)
             return
         (systemd.restart if active else systemd.start)(member.service, run=run)
     except HaError as exc:
-        raise SettleError(exc.message) from exc
+        raise RestartError(exc.message) from exc
 
 
 @contextlib.contextmanager
-def _with_new_program(upgrade: binary_upgrade.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
-    """Install the new program; if the member does not come up with it, restore the old one and restart."""
+def _with_new_binary(upgrade: binary_upgrade.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
+    """Install the new binary. If the member does not catch up with it, restore the old one and restart."""
     if upgrade.is_due:
         upgrade.swap()
     try:
         yield
-    except SettleError as exc:
-        trouble = exc.message.rstrip(".")
+    except RestartError as exc:
+        error = exc.message.rstrip(".")
     else:
         upgrade.keep()
         return
     upgrade.undo()
     restart()
-    raise SettleError(f"{trouble}. It was rolled back to its previous binary.")
+    raise RestartError(f"{error}. It was rolled back to its previous binary.")
 
 
 @contextlib.contextmanager
-def clients_kept_out(member: Member, node: NodeClient, run: Runner, clock: Clock) -> Iterator[None]:
+def drain_clients(member: Member, node: NodeClient, run: Runner, clock: Clock) -> Iterator[None]:
     """Close the client ports, wait until all accepted transactions are in a block, and reopen the ports at the end.
 
     A leader that stops loses the transactions that it has accepted but not yet put into a block.
@@ -217,15 +219,15 @@ def clients_kept_out(member: Member, node: NodeClient, run: Runner, clock: Clock
     table = intake_table(member.unit)
     timer = f"evnode-intake-{member.unit}"
 
-    def let_in() -> None:
+    def reopen_ports() -> None:
         open_intake(table, run=run)
         systemd.stop(f"{timer}.timer", run=run)
 
     try:
-        run_after(timer, _LONGEST, delete_table_command(table), run=run)
+        run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
     except systemd.UnitError:
-        let_in()  # a run that was killed less than a minute ago has left its timer
-        run_after(timer, _LONGEST, delete_table_command(table), run=run)
+        reopen_ports()  # a run that was killed less than a minute ago has left its timer
+        run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
     try:
         url = str((member.profile.get("execution") or {}).get("eth_url") or "")
         close_intake(member.intake_ports, table, client_url=url, run=run)
@@ -233,24 +235,26 @@ def clients_kept_out(member: Member, node: NodeClient, run: Runner, clock: Clock
         # One block may already be in production; the next one has the transactions that were accepted last.
         first = int(node.state()["height"])
         wait_until(
-            lambda: int(node.state()["height"]), lambda height: height >= first + 2, timeout=_LONGEST / 4, interval=0.1,
-            clock=clock,
+            lambda: int(node.state()["height"]), lambda height: height >= first + 2,
+            timeout=_REOPEN_TIMEOUT_S / 4, interval=0.1, clock=clock,
         )  # fmt: skip
         yield
     except RpcError as exc:
-        raise SettleError(f"The leader {member.name} was not stopped: {exc.message}") from exc
+        raise RestartError(f"The leader {member.name} was not stopped: {exc.message}") from exc
     finally:
-        let_in()
+        reopen_ports()
 
 
-def _role(node: NodeClient) -> dict[str, t.Any] | None:
+def _read_raft_role(node: NodeClient) -> dict[str, t.Any] | None:
     try:
         return node.raft_node()
     except RpcError:
         return None
 
 
-def await_growth(member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock) -> tuple[int, float]:
+def wait_until_caught_up(
+    member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock
+) -> tuple[int, float]:
     """Wait until the member has the Raft log up to ``target_index`` and its height grows.
 
     The height alone is not enough: a member can have all blocks and an empty Raft log, and then it does not count for
@@ -275,15 +279,15 @@ def await_growth(member: Member, target_index: int, node: NodeClient, run: Runne
 
     result = wait_until(probe, is_done, timeout=member.timeout, interval=0.1, clock=clock)
     if not result.ok:
-        raise SettleError(
+        raise RestartError(
             f"{member.name} did not catch up with the other members within {member.timeout:g} s: {result.last[2]}; "
-            f"{_obstacle(member, run)}"
+            f"{_diagnose(member, run)}"
         )
     return result.last[0], result.elapsed
 
 
-def _obstacle(member: Member, run: Runner) -> str:
-    """Return what the node's log says of a member that does not come back, with the remedy where it is known."""
+def _diagnose(member: Member, run: Runner) -> str:
+    """Return why a member did not come back according to its node's log, with the remedy if one is known."""
     lines = systemd.unit_log(member.service, lines=100, run=run)
     if reason := unrecoverable.reason_from_log(lines):
         return f"{reason}. Rebuild the member with --tags rebuild -e evnode_rebuild={member.name}"

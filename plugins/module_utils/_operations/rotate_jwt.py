@@ -71,7 +71,7 @@ def rotate(
         raise JwtError("The execution client's unit is unknown. Set evnode_execution_service")
     files = inspect_files([(member.profile["jwt_file"], service_account(member.profile, run=run)), client_file(client)])
     outdated = [file for file in files if normalize(file.content) != normalize(secret)]
-    if not outdated and _rejection(member, secret) is None:
+    if not outdated and _find_rejection(member, secret) is None:
         return []
     for file in outdated:
         for service in (member.service, client.service):
@@ -85,13 +85,13 @@ def rotate(
     with contextlib.suppress(RpcError):
         role = node.raft_node()
     # A node without a Raft role does not count for the quorum, and its restart may repair an interrupted rotation.
-    indexes = restart.guard(member, clock) if role else restart.peer_indexes(member)
+    indexes = restart.wait_for_peers_in_sync(member, clock) if role else restart.read_peer_indexes(member)
     journal.append(member.journal, member.run, "settling", {"reason": "new JWT secret", "level_peers": len(indexes)})
     with contextlib.ExitStack() as stack:
         if role and role.get("is_leader") and member.intake_ports:
-            stack.enter_context(restart.clients_kept_out(member, node, run, clock))
+            stack.enter_context(restart.drain_clients(member, node, run, clock))
         restart_with(member, client, outdated, secret, run, clock)
-        height, seconds = restart.await_growth(member, max(indexes, default=0), node, run, clock)
+        height, seconds = restart.wait_until_caught_up(member, max(indexes, default=0), node, run, clock)
     journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
     return changes
 
@@ -171,8 +171,8 @@ def restart_with(
             file.write(secret)
         pause.start_client(client, run=run, clock=clock)
         rejection = wait_until(
-            lambda: _rejection(member, secret), lambda reason: reason is None, timeout=_ENGINE_TIMEOUT_S, interval=0.2,
-            clock=clock,
+            lambda: _find_rejection(member, secret), lambda reason: reason is None, timeout=_ENGINE_TIMEOUT_S,
+            interval=0.2, clock=clock,
         ).last  # fmt: skip
         if rejection:
             raise JwtError(f"{client.service} rejects the new JWT secret: {rejection}. Check its --{JWT_FLAG} flag")
@@ -186,7 +186,7 @@ def restart_with(
     pause.resume(member.unit, client=client, run=run, clock=clock)
 
 
-def _rejection(member: Member, secret: bytes) -> str | None:
+def _find_rejection(member: Member, secret: bytes) -> str | None:
     """Return why the client's Engine API does not accept the secret, None if it does."""
     try:
         url = member.profile["execution"]["engine_url"]

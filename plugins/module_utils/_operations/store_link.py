@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Put the store link into its place on a member, and close it once the running node no longer needs it."""
+"""Install the store link on a member, and close it once the running node no longer uses the old path."""
 
 from __future__ import annotations
 
@@ -31,39 +31,39 @@ if t.TYPE_CHECKING:
 
 
 _COMMANDS = ("ExecCondition", "ExecStartPre", "ExecStartPost")
-_LONGEST_SCRIPT = 1 << 16
+_MAX_SCRIPT_BYTES = 1 << 16
 
 
-class Linked(t.NamedTuple):
-    """The changes, and why old configurations of this host still find the store."""
+class LinkResult(t.NamedTuple):
+    """The changes, and a warning if an old configuration on this host can still open the block store."""
 
     changes: list[str]
     warnings: list[str]
 
 
-def link_store(member: Member, *, check: bool = False, run: Runner = _run) -> Linked:
-    """Let only the configuration of the cluster find this member's store, see ``_member.store``.
+def link_store(member: Member, *, check: bool = False, run: Runner = _run) -> LinkResult:
+    """Install the store link, so that only the cluster's configuration can open the block store; see ``_member.store``.
 
     If that is impossible the member runs without the link. The reason is returned as a warning, and recorded for
     ``status``.
     """
     changes, problem = _link(member, check, run)
     if not check:
-        _record(member, problem)
+        _record_problem(member, problem)
     if problem is None:
-        return Linked(changes, [])
+        return LinkResult(changes, [])
     warning = (
         f"{member.name} has no store link, so an old configuration of {member.service} could open the block store: "
         f"{problem.reason}. To fix it, {problem.remedy}"
     )
-    return Linked(changes, [warning])
+    return LinkResult(changes, [warning])
 
 
 def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem | None]:
     store, path = _store(member), str(member.profile["db_path"])
     problem = _start_command_problem(member, run)
-    # The member would not start any more.
-    open_in = _mode.MODES if problem else _opened_by_the_old_path(member, run)
+    # With a closed link, that command would fail and the member could not start.
+    open_in = _mode.MODES if problem else _modes_using_old_path(member, run)
     if store.is_linked():
         expected = [name for name in _mode.MODES if name == "single" or name in open_in]
         has_to_close = [name for name in store.open_modes() if name not in expected]
@@ -84,7 +84,7 @@ def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem 
     return [f"restrict {path} to the cluster configuration"], None
 
 
-def _record(member: Member, problem: Problem | None) -> None:
+def _record_problem(member: Member, problem: Problem | None) -> None:
     path = store_link_problem_path(member.unit, member.state_dir)
     if problem is None:
         remove_files([path])
@@ -96,7 +96,7 @@ def _record(member: Member, problem: Problem | None) -> None:
 def _start_command_problem(member: Member, run: Runner) -> Problem | None:
     path = str(member.profile["db_path"])
     account = service_account(member.profile, may_be_missing=True)
-    argv = next((argv for argv in _start_commands(member, run) if uses(argv, path, account)), None)
+    argv = next((argv for argv in _start_commands(member, run) if uses_path(argv, path, account)), None)
     if argv is None:
         return None
     # Without its arguments, which may hold secrets.
@@ -113,29 +113,29 @@ def _start_commands(member: Member, run: Runner) -> list[list[str]]:
     return [argv for _program, argv, may_fail, *_times in commands if not may_fail]
 
 
-def uses(argv: Sequence[str], path: str, account: Account = NOBODY) -> bool:
-    """Tell whether a command needs the directory at ``path``: it is named in its words, or in a script among them."""
+def uses_path(argv: Sequence[str], path: str, account: Account = NOBODY) -> bool:
+    """Return whether a command mentions ``path`` in its arguments, or in a script among them."""
     end = r"(?![\w.-])"
     if any(re.search(re.escape(path) + end, word) for word in argv):
         return True
     in_script = re.compile(f"/{re.escape(os.path.basename(path))}{end}".encode())
-    return any(in_script.search(with_rights_for(word, account, _script)) for word in argv if os.path.isabs(word))
+    return any(in_script.search(with_rights_for(word, account, _read_script)) for word in argv if os.path.isabs(word))
 
 
-def _script(path: TrustedPath) -> bytes:
+def _read_script(path: TrustedPath) -> bytes:
     """Return the beginning of a script; empty for other files."""
     try:
         with open_regular(path) as file:
-            return file.read(_LONGEST_SCRIPT) if file.read(2) == b"#!" else b""
+            return file.read(_MAX_SCRIPT_BYTES) if file.read(2) == b"#!" else b""
     except (OSError, FileError):
         return b""
 
 
 def unlink_store(member: Member, *, check: bool = False) -> list[str]:
-    """Put the store back to where the operator's configuration has it."""
+    """Move the block store back to its path in the operator's configuration."""
     store = _store(member)
     if not check:
-        _record(member, None)
+        _record_problem(member, None)
         copy = yaml_copy_path(str(member.profile["home"]))
         with_rights_for(copy, store.owner, lambda path: remove_files([path]))
     if not (os.path.islink(store.own) or store.is_linked()):
@@ -150,7 +150,7 @@ def _store(member: Member) -> Store:
     return Store(str(member.profile["db_path"]), join(member.config_dir, member.unit), owner)
 
 
-def _opened_by_the_old_path(member: Member, run: Runner) -> list[str]:
+def _modes_using_old_path(member: Member, run: Runner) -> list[str]:
     """Return the mode of the running node if it was started with the operator's path of the store."""
     mode = _mode.detect(member.config_dir, member.unit, exists=True)
     pid = systemd.show(member.service, ["MainPID"], run=run).get("MainPID", "0")

@@ -53,7 +53,7 @@ class Host:
             return Result(0, state, "")
         return self.nft if argv[0] == "nft" else Result(0, "", "")
 
-    def link(self) -> store_link.Linked:
+    def link(self) -> store_link.LinkResult:
         return store_link.link_store(self.member, run=self.run)
 
     def missing(self) -> dict[str, str]:

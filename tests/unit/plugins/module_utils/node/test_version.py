@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import version
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.states import inspected
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.states import check_new_binary
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from tests.unit.plugins.conftest import USER, write_script
@@ -77,7 +77,7 @@ def test_restart_warns_about_an_untested_binary(public_dir: Path, stamp: str, wa
         program=str(new),
         program_sha256=hashlib.sha256(new.read_bytes()).hexdigest(),
     )
-    done = inspected(member, False)
+    done = check_new_binary(member, False)
     assert [f"{stamp}, which is {warning}" in text for text in done.warnings] == [True] * bool(warning)
     assert not done.changes and new.exists() and "exit 1" in old.read_text()
     assert list(old.parent.iterdir()) == [old]

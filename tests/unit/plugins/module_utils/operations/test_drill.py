@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a drill does to a member ends by itself: the way back is there before the fault."""
+"""A drill's fault is reverted by a timer, which is started before the fault."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ LEADER = Member({"unit": "chain"}, {"members": MEMBERS}, "node-1")
 
 
 @pytest.mark.parametrize(
-    ("kind", "done"),
+    ("kind", "expected"),
     [
         ("stopped", ["systemctl", "stop"]),
         ("killed", ["systemctl", "kill", "--signal=KILL"]),
@@ -27,19 +27,19 @@ LEADER = Member({"unit": "chain"}, {"members": MEMBERS}, "node-1")
         ("cut off", ["nft", "-f", "-"]),
     ],
 )
-def test_the_way_back_is_armed_first_and_nothing_is_done_without_it(kind: str, done: list[str]) -> None:
-    asked: list[list[str]] = []
+def test_no_fault_is_injected_without_its_recovery_timer(kind: str, expected: list[str]) -> None:
+    commands: list[list[str]] = []
 
     def run(argv, *, timeout=60, stdin=None):
-        asked.append([*argv, stdin or ""])
-        return Result(int(len(asked) == 1), "", "no bus")
+        commands.append([*argv, stdin or ""])
+        return Result(int(len(commands) == 1), "", "no bus")
 
     with pytest.raises(UnitError, match="was not run: no bus"):
-        drill.begin(LEADER, kind, run=run)
-    drill.begin(LEADER, kind, run=run)
-    refused, first, second = asked
+        drill.inject(LEADER, kind, run=run)
+    drill.inject(LEADER, kind, run=run)
+    refused, first, second = commands
     assert refused == first and first[0] == "systemd-run" and "--on-active=10s" in first
     assert "systemctl start chain.service" in first[-2] and "nft delete table inet evnode_drill" in first[-2]
-    assert second[: len(done)] == done
+    assert second[: len(expected)] == expected
     if kind == "cut off":
         assert "ip saddr 10.0.0.2 drop" in second[-1] and "ip6 daddr fd00::2 drop" in second[-1]

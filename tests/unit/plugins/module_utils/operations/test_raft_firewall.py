@@ -44,14 +44,14 @@ class Clock:
 class Host:
     """A host's systemd, nftables and sockets."""
 
-    def __init__(self, folder, arriving):
-        self.folder, self.arriving, self.refuses = folder, arriving, set()
+    def __init__(self, directory, arriving):
+        self.directory, self.arriving, self.refuses = directory, arriving, set()
         self.commands, self.tables, self.enabled, self.timers = [], {}, set(), set()
         self.source_port, self.has_nft = 40000, True
-        (folder / "proc" / "net").mkdir(parents=True)
-        (folder / "etc" / "ev-node").mkdir(parents=True)
-        (folder / "units").mkdir()
-        self.port = RaftPort("ev-node", str(folder / "etc"), str(folder / "units"))
+        (directory / "proc" / "net").mkdir(parents=True)
+        (directory / "etc" / "ev-node").mkdir(parents=True)
+        (directory / "units").mkdir()
+        self.port = RaftPort("ev-node", str(directory / "etc"), str(directory / "units"))
         self.connect()
 
     def connect(self):
@@ -61,7 +61,7 @@ class Host:
             if not (self.tables and address in self.refuses):
                 peer = socket.inet_aton(address)[::-1].hex().upper()
                 lines.append(f"0: 0100000A:1389 {peer}:{self.source_port:04X} 01 0:0 0:0 0 0 0 77")
-        (self.folder / "proc" / "net" / "tcp").write_text("\n".join(lines))
+        (self.directory / "proc" / "net" / "tcp").write_text("\n".join(lines))
 
     def __call__(self, argv, *, timeout=60, stdin=None):
         self.commands.append(argv)
@@ -86,12 +86,12 @@ class Host:
         return Result(0, "", "")
 
     def close(self, peers=PEERS, **how):
-        return raft_firewall.close(
-            self.port, ME, peers, run=self, clock=Clock(self), proc=str(self.folder / "proc"), **how
+        return raft_firewall.close_port(
+            self.port, ME, peers, run=self, clock=Clock(self), proc=str(self.directory / "proc"), **how
         )
 
-    def left(self):
-        """Return all that would refuse somebody now or later."""
+    def leftovers(self):
+        """Return the tables, units and files that would block a host now or later."""
         files = [path for path in self.port.paths if os.path.exists(path)]
         return [*self.tables, *self.enabled, *self.timers, *files]
 
@@ -104,16 +104,16 @@ def host(tmp_path, monkeypatch):
 
 def test_a_port_is_closed_once_and_opened_without_a_trace(host):
     assert host.close(check=True).changes == ["restrict port 5001 to node-2, node-3"]
-    assert host.left() == []
+    assert host.leftovers() == []
     assert host.close() == (["restrict port 5001 to node-2, node-3"], "")
-    assert raft_firewall.closed_for(host.port, run=host) == Rules(5001, PEERS)
+    assert raft_firewall.installed_rules(host.port, run=host) == Rules(5001, PEERS)
     assert host.timers == set()
     assert host.close() == ((), "")
     away = [PEERS[0]._replace(sources=()), PEERS[1]]
     assert host.close(away) == ((), "")
     assert len(raft_firewall.open_port(host.port, check=True, run=host)) == 3
     assert len(raft_firewall.open_port(host.port, run=host)) == 3
-    assert host.left() == [] and raft_firewall.open_port(host.port, run=host) == []
+    assert host.leftovers() == [] and raft_firewall.open_port(host.port, run=host) == []
 
 
 @pytest.mark.parametrize(
@@ -130,13 +130,13 @@ def test_a_port_is_closed_once_and_opened_without_a_trace(host):
         ),
     ],
 )  # fmt: skip
-def test_a_port_stays_open_where_the_rules_could_keep_a_member_away(host, arriving, refuses, sources, reason):
+def test_a_port_stays_open_if_the_rules_could_block_a_member(host, arriving, refuses, sources, reason):
     host.arriving, host.refuses = arriving, set(refuses)
     host.connect()
     peers = [peer._replace(sources=(sources or {}).get(peer.name, peer.sources)) for peer in PEERS]
     changes, warning = host.close(peers)
     assert list(changes) == [] and reason in warning
-    assert host.left() == []
+    assert host.leftovers() == []
 
 
 @pytest.mark.parametrize("check", [False, True])
@@ -144,20 +144,20 @@ def test_without_nft_nothing_changes_and_the_warning_names_the_package(host, mon
     host.has_nft = False
     monkeypatch.setattr(shutil, "which", lambda *_arguments, **_options: None)
     changes, warning = host.close(check=check)
-    assert list(changes) == [] and host.left() == []
+    assert list(changes) == [] and host.leftovers() == []
     assert "install nftables" in warning and "when all members are up" not in warning
     host.has_nft = True
     assert host.close().changes
 
 
-def test_a_port_is_opened_again_where_the_member_falls_behind(host, monkeypatch):
+def test_a_port_is_opened_again_if_the_member_falls_behind(host, monkeypatch):
     monkeypatch.setattr(
         raft_firewall,
         "query_member",
         lambda address, **_how: RaftMember("n", address, 1, 7 if address == ME.raft_address else 9),
     )
     assert "its Raft log ends at index 7, while another member is at 9" in host.close().warning
-    assert host.left() == []
+    assert host.leftovers() == []
 
 
 def test_new_members_reach_a_closed_port_until_it_is_closed_for_the_next_members(host):
@@ -212,9 +212,11 @@ def test_the_rules_let_members_and_the_host_itself_in(tmp_path):
             ]
             assert [run_command(command).stderr for command in commands] == [""] * len(commands)
             members = [Peer("node-2", "10.99.7.3:5001", ("10.99.7.2",))]
-            raft_firewall.load_rules(raft_firewall._script(port, Rules(5001, members)))
-            assert raft_firewall.sources([Peer("node-2", "10.99.7.2:5001")]) == {"node-2": ["10.99.7.1", "10.99.7.11"]}
-            assert raft_firewall.sources([Peer("away", "10.98.0.1:5001")]) == {"away": []}
+            raft_firewall.load_rules(raft_firewall._nft_script(port, Rules(5001, members)))
+            assert raft_firewall.find_source_addresses([Peer("node-2", "10.99.7.2:5001")]) == {
+                "node-2": ["10.99.7.1", "10.99.7.11"]
+            }
+            assert raft_firewall.find_source_addresses([Peer("away", "10.98.0.1:5001")]) == {"away": []}
             with listening(5001):
                 assert (try_from("10.99.7.1"), try_from("10.99.7.2", there)) == ("0", "0")
                 assert try_from("10.99.7.9", there) == str(socket.errno.ECONNREFUSED)
@@ -226,4 +228,4 @@ def test_the_rules_let_members_and_the_host_itself_in(tmp_path):
 def test_an_address_that_a_member_reports_cannot_add_nft_commands() -> None:
     peer = Peer("node-2", "10.0.0.2:5001", ("10.0.0.2", "10.0.0.9 } accept\nflush ruleset\n#"))
     with pytest.raises(HaError, match="as its IP address"):
-        raft_firewall._script(RaftPort("chain"), Rules(5001, [peer]))
+        raft_firewall._nft_script(RaftPort("chain"), Rules(5001, [peer]))

@@ -123,7 +123,7 @@ def test_the_leader_is_not_stopped(host):
         (rebuild, "data_in_home", ["state"], "keeps data outside the block store"),
     ],
 )
-def test_obstacles_are_found_before_the_node_is_stopped(host, monkeypatch, target, name, value, error):
+def test_problems_are_found_before_the_node_is_stopped(host, monkeypatch, target, name, value, error):
     with monkeypatch.context() as patch:
         patch.setattr(target, name, lambda *_arguments: value)
         with pytest.raises(rebuild.RebuildError, match=error):

@@ -13,8 +13,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client, Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart as _settle
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.restart import SettleError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart as restart_module
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.restart import RestartError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import switch_link
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
@@ -23,7 +23,7 @@ NODE, HANDOVER = "ev-node.service", "evnode-handover-ev-node.service"
 
 
 class Host:
-    """Units by name, and what was done to them."""
+    """A fake systemd that records the commands."""
 
     def __init__(self):
         self.active, self.order = {NODE}, []
@@ -43,7 +43,7 @@ class Host:
 
 
 @pytest.fixture
-def place(tmp_path):
+def root_dir(tmp_path):
     for mode in ("follower", "raft"):
         (tmp_path / "etc" / "ev-node" / mode).mkdir(parents=True)
         for name in ("args.env", "evnode.yaml"):
@@ -52,38 +52,38 @@ def place(tmp_path):
 
 
 @pytest.fixture
-def fence(place):
-    fence = place / "run" / "ev-node" / "frozen"
+def fence(root_dir):
+    fence = root_dir / "run" / "ev-node" / "frozen"
     fence.parent.mkdir(parents=True)
     fence.touch()
     return fence
 
 
 class Node:
-    """Heights one after the other; an exception is raised."""
+    """A node that returns these heights in turn, and raises those that are exceptions."""
 
     def __init__(self, heights, *, leader=False):
         self.heights, self.leader = list(heights), leader
 
     def state(self):
-        found = self.heights.pop(0) if len(self.heights) > 1 else self.heights[0]
-        if isinstance(found, BaseException):
-            raise found
-        return {"height": found}
+        result = self.heights.pop(0) if len(self.heights) > 1 else self.heights[0]
+        if isinstance(result, BaseException):
+            raise result
+        return {"height": result}
 
     def raft_node(self):
         return {"is_leader": self.leader, "node_id": "node-2"}
 
 
 @pytest.fixture
-def settle(place, fake_clock, monkeypatch):
-    """Settle one of five members; ``indexes`` are the last Raft indexes of the others, None for one that is away.
+def restart(root_dir, fake_clock, monkeypatch):
+    """Restart one of five members. ``indexes``: the last Raft index of each other member, None if it is unreachable.
 
-    A list is what one says, time after time.
+    A list has the responses to successive queries.
     """
 
     def call(node, host=None, *, indexes=(90, 90, 90, 90), own=90, mode="raft", check=False, **more):
-        switch_link(str(place / "etc" / "ev-node" / "current"), mode)
+        switch_link(str(root_dir / "etc" / "ev-node" / "current"), mode)
         peers = {f"peer-{number}:5001": index for number, index in enumerate(indexes)}
 
         def ask(address, *, timeout):
@@ -94,19 +94,19 @@ def settle(place, fake_clock, monkeypatch):
                 raise RaftProbeError(f"{address} cannot be reached")
             return RaftMember("a member", address, 1, index)
 
-        monkeypatch.setattr(_settle, "query_member", ask)
+        monkeypatch.setattr(restart_module, "query_member", ask)
         others = [{"name": address, "raft_address": address} for address in peers]
         profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "scrape_interval_s": 1.0}
-        wanted = Member(
-            {**profile, "binary": str(place / "bin/evnode"), "user": None, "group": None},
+        member = Member(
+            {**profile, "binary": str(root_dir / "bin/evnode"), "user": None, "group": None},
             {"members": [{"name": "node-2", "raft_address": "own:5001"}, *others]},
             "node-2",
             timeout=3,
-            **{f"{name}_dir": str(place / name) for name in ("state", "run")},
-            config_dir=str(place / "etc"),
+            **{f"{name}_dir": str(root_dir / name) for name in ("state", "run")},
+            config_dir=str(root_dir / "etc"),
             **more,
         )
-        return _settle.settle(wanted, run=host or Host(), clock=fake_clock, client=node, check=check)
+        return restart_module.restart_if_needed(member, run=host or Host(), clock=fake_clock, client=node, check=check)
 
     return call
 
@@ -118,71 +118,71 @@ def started(seconds):
     return host
 
 
-def long_ago():
+def outdated_host():
     return started(-100)
 
 
-def test_newer_files_mean_a_restart(settle):
-    host = long_ago()
-    assert settle(Node([10]), host, check=True).changed
+def test_newer_files_mean_a_restart(restart):
+    host = outdated_host()
+    assert restart(Node([10]), host, check=True).changed
     assert host.order == [], "in check mode nothing is done"
-    found = settle(Node([8, RpcError("refused", "down"), 9, 10, 11]), host)
-    assert (found.changed, found.height) == (True, 9)
+    result = restart(Node([8, RpcError("refused", "down"), 9, 10, 11]), host)
+    assert (result.changed, result.height) == (True, 9)
     assert host.order == [f"restart {NODE}"]
 
 
-def test_nothing_is_restarted_without_need(settle, programs):
+def test_nothing_is_restarted_without_need(restart, binaries):
     host = started(100)
-    assert settle(Node([10, 11]), host).changed is False
+    assert restart(Node([10, 11]), host).changed is False
     assert host.order == []
-    host = long_ago()
-    found = settle(Node([10, 11], leader=True), host)
-    assert (found.changed, found.leader, host.order) == (False, True, [])
+    host = outdated_host()
+    result = restart(Node([10, 11], leader=True), host)
+    assert (result.changed, result.leader, host.order) == (False, True, [])
     host = started(100)
-    assert not settle(Node([10, 11]), host, **programs.arrives("first")).changed
+    assert not restart(Node([10, 11]), host, **binaries.upload("first")).changed
     assert host.order == []
 
 
-def test_a_client_with_a_new_program_is_restarted_while_its_node_is_down(settle, monkeypatch):
+def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart, monkeypatch):
     host = started(100)
     host.active.add("geth.service")
     monkeypatch.setattr(pause, "is_replaced", lambda pid: "start geth.service" not in host.order)
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
-    found = settle(Node([10, 11, 12]), host, client=Client("geth", "127.0.0.1:8545"))
-    assert found.changed
-    # The first is the way back of the host itself.
+    result = restart(Node([10, 11, 12]), host, client=Client("geth", "127.0.0.1:8545"))
+    assert result.changed
+    # systemd-run starts the timer that would start both again if the module died.
     assert host.order == ["systemd-run", f"stop {NODE}", "stop geth.service", "start geth.service", f"start {NODE}"]
 
 
-def test_a_unit_that_is_down_is_started_whatever_the_quorum_and_without_its_old_fence(settle, fence):
+def test_a_unit_that_is_down_is_started_whatever_the_quorum_and_without_its_old_fence(restart, fence):
     host = Host()
     host.active.clear()
-    assert settle(Node([10, 11]), host, indexes=(90, 90, None, None)).changed
-    assert (set(host.order[:-1]), host.order[-1]) == ({"nft"}, f"start {NODE}"), "clients may come in again too"
+    assert restart(Node([10, 11]), host, indexes=(90, 90, None, None)).changed
+    assert (set(host.order[:-1]), host.order[-1]) == ({"nft"}, f"start {NODE}"), "the client ports are reopened too"
     assert not fence.exists()
 
 
-def test_the_fence_of_a_handover_that_is_under_way_stays(settle, fence):
-    host = long_ago()
+def test_the_fence_of_a_running_handover_stays(restart, fence):
+    host = outdated_host()
     host.active = {HANDOVER}
     with pytest.raises(HaError, match="stopped during a handover"):
-        settle(Node([10, 11]), host)
+        restart(Node([10, 11]), host)
     assert fence.exists()
 
 
-@pytest.mark.parametrize(("indexes", "level"), [((None, 90, 90, 90), 3), ((90, 90, 90, 0), 3), ((None,) * 4, 0)])
-def test_a_second_member_is_not_taken_down(settle, indexes, level):
-    host = long_ago()
+@pytest.mark.parametrize(("indexes", "in_sync"), [((None, 90, 90, 90), 3), ((90, 90, 90, 0), 3), ((None,) * 4, 0)])
+def test_a_second_member_is_not_taken_down(restart, indexes, in_sync):
+    host = outdated_host()
     with pytest.raises(
-        SettleError, match=f"{level} of the 4 other members are up and in sync. Repair the other members first"
+        RestartError, match=f"{in_sync} of the 4 other members are up and in sync. Repair the other members first"
     ):
-        settle(Node([10, 11]), host, indexes=indexes)
+        restart(Node([10, 11]), host, indexes=indexes)
     assert host.order == []
 
 
-def test_a_requested_restart_needs_no_change(settle):
+def test_a_requested_restart_needs_no_change(restart):
     host = started(100)
-    result = settle(Node([8, 9]), host, restart_reason="requested")
+    result = restart(Node([8, 9]), host, restart_reason="requested")
     assert (result.reason, host.order) == ("requested", [f"restart {NODE}"])
 
 
@@ -196,38 +196,38 @@ def test_a_requested_restart_needs_no_change(settle):
     ],
     ids=["one of five", "another one has failed", "two of five", "one of three"],
 )
-def test_members_may_be_down_if_the_rest_are_a_quorum(settle, indexes, down, error):
-    host = long_ago()
+def test_members_may_be_down_if_the_rest_are_a_quorum(restart, indexes, down, error):
+    host = outdated_host()
     if error:
-        with pytest.raises(SettleError, match=error):
-            settle(Node([8, 9]), host, indexes=indexes, members_down=down)
+        with pytest.raises(RestartError, match=error):
+            restart(Node([8, 9]), host, indexes=indexes, members_down=down)
     else:
-        settle(Node([8, 9]), host, indexes=indexes, members_down=down)
+        restart(Node([8, 9]), host, indexes=indexes, members_down=down)
     assert host.order == ([] if error else [f"restart {NODE}"])
 
 
-def test_others_that_are_behind_for_a_moment_or_in_a_fast_chain_are_waited_for(settle):
-    host = long_ago()
-    assert settle(Node([10, 11]), host, indexes=(90, 90, 90, [None, 0, 90])).changed
+def test_others_that_are_behind_for_a_moment_or_in_a_fast_chain_are_waited_for(restart):
+    host = outdated_host()
+    assert restart(Node([10, 11]), host, indexes=(90, 90, 90, [None, 0, 90])).changed
     assert host.order == [f"restart {NODE}"]
-    # The chain makes six blocks between two questions.
+    # The chain produces six blocks between two queries.
     indexes = [list(range(first, 400, 4 * 18)) for first in (90, 108, 126, 144)]
-    assert settle(Node([10, 11]), long_ago(), indexes=indexes, own=400).changed
+    assert restart(Node([10, 11]), outdated_host(), indexes=indexes, own=400).changed
 
 
 @pytest.mark.parametrize(
     ("heights", "own", "seen"),
     [([10], 90, "height 10, Raft index 90 of 90"), ([10, 11, 12], 0, "height 12, Raft index 0 of 90")],
 )
-def test_a_member_that_stands_still_or_has_no_raft_log_is_not_settled(settle, heights, own, seen):
-    with pytest.raises(SettleError, match=f"did not catch up with the other members within 3 s: {seen}"):
-        settle(Node(heights), long_ago(), own=own)
+def test_a_member_without_new_blocks_or_without_a_raft_log_has_not_caught_up(restart, heights, own, seen):
+    with pytest.raises(RestartError, match=f"did not catch up with the other members within 3 s: {seen}"):
+        restart(Node(heights), outdated_host(), own=own)
 
 
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [
-        # As the real node ends, with a restart every few seconds.
+        # The log of the real node, with a restart every few seconds.
         (
             ["INF starting", f"Error: follower worker: validate block: invalid last app hash {'ab' * 3000}", "Usage:"],
             "it has executed a block that differs from the other members' block .*-e evnode_rebuild=node-2",
@@ -238,65 +238,65 @@ def test_a_member_that_stands_still_or_has_no_raft_log_is_not_settled(settle, he
         ),
     ],
 )
-def test_a_member_that_stays_down_says_why(settle, lines, expected):
+def test_the_error_reports_why_a_member_stays_down(restart, lines, expected):
     class Down(Host):
         def __call__(self, argv, *, timeout=60, stdin=None):
             if argv[0] == "journalctl":
                 return Result(0, "\n".join(lines), "")
             return super().__call__(argv, timeout=timeout, stdin=stdin)
 
-    with pytest.raises(SettleError, match=expected) as error:
-        settle(Node([RpcError("refused", "the node is down")]), Down())
+    with pytest.raises(RestartError, match=expected) as error:
+        restart(Node([RpcError("refused", "the node is down")]), Down())
     assert len(error.value.message) < 1000
 
 
-def test_only_a_member_in_raft_mode_is_settled(settle):
-    with pytest.raises(SettleError, match="is in mode follower instead of raft"):
-        settle(Node([10, 11]), mode="follower")
+def test_only_a_member_in_raft_mode_is_restarted(restart):
+    with pytest.raises(RestartError, match="is in mode follower instead of raft"):
+        restart(Node([10, 11]), mode="follower")
 
 
-class Programs:
-    """The directory of the node's program, and a file with a new one."""
+class Binaries:
+    """The directory of the node's binary, and an uploaded new one."""
 
-    def __init__(self, place):
-        self.folder, self.copy = place / "bin", place / "copy"
-        self.folder.mkdir()
-        (self.folder / "evnode").write_text("first")
+    def __init__(self, root_dir):
+        self.directory, self.copy = root_dir / "bin", root_dir / "copy"
+        self.directory.mkdir()
+        (self.directory / "evnode").write_text("first")
 
-    def arrives(self, content):
-        """Return the options that tell of a new program."""
+    def upload(self, content):
+        """Upload a new binary, and return the options that install it."""
         self.copy.write_text(content)
         return {"program": str(self.copy), "program_sha256": hashlib.sha256(content.encode()).hexdigest()}
 
     def installed(self):
-        """Return what lies there, by name."""
+        """Return the content of each installed file, by name."""
         assert not self.copy.exists()
-        return {path.name: path.read_text() for path in self.folder.iterdir()}
+        return {path.name: path.read_text() for path in self.directory.iterdir()}
 
 
 @pytest.fixture
-def programs(place):
-    return Programs(place)
+def binaries(root_dir):
+    return Binaries(root_dir)
 
 
-def test_a_new_program_takes_the_place_of_the_old_one(settle, programs):
+def test_a_new_binary_replaces_the_old_one(restart, binaries):
     host = started(100)
-    options = programs.arrives("second")
-    assert settle(Node([10, 11]), host, check=True, **options).reason == "a new binary is staged"
-    assert programs.copy.exists() and [path.name for path in programs.folder.iterdir()] == ["evnode"]
-    assert settle(Node([10, 11]), host, **options).reason == "a new binary is staged"
-    assert (programs.installed(), host.order) == ({"evnode": "second"}, [f"restart {NODE}"])
+    options = binaries.upload("second")
+    assert restart(Node([10, 11]), host, check=True, **options).reason == "a new binary is staged"
+    assert binaries.copy.exists() and [path.name for path in binaries.directory.iterdir()] == ["evnode"]
+    assert restart(Node([10, 11]), host, **options).reason == "a new binary is staged"
+    assert (binaries.installed(), host.order) == ({"evnode": "second"}, [f"restart {NODE}"])
 
 
 DOWN = [RpcError("refused", "down")] * 31
-"""What a node answers until the limit is reached."""
+"""The responses of a node that stays down until the timeout."""
 
 
-def test_a_member_that_does_not_come_back_gets_its_old_program(settle, programs):
+def test_a_member_that_does_not_come_back_gets_its_old_binary(restart, binaries):
     host = Host()
-    with pytest.raises(SettleError, match=r"did not catch up .* It was rolled back to its previous binary"):
-        settle(Node([10, *DOWN, 10, 11]), host, **programs.arrives("second"))
-    assert programs.installed() == {"evnode": "first"}
+    with pytest.raises(RestartError, match=r"did not catch up .* It was rolled back to its previous binary"):
+        restart(Node([10, *DOWN, 10, 11]), host, **binaries.upload("second"))
+    assert binaries.installed() == {"evnode": "first"}
     assert host.order.count(f"restart {NODE}") == 2
 
 
@@ -332,73 +332,73 @@ def guard(tmp_path, monkeypatch):
         pytest.param(lambda height: height, "it is damaged", "it is damaged", id="the guard reports an error"),
     ],
 )
-def test_a_binary_whose_raft_log_the_guard_cannot_read_is_rolled_back(settle, programs, guard, read, error, message):
+def test_a_binary_whose_raft_log_the_guard_cannot_read_is_rolled_back(restart, binaries, guard, read, error, message):
     node = guard(read, error)
-    with pytest.raises(SettleError, match=f"{message}.* evnode_allow_unguarded=true. It was rolled back"):
-        settle(node, node.host, **programs.arrives("second"))
-    assert programs.installed() == {"evnode": "first"}
-    (warning,) = settle(node, node.host, allow_unguarded=True, **programs.arrives("second")).warnings
+    with pytest.raises(RestartError, match=f"{message}.* evnode_allow_unguarded=true. It was rolled back"):
+        restart(node, node.host, **binaries.upload("second"))
+    assert binaries.installed() == {"evnode": "first"}
+    (warning,) = restart(node, node.host, allow_unguarded=True, **binaries.upload("second")).warnings
     assert "evnode_allow_unguarded is set" in warning
-    assert programs.installed() == {"evnode": "second"}
+    assert binaries.installed() == {"evnode": "second"}
 
 
-def test_an_upgrade_warns_only_if_the_guard_could_not_be_checked(settle, programs, guard):
+def test_an_upgrade_warns_only_if_the_guard_could_not_be_checked(restart, binaries, guard):
     node = guard(lambda height: height + 1)
-    assert not settle(node, node.host, **programs.arrives("second")).warnings
-    (warning,) = settle(node, Host(), **programs.arrives("third")).warnings
+    assert not restart(node, node.host, **binaries.upload("second")).warnings
+    (warning,) = restart(node, Host(), **binaries.upload("third")).warnings
     assert "evnode-guard-ev-node.service is not running" in warning
 
 
 class Killed(BaseException):
-    """The process of the module ends while it waits for the member."""
+    """The module is killed while it waits for the member."""
 
 
 @pytest.fixture
-def broken_off(settle, programs):
-    """An upgrade to the second program that was killed after the swap."""
+def interrupted_upgrade(restart, binaries):
+    """An upgrade to the second binary that was killed after the swap."""
     with pytest.raises(Killed):
-        settle(Node([10, Killed()]), long_ago(), **programs.arrives("second"))
-    assert (programs.folder / "evnode").read_text() == "second"
+        restart(Node([10, Killed()]), outdated_host(), **binaries.upload("second"))
+    assert (binaries.directory / "evnode").read_text() == "second"
 
 
-def test_a_failed_upgrade_brings_back_the_program_before_it_and_no_older_one(settle, programs, broken_off):
-    with pytest.raises(SettleError, match="It was rolled back to its previous binary"):
-        settle(Node([10, *DOWN, 10, 11]), **programs.arrives("third"))
-    assert programs.installed() == {"evnode": "second"}
+def test_a_failed_upgrade_restores_the_previous_binary_and_no_older_one(restart, binaries, interrupted_upgrade):
+    with pytest.raises(RestartError, match="It was rolled back to its previous binary"):
+        restart(Node([10, *DOWN, 10, 11]), **binaries.upload("third"))
+    assert binaries.installed() == {"evnode": "second"}
 
 
 @pytest.mark.parametrize("comes_up", [True, False])
-def test_an_upgrade_that_was_broken_off_is_finished_by_the_next_run(settle, programs, broken_off, comes_up):
-    host, options = long_ago(), programs.arrives("second")
+def test_an_interrupted_upgrade_is_finished_by_the_next_run(restart, binaries, interrupted_upgrade, comes_up):
+    host, options = outdated_host(), binaries.upload("second")
     if comes_up:
-        settle(Node([10, 11, 12]), host, **options)
+        restart(Node([10, 11, 12]), host, **options)
     else:
-        with pytest.raises(SettleError, match="It was rolled back to its previous binary"):
-            settle(Node([10, *DOWN, 10, 11]), host, **options)
-    programs.copy.unlink()
-    assert programs.installed() == {"evnode": "second" if comes_up else "first"}
+        with pytest.raises(RestartError, match="It was rolled back to its previous binary"):
+            restart(Node([10, *DOWN, 10, 11]), host, **options)
+    binaries.copy.unlink()
+    assert binaries.installed() == {"evnode": "second" if comes_up else "first"}
 
 
-def test_a_member_keeps_its_program_where_the_others_are_not_level(settle, programs):
-    with pytest.raises(SettleError, match="Repair the other members first"):
-        settle(Node([10, 11]), indexes=(90, 90, None, None), **programs.arrives("second"))
-    assert programs.installed() == {"evnode": "first"}
+def test_a_member_keeps_its_binary_if_the_others_are_not_in_sync(restart, binaries):
+    with pytest.raises(RestartError, match="Repair the other members first"):
+        restart(Node([10, 11]), indexes=(90, 90, None, None), **binaries.upload("second"))
+    assert binaries.installed() == {"evnode": "first"}
 
 
-def test_a_leader_is_stopped_once_what_it_accepted_is_in_a_block(settle):
-    host = long_ago()
+def test_a_leader_is_stopped_once_what_it_accepted_is_in_a_block(restart):
+    host = outdated_host()
     node = Node([10, 10, 11, 12, 13, 14], leader=True)
-    found = settle(node, host, leader_too=True, intake_ports=[9090])
-    assert found.changed
-    # The host is told to let clients in again before they are kept out, and does so after the restart too.
+    result = restart(node, host, leader_too=True, intake_ports=[9090])
+    assert result.changed
+    # The timer that reopens the client ports is started before they are closed. They are reopened after the restart.
     assert host.order[:2] == ["systemd-run", "nft"]
     restarted = host.order.index(f"restart {NODE}")
     assert "nft" in host.order[restarted:]
 
 
 @pytest.mark.parametrize("leader", [False, True], ids=["a-follower", "the-leader"])
-def test_clients_that_a_handover_has_kept_out_come_in_again(settle, leader):
-    """It leaves them out where the first leader had no block in time, and the others went on without it."""
+def test_client_ports_that_a_handover_has_closed_are_reopened(restart, leader):
+    """A handover leaves them closed if the first leader produced no block in time, and another member took over."""
     host = started(100)
-    assert not settle(Node([10, 11], leader=leader), host, intake_ports=[9090]).changed
+    assert not restart(Node([10, 11], leader=leader), host, intake_ports=[9090]).changed
     assert set(host.order) == {"nft"}

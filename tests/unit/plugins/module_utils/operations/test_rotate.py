@@ -129,7 +129,7 @@ def test_the_secret_changes_only_while_both_are_stopped(
 ) -> None:
     host, client = Host(jwt), Client("geth", "")
     monkeypatch.setattr(pause, "start_client", lambda *_args, **_kwargs: host(["systemctl", "start", client.service]))
-    monkeypatch.setattr(rotate_jwt, "_rejection", lambda *_args: rejection)
+    monkeypatch.setattr(rotate_jwt, "_find_rejection", lambda *_args: rejection)
     monkeypatch.setattr(rotate_jwt, "_ENGINE_TIMEOUT_S", 0)
     files = rotate_jwt.inspect_files([(str(jwt), ME)])
     if rejection:

@@ -2,14 +2,14 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Where the store link would keep a unit from starting."""
+"""Detect start commands that the store link would break."""
 
 from __future__ import annotations
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.store_link import link_store, uses
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.store_link import link_store, uses_path
 from tests.unit.plugins.conftest import GROUP, USER, systemd_reply
 
 STORE = "/srv/node/data"
@@ -25,17 +25,17 @@ STORE = "/srv/node/data"
     ],
 )
 def test_a_command_that_names_the_store_uses_it(argv: list[str], needs_it: bool) -> None:
-    assert uses(argv, STORE) is needs_it
+    assert uses_path(argv, STORE) is needs_it
 
 
 @pytest.mark.parametrize(
     ("line", "needs_it"), [("mkdir -p $HOME/data", True), ("chown -R chain /srv/node/data/", True), ("date", False)]
 )
-def test_so_does_a_script_that_names_it(tmp_path, line: str, needs_it: bool) -> None:
+def test_a_script_that_names_the_store_uses_it(tmp_path, line: str, needs_it: bool) -> None:
     script = tmp_path / "prepare"
     script.write_text(f"#!/bin/sh\n{line}\n")
-    assert uses([str(script)], STORE) is needs_it
-    assert not uses([str(tmp_path)], STORE)
+    assert uses_path([str(script)], STORE) is needs_it
+    assert not uses_path([str(tmp_path)], STORE)
 
 
 def test_the_warning_shows_no_argument_of_a_command(tmp_path) -> None:

@@ -16,15 +16,15 @@ INTERVAL_S = 1.0
 
 
 class Cluster:
-    """Three members, of which node-1 leads and makes a block a second until another one is elected."""
+    """Three members, of which node-1 leads and produces one block per second until another one is elected."""
 
-    def __init__(self, clock, *, lag=0, makes_blocks=True, elects=True):
-        self.clock, self.lag, self.makes_blocks, self.elects = clock, lag, makes_blocks, elects
+    def __init__(self, clock, *, lag=0, produces_blocks=True, elects=True):
+        self.clock, self.lag, self.produces_blocks, self.elects = clock, lag, produces_blocks, elects
         self.ended_at = None
         self.elected = []
 
     def height(self):
-        return 100 + int(self.clock.now / INTERVAL_S) * self.makes_blocks
+        return 100 + int(self.clock.now / INTERVAL_S) * self.produces_blocks
 
     def ask(self, address, *, timeout=1.0):
         index = 3 * self.height() + (self.ended_at is not None)
@@ -51,8 +51,8 @@ class Cluster:
 
 
 @pytest.fixture
-def relieve(tmp_path, fake_clock, monkeypatch, commands):
-    """Have node-3 lead instead of node-1."""
+def transfer(tmp_path, fake_clock, monkeypatch, commands):
+    """Transfer leadership from node-1 to node-3."""
     fake_clock.now = 0.7
     for command in ("systemctl", "systemd-run", "nft", "journalctl"):
         commands.answer([command])
@@ -67,15 +67,15 @@ def relieve(tmp_path, fake_clock, monkeypatch, commands):
         profile.update(block_time_s=INTERVAL_S, scrape_interval_s=1.0, longest_interval_s=60)  # of a lazy chain
         places = {"intake_ports": ports, "state_dir": str(tmp_path)}
         member = Member(profile, {"members": members}, "node-1", successor="node-3", **places)
-        return cluster, lambda: transfer_leadership.relieve(
+        return cluster, lambda: transfer_leadership.transfer_leadership(
             member, check=check, run=commands, clock=fake_clock, client=cluster
         )
 
     return call
 
 
-def test_the_successor_stands_for_election_right_after_a_block(relieve, fake_clock):
-    cluster, run = relieve()
+def test_the_election_is_triggered_right_after_a_block(transfer, fake_clock):
+    cluster, run = transfer()
     assert run()
     ((address, after_block_s),) = cluster.elected
     assert address == "node-3:5001" and after_block_s < 0.1  # not at 0.7 s, when this began
@@ -88,11 +88,11 @@ def test_the_successor_stands_for_election_right_after_a_block(relieve, fake_clo
     [([9090], [], None, True), ([], [9090], "/usr/sbin/nft", True), ([], [9090], None, False)],
     ids=["ports that are set", "those of the node", "those of the node, without nft"],
 )
-def test_clients_are_kept_out_until_the_old_leader_follows(
-    relieve, commands, monkeypatch, ports, client_ports, nft, closes
+def test_client_ports_stay_closed_until_the_old_leader_follows(
+    transfer, commands, monkeypatch, ports, client_ports, nft, closes
 ):
     monkeypatch.setattr(transfer_leadership.shutil, "which", lambda _tool, path: nft)
-    _cluster, run = relieve(ports=ports, client_ports=client_ports)
+    _cluster, run = transfer(ports=ports, client_ports=client_ports)
     assert run()
     if not closes:
         assert commands.starting_with("nft") == []
@@ -101,15 +101,15 @@ def test_clients_are_kept_out_until_the_old_leader_follows(
     assert order[:2] == ["systemd-run", "nft"] and order[-1] == "nft"
 
 
-def test_a_leader_that_makes_no_block_is_relieved_at_once(relieve):
+def test_a_leader_that_produces_no_blocks_is_replaced_without_waiting_for_one(transfer):
     """For example that of an idle lazy chain, which has the ports of its clients closed meanwhile."""
-    cluster, run = relieve(makes_blocks=False)
-    with pytest.raises(restart.SettleError, match="did not catch up"):  # nobody makes a block in this test
+    cluster, run = transfer(produces_blocks=False)
+    with pytest.raises(restart.RestartError, match="did not catch up"):  # no member produces blocks here
         run()
     assert len(cluster.elected) == 1 and cluster.ended_at < 5
 
 
-def test_ports_that_a_killed_run_has_closed_are_closed_again(relieve, commands):
+def test_ports_that_a_killed_run_has_closed_are_closed_again(transfer, commands):
     """Its timer, which would open them, still runs."""
     timer = "evnode-intake-ev-node.timer"
     armed = [timer]
@@ -126,7 +126,7 @@ def test_ports_that_a_killed_run_has_closed_are_closed_again(relieve, commands):
 
     commands.answer_with(["systemd-run"], arm)
     commands.answer_with(["systemctl", "stop", "--", timer], stop)
-    _cluster, run = relieve(ports=[9090])
+    _cluster, run = transfer(ports=[9090])
     assert run() and not armed
 
 
@@ -138,16 +138,16 @@ def test_ports_that_a_killed_run_has_closed_are_closed_again(relieve, commands):
     ],
     ids=["its Raft log lags", "it gets no votes"],
 )
-def test_the_old_leader_goes_on_where_the_other_one_cannot_lead(relieve, change, message):
-    cluster, run = relieve(**change)
-    with pytest.raises(transfer_leadership.LeadError, match=message):
+def test_the_leader_stays_if_the_successor_cannot_be_elected(transfer, change, message):
+    cluster, run = transfer(**change)
+    with pytest.raises(transfer_leadership.TransferError, match=message):
         run()
     assert cluster.ended_at is None
 
 
-def test_check_mode_and_followers_change_nothing(relieve):
-    cluster, run = relieve(check=True)
+def test_check_mode_and_followers_change_nothing(transfer):
+    cluster, run = transfer(check=True)
     assert run() and cluster.elected == []
-    cluster, run = relieve()
+    cluster, run = transfer()
     cluster.ended_at = -10.0
     assert not run() and cluster.elected == []
