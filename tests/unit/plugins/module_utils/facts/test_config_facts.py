@@ -20,7 +20,7 @@ from tests.unit.plugins.conftest import USER, systemd_reply
 
 
 def read(root: Path, exec_start: str = "/bin/node start", added: str = "") -> dict[str, t.Any]:
-    """Read the first sequencer's host, which runs as a member."""
+    """Read the configuration of the original sequencer's host, which now runs as a member."""
     raft = root / "etc" / "chain" / "raft"
     raft.mkdir(parents=True, exist_ok=True)
     if not (raft.parent / "current").exists():
@@ -50,14 +50,14 @@ def read(root: Path, exec_start: str = "/bin/node start", added: str = "") -> di
         ("/bin/node start --home %h", None),
     ],
 )
-def test_the_operators_command_line_is_read_below_the_drop_in(
+def test_the_operators_command_line_is_read_despite_the_drop_in(
     tmp_path: Path, exec_start: str, arguments: list[str] | None
 ) -> None:
     found = read(tmp_path, exec_start)
     assert (found["unit_arguments"], found["added_arguments"], found["provisioned"]) == (arguments, [], False)
 
 
-def test_variables_are_those_of_the_unit_and_flags_added_to_the_drop_in_are_found(tmp_path: Path) -> None:
+def test_the_units_variables_and_flags_added_to_the_drop_in_are_found(tmp_path: Path) -> None:
     found = read(tmp_path, added="--evnode.log.level=debug")
     assert found["variables"] == {"GOGC": "50", "FLAGS": "--a=1 --b=2"}
     assert found["added_arguments"] == ["--evnode.log.level=debug"]

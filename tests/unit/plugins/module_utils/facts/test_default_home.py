@@ -50,7 +50,7 @@ def sequencer(public_dir: Path) -> Sequencer:
 
 @pytest.mark.parametrize("running", [True, False])
 @pytest.mark.parametrize(("default", "home"), [("{HOME}/.evm", "/srv/chain/.evm"), ("/data/evm", "/data/evm")])
-def test_the_home_is_the_default_of_the_binary(sequencer: Sequencer, running: bool, default: str, home: str) -> None:
+def test_the_home_is_the_binarys_default(sequencer: Sequencer, running: bool, default: str, home: str) -> None:
     sequencer.default = default
     if running:
         sequencer.process(str(sequencer.binary), *START)

@@ -27,7 +27,7 @@ from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_reply, write_p
 
 
 class FakeHost:
-    """A host with one unit: what systemd would tell of it, a /proc and a unit directory below a temporary one."""
+    """A host with one unit: fake systemd properties, /proc and unit directory under a temporary directory."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -43,7 +43,7 @@ class FakeHost:
         return systemd_reply(argv, self.properties)
 
     def unit(self, *command: str, text: str = "", flags: Sequence[str] = (), **more: t.Any) -> None:
-        """Have systemd read a unit with this command, and ``more`` properties."""
+        """Define the unit with this command and ``more`` properties."""
         path = self.units / "chain.service"
         path.write_text(text)
         line = [command[0], list(command), list(flags), 0, 0]
@@ -63,7 +63,7 @@ def fake(tmp_path: Path) -> FakeHost:
     return FakeHost(tmp_path)
 
 
-def test_what_the_unit_says_counts_and_what_runs_is_told_beside_it(fake: FakeHost) -> None:
+def test_the_unit_is_authoritative_and_the_process_is_reported_separately(fake: FakeHost) -> None:
     fake.unit("/opt/node", "start", "--home", str(fake.home), "--x=a b")
     secret = ["SECRET_TOKEN=hush", "DB_PATH=d"]
     fake.process("node", "start", "--home", "/elsewhere", exe="/elsewhere/node", environment=secret)
@@ -77,13 +77,13 @@ def test_what_the_unit_says_counts_and_what_runs_is_told_beside_it(fake: FakeHos
     assert "hush" not in json.dumps(raw)
 
 
-def test_a_replaced_program_and_an_account_without_a_name_are_told(fake: FakeHost) -> None:
+def test_a_replaced_binary_and_an_unnamed_account_are_reported(fake: FakeHost) -> None:
     fake.process("/opt/node", "start", exe="/opt/node (deleted)", uid=54321)
     expected = {"exe": "/opt/node", "exe_deleted": True, "uid": 54321}
     assert expected.items() <= fake.read()["process"].items()
 
 
-def test_variables_and_environment_files_count_as_at_a_start(fake: FakeHost) -> None:
+def test_variables_and_environment_files_are_expanded_as_at_startup(fake: FakeHost) -> None:
     extra = fake.root / "default"
     extra.write_text('MORE="--kv-endpoint=0.0.0.0:1 --evnode.log.level=debug"\n')
     command = ("/opt/node", "start", "--home", str(fake.home), "--evnode.da.namespace=${NS}", "$MORE")
@@ -99,7 +99,7 @@ def test_variables_and_environment_files_count_as_at_a_start(fake: FakeHost) -> 
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="files of several owners need root")
-def test_groups_that_the_unit_adds_to_the_account_count(public_dir: Path) -> None:
+def test_the_units_supplementary_groups_count(public_dir: Path) -> None:
     fake, extra = FakeHost(public_dir), public_dir / "default"
     extra.write_text("A=1\n")
     os.chown(extra, 0, 61010)
@@ -115,7 +115,7 @@ COMMANDS = ["ExecCondition", "ExecStartPre", "ExecStartPost", "ExecReload", "Exe
 
 
 class RootCommandUnit:
-    """A unit of the chain's account that runs /bin/true beside the node."""
+    """A unit of the chain's account that runs /bin/true in addition to the node."""
 
     def __init__(self, folder: Path) -> None:
         self.fake, self.variables, self.program = FakeHost(folder), folder / "default", folder / "prepare"
@@ -123,7 +123,7 @@ class RootCommandUnit:
             path.touch()
 
     def exposed(self, *flags: str, text: str = "", program: str = "/bin/true", user: str = "") -> set[tuple[str, str]]:
-        """Return each file that is reported with each command of root that goes by it."""
+        """Return a pair for each reported file and each root command that depends on it."""
         files = [[str(self.variables), False]]
         control = {f"{setting}Ex": [[program, [program], list(flags), 0, 0]] for setting in COMMANDS}
         unit = self.fake.unit
@@ -132,7 +132,7 @@ class RootCommandUnit:
         return {(file["path"], command) for file in reported for command in file["commands"]}
 
 
-def test_an_environment_file_of_the_account_is_told_where_a_command_of_root_gets_it(public_dir: Path) -> None:
+def test_the_accounts_environment_file_is_reported_if_a_root_command_uses_it(public_dir: Path) -> None:
     unit = RootCommandUnit(public_dir)
     assert unit.exposed("privileged") == unit.exposed("no-setuid") == set()
     shutil.chown(unit.variables, CHAIN_USER)
@@ -143,7 +143,7 @@ def test_an_environment_file_of_the_account_is_told_where_a_command_of_root_gets
     assert unit.exposed("privileged", user="root") == set()
 
 
-def test_so_is_a_program_of_the_account_that_root_runs(public_dir: Path) -> None:
+def test_the_accounts_executable_is_reported_if_root_runs_it(public_dir: Path) -> None:
     unit = RootCommandUnit(public_dir)
     shutil.chown(unit.program, CHAIN_USER)
     program = str(unit.program)
@@ -151,8 +151,8 @@ def test_so_is_a_program_of_the_account_that_root_runs(public_dir: Path) -> None
     assert unit.exposed(program=program) == set()
 
 
-def test_what_the_unit_waits_for_is_what_its_files_say(fake: FakeHost) -> None:
-    """systemd adds more, in no certain order, and members' units would change with it."""
+def test_ordering_dependencies_come_from_the_unit_files(fake: FakeHost) -> None:
+    """systemd adds more in no fixed order, which would make the members' units change between runs."""
     fake.unit("/opt/node", "start", text="[Unit]\nAfter=reth.service b.target\n", After=["x.slice", "reth.service"])
     drop_in = fake.units / "more.conf"
     drop_in.write_text("[Unit]\nAfter=c.mount\n")
@@ -160,7 +160,7 @@ def test_what_the_unit_waits_for_is_what_its_files_say(fake: FakeHost) -> None:
     assert fake.read()["unit_settings"]["after"] == ["reth.service", "b.target", "c.mount"]
 
 
-def test_where_the_home_is(fake: FakeHost) -> None:
+def test_home_resolution(fake: FakeHost) -> None:
     fake.unit("/opt/evm", "start", Environment=["HOME=/var/lib/u", "DB_PATH=store"], WorkingDirectory="-/srv")
     raw = fake.read()
     assert raw["home"] == "", "the file name of the binary is no evidence"
@@ -171,15 +171,15 @@ def test_where_the_home_is(fake: FakeHost) -> None:
     assert (raw["home"], raw["binary"]) == ("/set", "/opt/other")
 
 
-def test_only_the_operators_commands_prolong_a_planned_start(fake: FakeHost) -> None:
-    """Seconds in a pause that is announced."""
+def test_only_the_operators_commands_count_toward_the_start_time(fake: FakeHost) -> None:
+    """These seconds are part of the announced downtime."""
     prepare = ["/bin/prepare", ["/bin/prepare"], False, 0, 1_000_000, 0, 3_500_000, 1, 1, 0]
     delay = ["/bin/sh", ["/bin/sh", "-c", "", "chain.service", RETURNS_LATE], False, 0, 0, 0, 25_000_000, 2, 1, 0]
     fake.unit("/opt/node", "start", "--home", str(fake.home), ExecStartPre=[prepare, delay])
     assert fake.read()["unit_settings"]["start_s"] == 2.5
 
 
-def test_the_file_is_carried_as_it_is(fake: FakeHost) -> None:
+def test_evnode_yaml_is_returned_verbatim(fake: FakeHost) -> None:
     (fake.home / "config" / "evnode.yaml").write_bytes(b"# x\nlog:\n  level: info\n")
     fake.unit("/opt/node", "start", "--home", str(fake.home))
     source = fake.read()["yaml"]
@@ -212,7 +212,7 @@ def test_an_armed_unit_is_read_from_the_saved_single_mode(fake: FakeHost) -> Non
     assert fake.read()["can_follow"] is True
 
 
-def test_a_member_that_was_a_joiner_hands_on_the_variables_and_files_of_the_first_sequencer(fake: FakeHost) -> None:
+def test_a_former_joiner_reports_the_variables_and_files_of_the_original_sequencer(fake: FakeHost) -> None:
     folder = fake.root / "etc" / "chain"
     folder.mkdir(parents=True)
     (folder / "environment.env").write_text('TOKEN="a b"\n')
@@ -245,7 +245,7 @@ def test_modes(tmp_path: Path, target: str | None, exists: bool, mode: str) -> N
     assert _mode.detect(str(tmp_path), "chain", exists=exists) == mode
 
 
-def test_a_missing_unit_or_account_is_no_crash(fake: FakeHost) -> None:
+def test_a_missing_unit_or_account_does_not_crash(fake: FakeHost) -> None:
     fake.properties.update(LoadState="not-found", ActiveState="inactive")
     raw = fake.read()
     assert (raw["mode"], raw["arguments"], raw["process"]) == ("absent", [], None)
@@ -254,7 +254,7 @@ def test_a_missing_unit_or_account_is_no_crash(fake: FakeHost) -> None:
     assert fake.read()["account"]["uid"] is None
 
 
-def test_what_the_node_was_made_with_is_told(fake: FakeHost) -> None:
+def test_genesis_and_binary_are_reported(fake: FakeHost) -> None:
     genesis = fake.home / "config" / "genesis.json"
     genesis.write_text(json.dumps({"chain_id": "c-1", "proposer_address": "QQ=="}))
     program = write_script(fake.root / "node", "")
@@ -292,7 +292,7 @@ def test_the_probe_finds_the_address_of_the_key_and_survives_a_node_that_is_down
 @pytest.mark.parametrize(
     ("folder_mode", "mode", "is_open"), [(0o755, 0o644, True), (0o755, 0o640, False), (0o700, 0o644, False)]
 )
-def test_a_key_is_open_where_mode_and_directories_let_everybody_in(
+def test_a_key_is_exposed_if_its_mode_and_directories_allow_world_access(
     public_dir: Path, folder_mode: int, mode: int, is_open: bool
 ) -> None:
     key = public_dir / "signer.json"
@@ -311,8 +311,8 @@ HELP = """Flags:
 """
 
 
-class Program:
-    """A program that anybody may run, with recorded answers and what it was asked, by whom and in which home."""
+class FakeBinary:
+    """A world-executable binary with canned output that records each call, its user and whether its home was empty."""
 
     def __init__(self, folder: Path) -> None:
         self.path = write_script(folder / "node", "")
@@ -328,14 +328,14 @@ class Program:
         return self.answers[question]
 
     def probe(self, user: str | None = USER) -> dict[str, t.Any]:
-        """Probe a host that has nothing but this program."""
+        """Probe a host that has only this binary."""
         request = {"binary": str(self.path), "user": user, "settings": True, "uid": None}
         return discovery.probe(request, host=discovery.Host(run_as=self))
 
 
 @pytest.fixture
-def program(tmp_path: Path) -> Program:
-    found = Program(tmp_path)
+def program(tmp_path: Path) -> FakeBinary:
+    found = FakeBinary(tmp_path)
     found.answers = {
         "version": as_user.Outcome(0, "", "evm version: v1.1.1\n"),
         "start --help": as_user.Outcome(0, "", HELP),
@@ -343,7 +343,7 @@ def program(tmp_path: Path) -> Program:
     return found
 
 
-def test_the_programs_help_tells_the_nodes_account_its_settings_in_an_empty_home(program: Program) -> None:
+def test_settings_come_from_the_binarys_help_run_as_the_nodes_account_in_an_empty_home(program: FakeBinary) -> None:
     program.probe()
     assert program.asked == [("start --help", USER, True), ("version", USER, True)]
     expected = {"raft.enable": "bool", "raft.snap_count": "uint", "p2p.peers": "string"}
@@ -354,7 +354,7 @@ def test_the_programs_help_tells_the_nodes_account_its_settings_in_an_empty_home
 
 
 @pytest.mark.parametrize("user", ["no-such-account", "54321", None])
-def test_a_program_of_an_unknown_account_is_not_run_at_all(program: Program, user: str | None) -> None:
+def test_the_binary_is_not_run_for_an_unknown_account(program: FakeBinary, user: str | None) -> None:
     found = program.probe(user)
     assert (found["binary_settings"], program.asked) == (None, [])
 
@@ -370,13 +370,13 @@ def test_a_program_of_an_unknown_account_is_not_run_at_all(program: Program, use
         ("system_u:system_r:evnode_t:s0\0", "system_u:system_r:evnode_t:s0"),
     ],
 )
-def test_who_holds_a_process(tmp_path: Path, text: str, profile: str | None) -> None:
+def test_process_confinement(tmp_path: Path, text: str, profile: str | None) -> None:
     (tmp_path / "current").write_text(text)
     assert discovery._read_confinement(str(tmp_path / "current")) == profile
 
 
 class Node:
-    """A node whose newest block is so many seconds old, told anew at each question; an error is raised."""
+    """A node whose latest block has the next of the given ages, in seconds, at each request; an error is raised."""
 
     def __init__(self, *ages: float | RpcError, pruned_height: int | None = None) -> None:
         self.pruned_height = pruned_height
@@ -417,7 +417,7 @@ REFUSED = RpcError("refused", "nobody")
     ],
     ids=["it goes on", "it has just been started", "it stands still", "it never answers"],
 )
-def test_a_chain_gets_some_time_for_a_new_block(
+def test_the_probe_waits_a_while_for_a_new_block(
     monkeypatch: pytest.MonkeyPatch, fake_clock: t.Any,
     ages: list[t.Any], height: int | None, age_s: float | None, reason: str | None, waited_s: float,
 ) -> None:  # fmt: skip

@@ -55,7 +55,7 @@ def test_an_address_on_the_host(commands, address, found):
     assert _host.has_address(address, _host.local_addresses(commands)) is found
 
 
-def test_who_listens(proc):
+def test_listening_processes(proc):
     sockets = procfs.listening_sockets(proc)
     assert sockets == {5001: {"4711"}}, "an established connection is no listener"
     assert _host.find_listeners(sockets, proc) == {"5001": "other[77]"}
@@ -65,7 +65,7 @@ def test_who_listens(proc):
     assert port not in procfs.listening_sockets()
 
 
-def test_how_the_file_systems_are_mounted(tmp_path, monkeypatch, commands, proc):
+def test_mount_options(tmp_path, monkeypatch, commands, proc):
     commands.answer(["systemctl", "show"], "LoadState=not-found\nActiveState=inactive\nMainPID=0\n")
     real, flags = os.statvfs, {tmp_path: 0}
 
@@ -77,14 +77,14 @@ def test_how_the_file_systems_are_mounted(tmp_path, monkeypatch, commands, proc)
         )
 
     monkeypatch.setattr(disk.os, "statvfs", statvfs)
-    host = member(tmp_path, commands, proc)
+    host = collect_facts(tmp_path, commands, proc)
     assert (host["read_only"], host["no_exec"]) == ([], False)
     flags[tmp_path] = os.ST_RDONLY | os.ST_NOEXEC
-    host = member(tmp_path, commands, proc)
+    host = collect_facts(tmp_path, commands, proc)
     names = ("home", "home/data", "raft", "etc", "lib", "node")
     assert (sorted(host["read_only"]), host["no_exec"]) == (sorted(str(tmp_path / name) for name in names), True)
     (tmp_path / "node").write_bytes(b"elf")
-    assert str(tmp_path / "node") not in member(tmp_path, commands, proc)["read_only"]
+    assert str(tmp_path / "node") not in collect_facts(tmp_path, commands, proc)["read_only"]
 
 
 def test_memory_in_bytes(proc, tmp_path, commands):
@@ -101,7 +101,7 @@ def test_selinux(tmp_path):
         assert _host.is_selinux_enforcing(str(tmp_path / "enforce")) is enforcing
 
 
-def test_what_upgrades_by_itself(commands):
+def test_automatic_upgrade_units(commands):
     commands.answer(["systemctl", "is-active"], "active\ninactive\ninactive\nactive\ninactive\n", rc=3)
     assert _host.find_auto_upgrades(commands) == ["unattended-upgrades.service", "dnf5-automatic.timer"]
 
@@ -112,7 +112,7 @@ def test_systemd_version(commands):
         assert _host.systemd_version(commands) == version
 
 
-def member(tmp_path: Path, commands: Commands, proc: str, **more: t.Any) -> dict[str, t.Any]:
+def collect_facts(tmp_path: Path, commands: Commands, proc: str, **more: t.Any) -> dict[str, t.Any]:
     commands.answer(["systemctl", "--version"], "systemd 252\n")
     commands.answer(["systemctl", "is-active"], "inactive\n", rc=3)
     commands.answer(["ip"], json.dumps(ADDRESSES))
@@ -125,7 +125,7 @@ def member(tmp_path: Path, commands: Commands, proc: str, **more: t.Any) -> dict
 
 def test_an_empty_host(tmp_path, commands, proc):
     commands.answer(["systemctl", "show"], "LoadState=not-found\nActiveState=inactive\nMainPID=0\n")
-    host = member(tmp_path, commands, proc)
+    host = collect_facts(tmp_path, commands, proc)
     assert (host["unit_exists"], host["unit_active"], host["unit_pid"]) == (False, False, None)
     assert (host["home_has_blocks"], host["home_chain_id"]) == (False, None)
     assert (host["raft_dir_entries"], host["sealed"], host["mode"]) == (None, None, "unmanaged")
@@ -151,30 +151,30 @@ def test_a_member(tmp_path, commands, proc):
     record["files"] = {"raft-log.db": sha256_file(str(raft / "raft-log.db"))}
     (tmp_path / "lib" / "chain").mkdir(parents=True)
     (tmp_path / "lib" / "chain" / "sealed.json").write_text(json.dumps(record))
-    host = member(tmp_path, commands, proc)
+    host = collect_facts(tmp_path, commands, proc)
     assert (host["unit_exists"], host["unit_active"], host["unit_pid"]) == (True, True, 4711)
     assert (host["home_chain_id"], host["home_has_blocks"], host["mode"]) == ("c-1", True, "follower")
     assert host["home_genesis_sha256"] == sha256_file(str(tmp_path / "home" / "config" / "genesis.json"))
     assert host["binary_sha256"] == sha256_file(str(tmp_path / "node"))
     assert (host["raft_dir_entries"], host["sealed"]) == (["raft-log.db"], True)
     (raft / "raft-log.db").write_bytes(b"configuration and more")
-    assert member(tmp_path, commands, proc)["sealed"] is False
+    assert collect_facts(tmp_path, commands, proc)["sealed"] is False
 
 
 @pytest.mark.parametrize(
     ("text", "mode"),
     [(f"{MARK}: made from the unit of the sequencer.\n[Service]\n", "absent"), ("[Service]\n", "unmanaged")],
 )
-def test_a_unit_alone_is_ours_or_somebody_elses(tmp_path, commands, proc, text, mode):
-    """A run that was broken off after the unit: the same command again has to get past preflight."""
+def test_a_unit_without_a_mode_is_ours_or_unmanaged(tmp_path, commands, proc, text, mode):
+    """A run was interrupted after writing the unit: repeating the command must pass preflight."""
     unit = tmp_path / "chain.service"
     unit.write_text(text)
     commands.answer(["systemctl", "show"], f"LoadState=loaded\nActiveState=inactive\nFragmentPath={unit}\n")
-    host = member(tmp_path, commands, proc)
+    host = collect_facts(tmp_path, commands, proc)
     assert (host["unit_exists"], host["mode"]) == (True, mode)
 
 
-def test_equal_secrets_have_equal_marks_in_one_run_only(tmp_path, commands, proc):
+def test_equal_secrets_have_equal_fingerprints_only_within_one_run(tmp_path, commands, proc):
     there, again, none = tmp_path / "chain.env", tmp_path / "other.env", tmp_path / "none.env"
     for path in (there, again):
         path.write_text("TOKEN=canary\n")
@@ -184,7 +184,9 @@ def test_equal_secrets_have_equal_marks_in_one_run_only(tmp_path, commands, proc
 
     def marks(run_key: str | None, jwt: Path) -> tuple[object, ...]:
         files = [str(there), str(again), str(none)]
-        host = member(tmp_path, commands, proc, unit=None, environment_files=files, jwt_file=str(jwt), run_key=run_key)
+        host = collect_facts(
+            tmp_path, commands, proc, unit=None, environment_files=files, jwt_file=str(jwt), run_key=run_key
+        )
         return (*host["environment_files"].values(), host["jwt_mark"])
 
     first, second = (marks("of-this-run", jwt) for jwt in jwts)
@@ -194,15 +196,15 @@ def test_equal_secrets_have_equal_marks_in_one_run_only(tmp_path, commands, proc
         assert not {mark for mark in first if mark} & set(other)
 
 
-def test_a_host_without_systemd_still_tells_the_rest(tmp_path, commands, proc):
+def test_a_host_without_systemd_still_reports_the_other_facts(tmp_path, commands, proc):
     commands.answer(["systemctl", "show"], rc=1, stderr="System has not been booted with systemd")
-    host = member(tmp_path, commands, proc, home="", raft_dir="", binary="")
+    host = collect_facts(tmp_path, commands, proc, home="", raft_dir="", binary="")
     assert (host["unit_exists"], host["raft_dir_entries"]) == (None, None)
     assert host["has_address"] is True
 
 
 @pytest.mark.parametrize(("error_us", "synchronized"), [(500_000, True), (16_000_000, False), (None, None)])
-def test_whether_the_clock_is_kept_right(monkeypatch, error_us, synchronized):
+def test_clock_synchronization(monkeypatch, error_us, synchronized):
     def adjtimex(timex: t.Any) -> int:
         assert timex[0] == 0, "any other value would set the clock"
         timex[3] = error_us or 0
@@ -212,22 +214,22 @@ def test_whether_the_clock_is_kept_right(monkeypatch, error_us, synchronized):
     assert _host.is_clock_synchronized() is synchronized
 
 
-def test_no_checksum_of_an_environment_file_is_told(tmp_path: Path) -> None:
+def test_no_checksum_of_an_environment_file_is_reported(tmp_path: Path) -> None:
     path = str(tmp_path / "chain.env")
     Path(path).write_text("dragon77")
     shown = _host.collect(_host.HostQuery(environment_files=[path]))["environment_files"]
     assert shown[path] and hashlib.sha256(b"dragon77").hexdigest()[:8] not in str(shown)
 
 
-def test_a_home_with_files_that_the_account_cannot_read_is_told_by_their_owners(commands, proc, public_dir):
+def test_unreadable_files_in_the_home_are_reported_with_their_owners(commands, proc, public_dir):
     home, names = public_dir / "home", {"user": CHAIN_USER, "group": CHAIN_USER}
     (home / "config").mkdir(parents=True)
     (home / "config" / "genesis.json").touch(mode=0o600)
     shutil.chown(home, CHAIN_USER, CHAIN_USER)
     node = {**names, "home": str(home), "db_path": f"{home}/data", "binary": "/usr/bin/env"}
     more = {**names, "home": str(home), "raft_dir": f"{home}/raft", "unit": None}
-    (refused,) = member(public_dir, commands, proc, **more, node=node, role="joiner")["refused_directories"]
+    (refused,) = collect_facts(public_dir, commands, proc, **more, node=node, role="joiner")["refused_directories"]
     files = "config owned by user 0, config/genesis.json owned by user 0"
     assert refused["found"] == f"{home} contains files that do not belong to user {CHAIN_USER}: {files}"
     with pytest.raises(HaError, match=r"genesis\.json cannot be read: Permission denied"):
-        member(public_dir, commands, proc, **more)
+        collect_facts(public_dir, commands, proc, **more)

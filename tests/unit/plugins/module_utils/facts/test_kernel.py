@@ -50,7 +50,7 @@ def test_the_exchange_probe_leaves_nothing(
 
     if error:
         monkeypatch.setattr(kernel, "exchange", fail)
-    (tmp_path / ".evnode-ha-probe-1").symlink_to(os.devnull)  # of a probe that was killed
+    (tmp_path / ".evnode-ha-probe-1").symlink_to(os.devnull)  # left by a killed probe
     os.utime(tmp_path, ns=(5, 7))
     assert kernel.can_exchange(str(tmp_path)) is expected
     assert (os.listdir(tmp_path), tmp_path.stat().st_mtime_ns) == ([], 7)

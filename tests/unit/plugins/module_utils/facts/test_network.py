@@ -20,7 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.proces
 
 @contextlib.contextmanager
 def full_backlog():
-    """A listener that takes nobody in drops further connects, as a firewall does."""
+    """A listener with a full backlog drops further connection attempts, like a firewall."""
     with socket.socket() as listener, contextlib.ExitStack() as held:
         listener.bind(("127.0.0.1", 0))
         listener.listen(0)
@@ -47,7 +47,7 @@ def open_port():
 
 
 def test_peers_that_listen_refuse_and_drop(open_port):
-    """The first two have times, the third a reason."""
+    """The first two get round-trip times, the third an error reason."""
     peers = [_port.Target("open", "127.0.0.1", open_port), _port.Target("refused", "127.0.0.2", open_port)]
     found = rtt.measure(peers, count=5, interval=0.001, timeout=60)
     assert [(entry["peer"], entry["received"]) for entry in found] == [("open", 5), ("refused", 5)]
@@ -58,8 +58,8 @@ def test_peers_that_listen_refuse_and_drop(open_port):
     assert found["reason"] == f"port {silent.port} of 127.0.0.1: no answer within 0.05 s"
 
 
-class Way:
-    """A way that carries packets of some size; larger ones vanish, or a router tells and the kernel notes it."""
+class NetworkPath:
+    """A network path with an MTU: larger packets are dropped, or a router reports the MTU and the kernel caches it."""
 
     def __init__(self, carries: int, *, route: int = 1500, tells: bool = False) -> None:
         self.carries, self.route, self.tells = carries, route, tells
@@ -74,20 +74,20 @@ class Way:
 @pytest.mark.parametrize(
     ("way", "found"),
     [
-        (Way(1500), (1500, True)),
-        (Way(1400), (1500, False)),
-        (Way(1400, tells=True), (1400, True)),
-        (Way(9000, route=9000), (9000, True)),
-        (Way(0), (None, None)),
+        (NetworkPath(1500), (1500, True)),
+        (NetworkPath(1400), (1500, False)),
+        (NetworkPath(1400, tells=True), (1400, True)),
+        (NetworkPath(9000, route=9000), (9000, True)),
+        (NetworkPath(0), (None, None)),
     ],
     ids=["carries-all", "black-hole", "a-router-that-tells", "jumbo-frames", "no-echo"],
 )
-def test_packets_of_the_routes_own_size(monkeypatch, way, found):
+def test_full_size_packets(monkeypatch, way, found):
     monkeypatch.setattr(rtt, "_route_mtu", lambda _address: way.route)
     assert rtt.probe_mtu("10.0.0.9", way) == found
 
 
-def test_a_host_without_ping_tells_nothing_of_sizes():
+def test_the_mtu_is_unknown_without_ping():
     def missing(_argv, **_given):
         raise ProcessError("ping is needed and was not found on this host; install it")
 
@@ -95,7 +95,7 @@ def test_a_host_without_ping_tells_nothing_of_sizes():
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1", "::1"])
-def test_the_kernel_tells_the_size_of_a_route(address):
+def test_the_kernel_reports_the_route_mtu(address):
     assert 1280 < (rtt._route_mtu(address) or 0) <= 9216
 
 
@@ -128,7 +128,7 @@ def test_listening_waits_until_the_ports_are_open(commands, fake_clock):
     assert argv[-2:] == ["127.0.0.1", str(port)]
 
 
-def test_a_listener_that_ends_is_quoted_and_removed(commands, fake_clock):
+def test_a_listener_that_exits_is_reported_and_removed(commands, fake_clock):
     states = iter(["inactive", "failed", "failed"])
     commands.answer_with(["systemctl", "show"], lambda _argv: Result(0, f"ActiveState={next(states)}\n", ""))
     commands.answer(["systemctl", "reset-failed"])
@@ -139,8 +139,8 @@ def test_a_listener_that_ends_is_quoted_and_removed(commands, fake_clock):
         _port.listen("127.0.0.1", [1], 30, python="python3", run=commands, clock=fake_clock)
 
 
-def test_a_name_that_nobody_resolves_holds_up_nobody(monkeypatch):
-    """The name of a DA node comes from a configuration that the chain's account can write."""
+def test_a_hanging_name_lookup_does_not_block(monkeypatch):
+    """The DA node's host name comes from a configuration that the chain's account can write."""
     answered = threading.Event()
     resolve = socket.getaddrinfo
 
@@ -183,8 +183,8 @@ def test_a_chain_keeps_both_ports_of_its_clusters(tmp_path, number, directory, p
     assert found == dict.fromkeys(ports, "testnet")
 
 
-def test_a_da_node_that_accepts_connections_and_says_nothing_is_silent(serve):
-    """One that answers anything works, and so does one that closes the connection, as a TLS server does."""
+def test_a_da_node_that_accepts_connections_but_never_responds_is_silent(serve):
+    """Any response counts as working, and so does closing the connection, as a TLS server does."""
     with socket.create_server(("127.0.0.1", 0)) as mute:
         answering, closing = serve(b"HTTP/1.1 405 Method Not Allowed\r\n\r\n"), serve(b"")
         ports = [mute.getsockname()[1], *(int(server.address.rpartition(":")[2]) for server in (answering, closing)), 1]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a node was started, as /proc and the container engine describe it."""
+"""How a node was started, according to /proc and the container engine."""
 
 from __future__ import annotations
 
@@ -167,7 +167,7 @@ def test_the_unit_that_starts_a_container_is_reported(host, client, unit):
         (0, f"system.slice/database.service/libpod-payload-{'ab' * 32}", None),
     ],
 )
-def test_only_root_names_the_unit_of_a_podman_container(host, uid, cgroup, unit):
+def test_only_a_root_process_identifies_the_unit_of_a_podman_container(host, uid, cgroup, unit):
     """adopt masks that unit, and any account can start a process that is called podman."""
     host.containers[ID] = container()
     host.start(50, "podman", "start", "--attach", ID, cgroup=f"0::/{cgroup}\n", uid=uid)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The node's answers, recorded from a real one: single sequencer, plain follower, Raft leader."""
+"""RPC client and status, against responses recorded from real nodes: single sequencer, follower, Raft leader."""
 
 from __future__ import annotations
 
@@ -65,19 +65,19 @@ def test_a_block_names_its_parent(recorded_node):
         assert caught.value.kind == "not_found"
 
 
-def test_what_else_a_node_tells(recorded_node):
+def test_metadata_namespaces_and_raft_node(recorded_node):
     client = NodeClient(recorded_node("single").address)
     assert client.metadata("d") is not None
     assert client.metadata("nosuch") is None
     namespaces = client.namespaces()
     assert namespaces["header"] == namespaces["data"]
     assert len(bytes.fromhex(namespaces["header"])) == 29
-    # Where Raft is off the node closes the connection without an answer.
+    # If Raft is disabled, the node closes the connection without a response.
     assert client.raft_node() is None
     assert NodeClient(recorded_node("raft").address).raft_node() == {"is_leader": True, "node_id": "node-1"}
 
 
-def test_nobody_listens_or_somebody_who_says_nothing():
+def test_refused_connection_and_timeout():
     with socket.create_server(("127.0.0.1", 0)) as mute:
         for port, timeout, kind in ((1, 60, "refused"), (mute.getsockname()[1], 0.05, "timeout")):
             with pytest.raises(RpcError) as caught:
@@ -103,7 +103,7 @@ def test_kinds_of_bad_answers(recorded_node, answer, kind):
     assert caught.value.kind == kind
 
 
-def test_hashes_in_either_spelling():
+def test_hashes_in_base64_or_hex():
     raw = bytes(range(32))
     assert hash_text(base64.b64encode(raw).decode()) == hash_text(raw.hex().upper()) == raw.hex()
     assert hash_text(None) is None
@@ -124,8 +124,8 @@ def test_status_of_a_single_sequencer_and_of_a_raft_leader(recorded_node):
     assert (status["raft"], status["leader"], status["node_id"]) == (True, True, "node-1")
 
 
-def test_a_node_that_is_waited_for_is_not_asked_for_its_part_in_a_cluster(recorded_node):
-    """Without Raft it panics at that request, and its log is full of stack traces."""
+def test_the_raft_endpoint_is_not_queried_while_waiting_for_a_node(recorded_node):
+    """Without Raft that request makes the node panic, filling its log with stack traces."""
     node = recorded_node("single")
     status = _status.collect(_status.StatusQuery(node.address, ask_raft=False), sleep=lambda _seconds: None)
     assert status["height"] and ("GET", "/raft/node") not in node.asked
@@ -149,8 +149,8 @@ def test_two_members_give_one_digest_for_one_header(recorded_node):
     assert ask(raft, heights=[int(newest)])["headers"][newest]["header_digest"] != ours["header_digest"]
 
 
-def test_head_hash_although_the_chain_moved_on(recorded_node):
-    """The header store is one block ahead of the state that was asked a moment before: the child tells the hash."""
+def test_head_hash_when_the_chain_has_advanced(recorded_node):
+    """The header store is one block ahead of the state read just before, so the hash comes from the child block."""
     node = recorded_node("single")
     state = {"status": 200, "body": json.dumps({"state": {**state_of(node), "lastBlockHeight": "40"}})}
     node.put("POST", STORE + "GetState", {}, state)
@@ -158,7 +158,7 @@ def test_head_hash_although_the_chain_moved_on(recorded_node):
     assert (status["height"], status["head_hash"]) == (40, NodeClient(node.address).block(41)["parent"])
 
 
-def test_head_hash_where_the_header_store_stays_behind(recorded_node):
+def test_head_hash_when_the_header_store_lags(recorded_node):
     node = recorded_node("single")
     stores = json.loads(node.find("POST", STORE + "GetP2PStoreInfo", {})["body"])
     stores["stores"][0]["head"]["height"] = "39"
@@ -167,7 +167,7 @@ def test_head_hash_where_the_header_store_stays_behind(recorded_node):
     assert (status["height"], status["head_hash"]) == (41, None)
 
 
-def test_status_of_a_node_that_is_down_asks_once_and_explains_everything():
+def test_status_of_a_node_that_is_down_gives_a_reason_for_each_field():
     status = _status.collect(_status.StatusQuery("127.0.0.1:1", heights=[5]))
     assert (status["height"], status["headers"]) == (None, {})
     assert "refused" in status["reasons"]["height"] and "refused" in status["reasons"]["headers.5"]
@@ -182,8 +182,8 @@ def test_status_of_a_node_that_can_never_start_again_says_so(line, named):
     assert ("cannot continue from there" in status["reasons"].get("start", "")) is named
 
 
-def test_status_of_a_node_that_hangs_takes_two_time_outs(monkeypatch):
-    """Eleven questions to somebody who never answers must not take eleven time-outs."""
+def test_status_of_a_hung_node_takes_two_timeouts(monkeypatch):
+    """Eleven requests to an unresponsive node must not take eleven timeouts."""
     asked = []
     request = http_client.request
     monkeypatch.setattr(http_client, "request", lambda url, **how: asked.append(url) or request(url, **how))
@@ -195,7 +195,7 @@ def test_status_of_a_node_that_hangs_takes_two_time_outs(monkeypatch):
 
 
 @pytest.mark.parametrize("path", ["GetState", "GetP2PStoreInfo", "GetBlock"])
-def test_status_survives_answers_of_another_shape(recorded_node, path):
+def test_status_survives_malformed_responses(recorded_node, path):
     node = recorded_node("single")
     for method, known, request in list(node.answers):
         if known.endswith(path):
@@ -273,22 +273,22 @@ def test_a_client_that_fetches_blocks_from_peers(serve, answer, syncing):
         (b'HTTP/1.1 200 OK\r\n\r\n{"result": {"number": "one", "hash": "0x1"}}', "in hex, but 'one' and '0x1'"),
     ],
 )
-def test_execution_client_that_answers_something_else(serve, answer, words):
+def test_execution_client_with_an_invalid_response(serve, answer, words):
     with pytest.raises(ExecutionError) as caught:
         ExecutionClient(serve(answer).address, timeout=60).block(None)
     assert words in caught.value.message
 
 
 @pytest.mark.parametrize("url", ["://nowhere", "http://127.0.0.1:port", "127.0.0.1:1"])
-def test_execution_client_at_no_address(recorded_node, url):
+def test_execution_client_with_an_invalid_address(recorded_node, url):
     assert "did not respond to web3_clientVersion" in execution.read_facts(url)["reason"]
     status = ask(recorded_node("single"), execution_rpc=url)
     assert status["execution"] is None
     assert "did not respond to eth_getBlockByNumber" in status["reasons"]["execution"]
 
 
-class Minute:
-    """A clock on which a chain makes a block each second; the node has them late, or no more at all."""
+class ChainClock:
+    """A fake clock on which the chain produces a block per second; the node receives them late, or never."""
 
     def __init__(self, node: t.Any, *, late: float = 0.0) -> None:
         self._node, self._late, self.now = node, late, 0.0
@@ -303,7 +303,7 @@ class Minute:
 
     def sleep(self, seconds: float) -> None:
         self.now += seconds
-        # What it lacks it gets four times as fast.
+        # It catches up at four times the block rate.
         self._put(41 + int(min(self.now, max(0.0, self.now - self._late) * 4)))
 
     def _put(self, height: int) -> None:
@@ -322,17 +322,19 @@ class Minute:
     [(2, 0.0, 43, 2.0), (2, 8.0, 47, 9.5), (2, math.inf, 41, 12.0), (0, 0.0, 41, 0.0)],
     ids=["at once", "after it was held up", "never", "without growth to wait for"],
 )
-def test_a_node_is_watched_until_it_has_grown_and_is_level(recorded_node, monkeypatch, growth, late, grown, seconds):
+def test_a_node_is_watched_until_it_has_advanced_and_is_in_sync(
+    recorded_node, monkeypatch, growth, late, grown, seconds
+):
     node = recorded_node("single")
-    clock = Minute(node, late=late)
+    clock = ChainClock(node, late=late)
     monkeypatch.setattr(_status.time, "time", clock.time)
     first, last = _status.wait_for_blocks(_status.StatusQuery(node.address), growth, 12.0, clock=clock)
     assert (first["height"], last["height"], clock.now) == (41, grown, seconds)
     assert (first is last) == (growth == 0)
 
 
-def test_a_node_is_found_wherever_it_answers(recorded_node):
-    """Peers, metrics and Raft are served at other ports of the same process, and other processes listen as well."""
+def test_the_rpc_port_is_found_among_the_listening_ports(recorded_node):
+    """The same process serves P2P, metrics and Raft on other ports, and other processes listen too."""
     node = recorded_node("single")
     asked = _status.StatusQuery(unit="chain")
     with socket.create_server(("127.0.0.1", 0)):
@@ -344,7 +346,7 @@ def test_a_node_is_found_wherever_it_answers(recorded_node):
 
 
 def test_a_node_that_listens_for_its_application_only_is_down(recorded_node):
-    """That is what one does which ends again and again before it has a role; its log tells why."""
+    """This is how a node looks that keeps crashing before it has a role; its log has the reason."""
     application = recorded_node("single")
     application.put("POST", "/evnode.v1.StoreService/GetState", {}, {"status": 404, "body": "404 page not found\n"})
     pid = {"MainPID": os.getpid()}
@@ -361,8 +363,8 @@ def test_a_node_that_listens_for_its_application_only_is_down(recorded_node):
 
 
 @pytest.mark.parametrize(("mode", "counts"), [("absent", True), ("single", False), ("raft", False)])
-def test_a_node_beside_the_unit_answers_for_the_host_only_before_a_migration(recorded_node, monkeypatch, mode, counts):
-    """Beside a member that is stopped it is a second writer."""
+def test_a_node_outside_the_unit_represents_the_host_only_before_a_migration(recorded_node, monkeypatch, mode, counts):
+    """Next to a stopped member it is a second writer."""
     node = recorded_node("single")
     beside = {"pid": os.getpid(), "origin": {"container": None}}
     monkeypatch.setattr(_status.strays, "find", lambda *_unit, **_how: [beside])
@@ -373,8 +375,8 @@ def test_a_node_beside_the_unit_answers_for_the_host_only_before_a_migration(rec
     assert (found.rpc_address == node.address) is counts
 
 
-def test_the_client_is_asked_where_the_unit_says_and_not_where_the_process_says(recorded_node):
-    """The node's account can start its program anew with any arguments."""
+def test_the_client_url_comes_from_the_unit_not_from_the_process(recorded_node):
+    """The node's account can re-execute its binary with any arguments."""
     client, named_by_the_account = recorded_node("single"), recorded_node("single")
     client.put("POST", "/", BLOCK_QUESTION, {"status": 200, "body": '{"result": {"number": "0x7", "hash": "0xab"}}'})
     argv = ["evm", "start", f"--evm.eth-url=http://node:pw@{client.address}"]
@@ -393,14 +395,14 @@ def test_the_client_is_asked_where_the_unit_says_and_not_where_the_process_says(
     assert "pw" not in status["reasons"].get("execution", "")
 
 
-def test_a_node_that_takes_its_time_for_every_answer_is_not_asked_for_ever(recorded_node, monkeypatch):
+def test_requests_to_a_slow_node_have_an_overall_timeout(recorded_node, monkeypatch):
     now = [0.0]
     monkeypatch.setattr(time, "monotonic", lambda: now[0])
     node = recorded_node("single")
     answer = node.find
 
     def hesitate(*question: t.Any) -> dict[str, t.Any]:
-        now[0] += 1.9  # less than the time-out of a question
+        now[0] += 1.9  # shorter than the timeout of one request
         return answer(*question)
 
     node.find = hesitate

@@ -18,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 from tests.unit.plugins.conftest import systemd_reply
 
 
-def test_the_raft_port_is_not_taken_for_the_rpc(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_raft_port_is_not_mistaken_for_the_rpc_port(monkeypatch: pytest.MonkeyPatch) -> None:
     raft_port = mock.Mock(ip=ipaddress.ip_address("192.0.2.1"), port=5001)
     monkeypatch.setattr(status, "listening_sockets_of", lambda _pid: [raft_port])
     monkeypatch.setattr(NodeClient, "_request", mock.Mock(side_effect=RpcError("empty", "closed without an answer")))

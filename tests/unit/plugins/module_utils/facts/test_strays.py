@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Nodes that nobody but a person has started, as /proc shows them."""
+"""Detection of manually started nodes through /proc."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Machine:
         folder = write_process(
             self.proc, self._next, *command, cgroup=cgroup, exe=exe or self.binary, uid=uid, gid=uid, **more
         )
-        (folder / "stat").unlink()  # so that there is no origin, which tests of its own cover
+        (folder / "stat").unlink()  # so that there is no origin, which has its own tests
         return self._next
 
     def find(self, unit="ev-node", **more):
@@ -58,8 +58,8 @@ def machine(tmp_path):
     return Machine(tmp_path)
 
 
-def test_the_units_own_process_is_none_under_another_name_of_the_unit_either(machine):
-    """What is named there may be ended, and it makes the blocks."""
+def test_the_units_own_process_is_not_a_stray_even_under_a_unit_alias(machine):
+    """A reported stray may be killed, and this process produces the blocks."""
     machine.start(str(machine.binary), "start", "--home", str(machine.home), cgroup=UNIT)
     assert machine.find() == machine.find("sequencer") == []
     machine.main_pid["ev-node.service"] = machine.start(str(machine.binary), "start", cgroup=CRON)
@@ -67,7 +67,7 @@ def test_the_units_own_process_is_none_under_another_name_of_the_unit_either(mac
 
 
 def test_only_accounts_that_can_read_the_signer_may_sign(machine):
-    """Any account of the host can start a program that looks like a node."""
+    """Any account on the host can start a process that looks like a node."""
     service = Account(4711, 4712)
     for uid, groups in ((4242, ""), (4711, ""), (0, ""), (4243, "7 4712")):
         machine.start("sh", "start", "--evnode.node.aggregator=true", uid=uid, groups=groups)
@@ -76,7 +76,7 @@ def test_only_accounts_that_can_read_the_signer_may_sign(machine):
     assert all(stray["may_sign"] for stray in machine.find(reader=service, signer_is_file=False))
 
 
-def test_many_that_look_like_nodes_hide_none_that_may_sign(machine):
+def test_many_fake_nodes_do_not_hide_one_that_may_sign(machine):
     for _each in range(50):
         machine.start("sh", "start", "--evnode.node.aggregator=true", uid=4242)
     machine.start("sh", "start", "--evnode.node.aggregator=true", uid=0)
@@ -85,8 +85,8 @@ def test_many_that_look_like_nodes_hide_none_that_may_sign(machine):
     assert found[0]["user"] == "user root"
 
 
-def test_a_program_that_changes_its_user_is_no_node(machine, tmp_path):
-    """Anybody can have sudo or su wait for a password, with any words, as a process of root."""
+def test_a_setuid_binary_is_not_a_node(machine, tmp_path):
+    """Anyone can make sudo or su wait for a password as a root process, with any arguments."""
     sudo = tmp_path / "sudo"
     sudo.write_text("x")
     sudo.chmod(0o4755)
@@ -94,14 +94,14 @@ def test_a_program_that_changes_its_user_is_no_node(machine, tmp_path):
     assert machine.find() == []
 
 
-def test_what_a_process_calls_itself_cannot_act_on_a_terminal(machine):
+def test_process_arguments_cannot_inject_terminal_escapes(machine):
     machine.start("sh", "start", "--evnode.node.aggregator=true", f"--home=/x\x1b[2K\n{'y' * 9999}")
     (found,) = machine.find()
     assert found["home"].isprintable()
     assert len(found["home"]) < 400
 
 
-def test_one_by_hand_is_found_with_its_home_and_chain(machine):
+def test_a_manually_started_node_is_found_with_its_home_and_chain(machine):
     flags = ["--home", str(machine.home), "--evnode.node.aggregator=true", "--evnode.signer.passphrase_file=/x"]
     machine.start(str(machine.binary), "start", *flags)
     (found,) = machine.find()
@@ -133,20 +133,20 @@ def test_how_a_node_is_supervised(machine, cgroup, started_by, runs_as):
     assert [(stray["started_by"], stray["runs_as"]) for stray in machine.find()] == [(started_by, runs_as)]
 
 
-def test_a_copy_of_the_program_gives_itself_away_by_its_flags(machine, tmp_path):
+def test_a_copy_of_the_binary_is_recognized_by_its_flags(machine, tmp_path):
     machine.start("copy", "start", f"--home={machine.home}", "--rollkit.node.aggregator", exe=tmp_path / "copy")
     assert [(stray["home"], stray["aggregator"]) for stray in machine.find()] == [(str(machine.home), True)]
 
 
-def test_in_a_container_the_home_is_looked_for_in_there(machine, tmp_path):
+def test_a_containers_home_is_resolved_inside_the_container(machine, tmp_path):
     (tmp_path / "image" / "data" / "config").mkdir(parents=True)
     (tmp_path / "image" / "data" / "config" / "genesis.json").write_text(json.dumps({"chain_id": "c-2"}))
     machine.start("/evnode", "run", "--home=/data", cgroup=CONTAINER, root=tmp_path / "image")
     assert [stray["chain_id"] for stray in machine.find()] == ["c-2"]
 
 
-def test_a_container_leads_to_no_file_of_the_host(machine, tmp_path):
-    """A process with user ID 0 in a container is not root of the host."""
+def test_a_containers_links_cannot_reach_host_files(machine, tmp_path):
+    """A process with UID 0 in a container is not the host's root."""
     image, outside = tmp_path / "image", tmp_path / "private.json"
     (image / "data" / "config").mkdir(parents=True)
     outside.write_text(json.dumps({"chain_id": "of-the-host"}))
@@ -169,7 +169,7 @@ def test_a_container_leads_to_no_file_of_the_host(machine, tmp_path):
         ["--evm.eth-url", "http://el", "--home=~", "start"],
     ],
 )
-def test_the_subcommand_may_stand_behind_flags(machine, words):
+def test_the_subcommand_may_follow_flags(machine, words):
     machine.start(str(machine.binary), *(word.replace("~", str(machine.home)) for word in words))
     assert [(stray["home"], stray["chain_id"]) for stray in machine.find()] == [(str(machine.home), "c-1")]
 
@@ -183,27 +183,27 @@ def test_the_subcommand_may_stand_behind_flags(machine, words):
         ("--evnode.node.aggregator=false", "node:\n  aggregator: true\n", False),
     ],
 )
-def test_its_role_comes_from_flag_then_file(machine, flag, written, makes_blocks):
+def test_the_role_comes_from_the_flag_then_the_file(machine, flag, written, makes_blocks):
     if written:
         (machine.home / "config" / "evnode.yaml").write_text(written)
     machine.start(str(machine.binary), "start", *([flag] if flag else []), cwd=machine.home)
     assert [stray["aggregator"] for stray in machine.find()] == [makes_blocks]
 
 
-def test_other_programs_and_other_commands_of_the_node_are_none(machine, tmp_path):
+def test_other_binaries_and_other_subcommands_are_not_strays(machine, tmp_path):
     nginx = tmp_path / "nginx"
     nginx.write_text("x")
     machine.start(str(nginx), "start", exe=nginx)
     machine.start(str(machine.binary), "version")
     machine.start("grep", "--evnode.node.aggregator", exe=nginx)
-    (machine.proc / "200").mkdir()  # ended while it was looked at
+    (machine.proc / "200").mkdir()  # exited during the scan
     assert machine.find() == []
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
 def test_the_chain_of_a_root_process_is_read_from_a_home_of_the_service_account(machine):
     service = Account(4711, 4712)
-    # Not below tmp_path, which only root can enter.
+    # Not under tmp_path, which only root can enter.
     with tempfile.TemporaryDirectory() as home:
         os.mkdir(f"{home}/config")
         with open(f"{home}/config/genesis.json", "w", encoding="utf-8") as genesis:

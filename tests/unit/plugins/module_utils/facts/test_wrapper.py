@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Units that start a script or a supervisor, and the node below it."""
+"""Units that start the node through a script or a supervisor."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class Host:
         write_process(self.proc, pid, *command, uid=uid, gid=uid, cwd=self.directory, **more)
 
     def runs_below_script(self, text: str = "", **more: t.Any) -> str:
-        """Run the node below a script with this text, and return the path of the script."""
+        """Run the node under a script with this text, and return the script's path."""
         script = self.script(text or f"{self.node} start --home {self.home}")
         self.runs(MAIN, "/bin/sh", script)
         self.runs(NODE, str(self.node), "start", "--home", str(self.home), parent=MAIN, **more)
@@ -58,7 +58,7 @@ def host(public_dir: Path) -> Host:
     return Host(public_dir)
 
 
-def test_the_node_below_a_script_counts_with_its_own_arguments(host: Host) -> None:
+def test_the_node_under_a_script_is_read_with_its_own_arguments(host: Host) -> None:
     flags = '--home "$HOME_DIR" --evnode.signer.passphrase_file="${HOME_DIR}/pass" --evnode.da.address="$DA"'
     script = host.script(f'HOME_DIR=${{X:-{host.home}}}\n"{host.node}" start {flags}')
     passphrase = f"--evnode.signer.passphrase_file={host.home}/pass"
@@ -97,7 +97,7 @@ def test_the_node_below_a_supervisor_with_the_same_arguments_is_used(host: Host)
 
 
 def test_values_that_only_the_process_has_are_untrusted(host: Host) -> None:
-    """The account can end its node and have the script's shell run another one."""
+    """The account can kill its node and make the script's shell run a different one."""
     script = host.script(f"{host.node} start --home {host.home}")
     chosen = host.directory / "chosen"
     chosen.write_bytes(b"\x7fELF")
@@ -122,7 +122,7 @@ def test_arguments_that_the_account_adds_are_untrusted(host: Host, added: list[s
 
 
 def test_a_variable_cannot_inject_another_one(host: Host) -> None:
-    """Members get these variables in a file of root, and the copied store could bring the library."""
+    """Members get these variables in a root-owned file, and the copied store could contain the library."""
     script = host.runs_below_script(environment=["A=1", "X\nLD_PRELOAD=/code.so", "LD_PRELOAD=/code.so", "\xe9=1"])
     assert host.read(script)["unit_settings"]["environment"] == ["REGION=eu", "A=1"]
 
@@ -161,7 +161,7 @@ def test_variables_of_a_script_do_not_reach_commands_that_run_as_root(host: Host
 
 
 def test_a_node_in_a_container_of_the_unit_is_ignored(host: Host) -> None:
-    """Podman keeps the container of a unit in the unit's own group, below its monitor."""
+    """Podman keeps a unit's container in the unit's own cgroup, under its monitor process."""
     host.runs(MAIN, "/usr/bin/conmon", "--api-version", "1")
     cgroup = f"0::/system.slice/chain.service/libpod-payload-{'ab' * 32}\n"
     host.runs(NODE, str(host.node), "start", "--home", str(host.home), parent=MAIN, cgroup=cgroup)
@@ -174,7 +174,7 @@ def test_a_node_with_another_root_is_not_started_without_its_script(host: Host) 
 
 
 @pytest.mark.parametrize("command", [("/usr/bin/docker", "run", "evm", "start"), ("/usr/sbin/cron", "-f")])
-def test_a_unit_without_a_node_below_it_runs_none(host: Host, command: tuple[str, ...]) -> None:
+def test_a_unit_without_a_node_process_runs_no_node(host: Host, command: tuple[str, ...]) -> None:
     host.runs(MAIN, *command)
     raw = host.read(*command)
     assert (raw["runs_node"], raw["wrapper"], raw["binary"]) == (False, None, command[0])
@@ -207,7 +207,7 @@ def test_a_link_of_the_account_that_root_names_is_not_resolved(host: Host) -> No
     assert (raw["binary"], raw["wrapper"]["binary_by_root"]) == (f"{host.home}/evm", True)
 
 
-def test_a_process_of_another_account_below_a_script_of_root_is_not_trusted(host: Host) -> None:
+def test_another_accounts_process_under_roots_script_is_not_trusted(host: Host) -> None:
     host.unit["User"] = ""
     raw = host.read(host.runs_below_script(f"runuser -u {CHAIN_USER} /opt/evm start"))
     assert not raw["wrapper"]["binary_by_root"]

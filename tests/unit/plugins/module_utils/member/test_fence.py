@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The file that keeps systemd from starting a node during a handover."""
+"""The fence file, which prevents systemd from starting a node during a handover."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
 
 @pytest.fixture
 def left_behind(tmp_path, commands) -> Path:
-    """A fence that a handover has left, and systemd that knows of no running one."""
+    """A fence left by an earlier handover; systemd reports no running handover."""
     path = Path(fence_path("chain", str(tmp_path)))
     path.parent.mkdir()
     path.touch()
@@ -27,7 +27,7 @@ def left_behind(tmp_path, commands) -> Path:
     return path
 
 
-def test_it_stands_only_as_long_as_the_work_lasts(tmp_path) -> None:
+def test_the_fence_is_removed_even_if_the_work_fails(tmp_path) -> None:
     path = fence_path("chain", str(tmp_path))
 
     def work_that_fails() -> None:
@@ -41,7 +41,7 @@ def test_it_stands_only_as_long_as_the_work_lasts(tmp_path) -> None:
     assert not os.path.exists(path)
 
 
-def test_one_that_was_left_behind_is_removed_once_the_mode_is_on_disk(
+def test_a_stale_fence_is_removed_after_the_mode_is_synced_to_disk(
     tmp_path, commands, left_behind, monkeypatch
 ) -> None:
     synced = []
@@ -54,7 +54,7 @@ def test_one_that_was_left_behind_is_removed_once_the_mode_is_on_disk(
 
 
 @pytest.mark.parametrize("state", ["active", "activating", "deactivating"])
-def test_that_of_a_running_handover_stays(tmp_path, commands, left_behind, state: str) -> None:
+def test_the_fence_of_a_running_handover_is_kept(tmp_path, commands, left_behind, state: str) -> None:
     commands.answer(["systemctl", "show"], f"ActiveState={state}\n")
     with pytest.raises(fence.FenceError, match=r"during a handover\. Run the playbook again when"):
         fence.lift("chain", str(tmp_path / "etc"), str(tmp_path), run=commands)

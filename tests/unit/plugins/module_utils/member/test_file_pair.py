@@ -41,7 +41,7 @@ def files_in(directory: Path) -> list[Path]:
 
 
 def rotate_and_crash(paths: list[Path], step: int) -> bool:
-    """Kill the process at its nth change of a directory; False if it finished before that."""
+    """Kill the process at its nth directory operation; return False if it finished earlier."""
     child = os.fork()
     if child == 0:
         steps = itertools.count()
@@ -90,7 +90,7 @@ def test_a_pair_that_fails_verification_is_not_installed(tmp_path: Path) -> None
     assert [path.read_bytes() for path in files_in(tmp_path)] == OLD
 
 
-def test_a_link_of_the_operator_is_refused(tmp_path: Path) -> None:
+def test_an_operators_symlink_is_rejected(tmp_path: Path) -> None:
     paths = create_pair(tmp_path)
     paths[1].symlink_to(paths[1].rename(tmp_path / "managed"))
     with pytest.raises(file_pair.FilePairError, match="is a symbolic link"):
@@ -98,7 +98,7 @@ def test_a_link_of_the_operator_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
-def test_a_passphrase_of_root_is_staged_where_the_service_account_cannot_write() -> None:
+def test_a_root_owned_passphrase_is_staged_where_the_service_account_cannot_write() -> None:
     account = Account(54321, 54321, (54321,))
     with tempfile.TemporaryDirectory() as name:
         os.chmod(name, 0o755)
@@ -119,7 +119,7 @@ def test_root_follows_no_link_of_the_account_in_a_sticky_directory(public_dir: P
     for path in (key.parent, key):
         os.chown(path, account.uid, account.gid)
     passphrase.parent.chmod(0o1777)
-    (passphrase.parent / "file").touch()  # an entry of root says nothing about the others
+    (passphrase.parent / "file").touch()  # one entry owned by root proves nothing about the others
     passphrase.symlink_to(passphrase.rename(public_dir / "only-for-root"))
     os.lchown(passphrase, account.uid, account.gid)
     with pytest.raises(HaError, match="Permission denied"):

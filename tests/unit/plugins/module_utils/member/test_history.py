@@ -26,7 +26,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 
 
 @pytest.mark.parametrize("name", ["single", "follower", "raft"])
-def test_the_hash_of_a_header_is_the_one_that_a_real_node_gives_it(recorded_node: t.Any, name: str) -> None:
+def test_the_header_hash_matches_a_real_nodes(recorded_node: t.Any, name: str) -> None:
     node = NodeClient(recorded_node(name).address)
     newest = node.block(0)
     assert header_hash(newest["header"]["header"]) == node.p2p_head()["hash"]
@@ -36,25 +36,25 @@ def test_the_hash_of_a_header_is_the_one_that_a_real_node_gives_it(recorded_node
 Header = dict[str, t.Any]
 
 
-class Store:
-    """A node with the blocks 1 to ``height``. It counts the blocks that it was asked for."""
+class FakeStore:
+    """A node with blocks 1 to ``height`` that counts block requests."""
 
     def __init__(self, height: int) -> None:
         self.headers: dict[int, Header] = {}
         self.true_hashes: dict[int, str] = {}
-        """Of the blocks on which the next ones stand, by height."""
+        """Hashes of the canonical blocks, by height."""
         self.asked = 0
         self.grow(height)
 
     def grow(self, height: int) -> None:
-        """Make blocks up to this height, each on the one that the others hold."""
+        """Append blocks up to this height, each on top of its canonical parent."""
         for number in range(len(self.headers) + 1, height + 1):
             parent = self.true_hashes[number - 1] if number > 1 else ""
             self.headers[number] = header(number, parent)
             self.true_hashes[number] = header_hash(self.headers[number])
 
     def plant(self, number: int) -> Fork:
-        """Put another block with the same parent into the store."""
+        """Replace a block with a different one that has the same parent."""
         self.headers[number] = {**self.headers[number], "time": "7"}
         return Fork(number, header_hash(self.headers[number]), self.true_hashes[number])
 
@@ -74,27 +74,27 @@ def header(number: int, parent: str) -> Header:
     return {"version": {"block": "1"}, "height": str(number), "time": str(number * 10**9), "lastHeaderHash": encoded}
 
 
-def compare(store: Store, known: History | None = None, most: int = 1000) -> History | None:
+def compare(store: FakeStore, known: History | None = None, most: int = 1000) -> History | None:
     return extend(store, max(store.headers), known, max_blocks=most, timeout=3600)
 
 
 def test_a_store_with_one_history_has_no_fork() -> None:
-    assert compare(Store(30)) == History(1, 30)
+    assert compare(FakeStore(30)) == History(1, 30)
 
 
 @pytest.mark.parametrize("heights", [[1], [12], [29], [12, 20], [12, 13]])
 def test_a_planted_block_is_found(heights: list[int]) -> None:
-    store = Store(30)
+    store = FakeStore(30)
     planted = [store.plant(height) for height in heights]
     if heights == [12, 13]:
-        planted = planted[1:]  # the second one stands on the first
+        planted = planted[1:]  # the second is a child of the first
         store.headers[13] = header(13, header_hash(store.headers[12]))
         planted = [Fork(13, header_hash(store.headers[13]), store.true_hashes[13])]
     assert compare(store) == History(1, 30, tuple(reversed(planted)))
 
 
 def test_only_new_blocks_are_read_again() -> None:
-    store = Store(30)
+    store = FakeStore(30)
     known = compare(store)
     store.grow(33)
     fork = store.plant(31)
@@ -106,8 +106,8 @@ def test_only_new_blocks_are_read_again() -> None:
     assert compare(store, known) == History(1, 34, (fork,))
 
 
-def test_a_long_gap_is_not_read_and_known_forks_stay() -> None:
-    store = Store(10)
+def test_a_long_gap_is_skipped_and_known_forks_are_kept() -> None:
+    store = FakeStore(10)
     old = store.plant(5)
     known = compare(store)
     store.grow(200)
@@ -115,15 +115,15 @@ def test_a_long_gap_is_not_read_and_known_forks_stay() -> None:
     assert compare(store, known, most=100) == History(100, 200, (new, old))
 
 
-def test_what_took_too_long_is_left_out() -> None:
+def test_the_comparison_stops_at_its_time_limit() -> None:
     seconds = itertools.count()
-    history = extend(Store(100), 100, max_blocks=1000, timeout=10, monotonic=lambda: float(next(seconds)))
+    history = extend(FakeStore(100), 100, max_blocks=1000, timeout=10, monotonic=lambda: float(next(seconds)))
     assert history is not None
     assert (history.highest, 80 < history.lowest < 100) == (100, True)
 
 
 def test_older_blocks_are_compared_later() -> None:
-    store = Store(100)
+    store = FakeStore(100)
     old, new = store.plant(10), store.plant(90)
     known = compare(store, most=20)
     assert known == History(80, 100, (new,))
@@ -132,24 +132,24 @@ def test_older_blocks_are_compared_later() -> None:
     assert extend_back(store, known, max_blocks=50, timeout=3600) == History(1, 100, (new, old))
 
 
-def test_a_store_that_was_replaced_is_compared_anew() -> None:
-    store = Store(30)
+def test_a_replaced_store_is_compared_from_scratch() -> None:
+    store = FakeStore(30)
     store.plant(12)
     known = compare(store)
-    assert compare(Store(31), known) == History(1, 31)
-    assert compare(Store(20), known) == History(1, 20)
+    assert compare(FakeStore(31), known) == History(1, 31)
+    assert compare(FakeStore(20), known) == History(1, 20)
 
 
-def test_blocks_that_were_pruned_are_no_fork() -> None:
-    store = Store(30)
+def test_pruned_blocks_are_not_a_fork() -> None:
+    store = FakeStore(30)
     for height in range(1, 20):
         del store.headers[height]
     assert compare(store) == History(20, 30)
 
 
-def test_headers_of_another_format_are_no_fork() -> None:
-    """Of an earlier version, whose fields the RPC does not return, or of another program altogether."""
-    store = Store(60)
+def test_headers_of_another_format_are_not_a_fork() -> None:
+    """These come from an earlier version, whose fields the RPC does not return, or from a different binary."""
+    store = FakeStore(60)
     store.grow(60)
     for height in range(1, 30):
         store.plant(height)
@@ -161,8 +161,8 @@ def test_headers_of_another_format_are_no_fork() -> None:
     assert compare(store) is None
 
 
-def test_a_record_survives_the_service_and_is_not_written_for_each_block(tmp_path: Path) -> None:
-    store = Store(1500)
+def test_the_record_survives_a_restart_and_is_not_written_for_each_block(tmp_path: Path) -> None:
+    store = FakeStore(1500)
     fork = store.plant(1490)
     record = HistoryRecord(t.cast(NodeClient, store), str(tmp_path))
     assert record.update() == ""
@@ -183,13 +183,13 @@ def test_a_record_survives_the_service_and_is_not_written_for_each_block(tmp_pat
 
 def test_without_a_directory_nothing_is_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    record = HistoryRecord(t.cast(NodeClient, Store(5)))
+    record = HistoryRecord(t.cast(NodeClient, FakeStore(5)))
     assert record.update() == ""
     assert record.history == History(1, 5)
     assert not list(tmp_path.iterdir())
 
 
-def test_a_node_that_is_down_or_lies_changes_nothing(recorded_node: t.Any) -> None:
+def test_an_unreachable_node_or_an_invalid_response_changes_nothing(recorded_node: t.Any) -> None:
     record = HistoryRecord(NodeClient("127.0.0.1:1"))
     assert (record.update(), record.history) == ("", None)
     node = recorded_node("single")
@@ -200,7 +200,7 @@ def test_a_node_that_is_down_or_lies_changes_nothing(recorded_node: t.Any) -> No
 
 
 @pytest.mark.parametrize("content", ["", "{", "[]", '{"lowest": 1, "highest": 2}', '{"lowest": 1, "forks": [7]}'])
-def test_a_damaged_record_is_none(tmp_path: Path, content: str) -> None:
+def test_a_corrupt_record_is_ignored(tmp_path: Path, content: str) -> None:
     (tmp_path / "history.json").write_text(content)
     assert read_history(str(tmp_path / "history.json")) is None
 
@@ -210,6 +210,6 @@ def test_a_full_disk_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path
         raise OSError(28, "No space left on device")
 
     monkeypatch.setattr(_history, "write_atomic", fail)
-    record = HistoryRecord(t.cast(NodeClient, Store(5)), str(tmp_path))
+    record = HistoryRecord(t.cast(NodeClient, FakeStore(5)), str(tmp_path))
     assert "No space left" in record.update()
     assert record.history == History(1, 5)

@@ -24,7 +24,7 @@ LIVE = b"# by hand\nnode:\n  block_time: 1s\n"
 
 
 class Tree:
-    """A host's directories below a temporary one."""
+    """A host's directories under a temporary directory."""
 
     def __init__(self, root: Path) -> None:
         self.root = root
@@ -68,7 +68,7 @@ class Tree:
         (folder / "evnode.yaml").write_bytes(text)
 
     def picture(self) -> dict[str, t.Any]:
-        """Everything below home and systemd: kind, mode, owner, content."""
+        """Return the type, mode, owner and content of everything under the home and systemd directories."""
         found = {}
         for top in (self.home, self.root / "systemd"):
             for path in sorted(top.rglob("*")):
@@ -80,7 +80,7 @@ class Tree:
 
 @pytest.fixture
 def tree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Tree:
-    """A host whose systemctl shows the operator's unit, an empty one unless a test writes it."""
+    """A host whose systemctl shows the operator's unit, which is empty unless a test writes it."""
     (tmp_path / "operators.service").touch()
     tools = write_script(
         tmp_path / "bin" / "systemctl", f'[ "$1 $2" = "cat --" ] && exec cat {tmp_path}/operators.service'
@@ -98,13 +98,13 @@ def sequencer(tree: Tree) -> Tree:
     return tree
 
 
-def said(text: str, key: str) -> list[str]:
-    """What a unit's files say of a key, since the last line that takes back what was said."""
+def values_of(text: str, key: str) -> list[str]:
+    """Return the values of a key in a unit's files, after the last empty assignment that resets it."""
     found = re.findall(rf"^{key}=(.*)$", text, re.MULTILINE)
     return found[max([0, *(place for place, value in enumerate(found, 1) if not value)]) :]
 
 
-def written(plan: Member) -> str:
+def read_unit(plan: Member) -> str:
     with open(plan.unit_path, encoding="utf-8") as handle:
         return handle.read()
 
@@ -117,13 +117,13 @@ def test_a_unit_for_a_script_starts_the_node_as_the_script_did(sequencer: Tree, 
     sequencer.profile["wrapper_variables"] = ["TOKEN"]
     plan = sequencer.plan("sequencer", environment=["PLAIN=plain", "TOKEN=hush"])
     member_unit.install(plan)
-    text = written(plan)
+    text = read_unit(plan)
     expected = {"Type": "exec", "RemainAfterExit": "no", "KillMode": "control-group", "WorkingDirectory": "/srv"}
-    assert {name: said(text, name) for name in expected} == {name: [value] for name, value in expected.items()}
+    assert {name: values_of(text, name) for name in expected} == {name: [value] for name, value in expected.items()}
     with open(plan.environment_path, encoding="utf-8") as file:
         assert file.read() == 'TOKEN="hush"\n'
     assert f"EnvironmentFile={plan.environment_path}\n" in text and "hush" not in text
-    # Later runs read the unit as it is now, and know of no script.
+    # Later runs read the current unit, which no longer has a script.
     del sequencer.profile["wrapper_variables"]
     assert not member_unit.install(sequencer.plan("sequencer")).changed
 
@@ -132,26 +132,26 @@ def test_the_drop_in_resets_the_command_and_takes_it_from_the_mode(sequencer: Tr
     plan = sequencer.plan("sequencer")
     outcome = member_unit.install(plan)
     base = "[Service]\nExecStart=/opt/chain/bin/node start --old\nTimeoutStopSec=10\nRestart=always\n"
-    merged = base + written(plan)
+    merged = base + read_unit(plan)
     assert outcome.reload is True
-    assert said(merged, "ExecStart") == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
-    assert said(merged, "EnvironmentFile")[-1:] == [f"{plan.config_dir}/chain/current/args.env"]
-    assert said(merged, "TimeoutStopSec")[-1:] == ["30"]
-    assert said(merged, "Restart")[-1:] == ["on-failure"]
-    assert said(merged, "ConditionPathExists") == [
+    assert values_of(merged, "ExecStart") == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
+    assert values_of(merged, "EnvironmentFile")[-1:] == [f"{plan.config_dir}/chain/current/args.env"]
+    assert values_of(merged, "TimeoutStopSec")[-1:] == ["30"]
+    assert values_of(merged, "Restart")[-1:] == ["on-failure"]
+    assert values_of(merged, "ConditionPathExists") == [
         "!/run/evnode-ha/chain/frozen",
         f"!{sequencer.root}/state/chain/.copying",
     ]
     assert os.path.basename(plan.unit_path).startswith("zz-")
 
 
-def test_a_drop_in_is_foretold_put_once_and_taken_away_without_a_trace(sequencer: Tree) -> None:
+def test_a_drop_in_is_predicted_in_check_mode_installed_once_and_removed_cleanly(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
     before = sequencer.picture()
-    told = member_unit.install(plan, check=True)
+    predicted = member_unit.install(plan, check=True)
     assert sequencer.picture() == before and not os.path.exists(plan.saved_dir)
     done = member_unit.install(plan)
-    assert (told.changed, told.reload, told.diffs) == (done.changed, done.reload, done.diffs)
+    assert (predicted.changed, predicted.reload, predicted.diffs) == (done.changed, done.reload, done.diffs)
     assert os.readlink(sequencer.yaml) == plan.yaml_target
     assert sequencer.yaml.read_bytes() == LIVE
     installed = sequencer.picture()
@@ -162,7 +162,7 @@ def test_a_drop_in_is_foretold_put_once_and_taken_away_without_a_trace(sequencer
     assert member_unit.remove(plan, active=True).changed is False
 
 
-# What commits cc0d223 and a86c42b wrote, in this order.
+# The drop-ins written by commits cc0d223 and a86c42b, in that order.
 RELEASED = """\
 # Written by evnode.sequencer_ha: which command line the node gets is decided by {etc}/chain/current.
 # Changes here are overwritten. Rollback removes this file; the unit itself was not changed.
@@ -199,16 +199,18 @@ def test_the_drop_in_of_a_released_version_is_replaced_in_a_running_cluster(sequ
     places = {"etc": plan.config_dir, "state": plan.state_dir}
     with open(plan.unit_path, "w", encoding="utf-8") as handle:
         handle.write(RELEASED.format(delay=delay.format(**places), **places))
-    told = member_unit.install(plan, check=True)
+    predicted = member_unit.install(plan, check=True)
     done = member_unit.install(plan)
     assert (
-        (told.changed, told.reload, told.diffs) == (done.changed, done.reload, done.diffs) == (True, True, told.diffs)
+        (predicted.changed, predicted.reload, predicted.diffs)
+        == (done.changed, done.reload, done.diffs)
+        == (True, True, predicted.diffs)
     )
     assert sequencer.picture() == current
     assert member_unit.install(plan).changed is False
 
 
-def test_what_was_there_before_is_never_made_up_later(sequencer: Tree) -> None:
+def test_a_lost_record_of_the_original_is_never_recreated(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
     member_unit.install(plan)
     original = os.path.join(plan.saved_dir, member_unit.ORIGINAL)
@@ -221,7 +223,7 @@ def test_what_was_there_before_is_never_made_up_later(sequencer: Tree) -> None:
     assert sequencer.yaml.read_bytes() == LIVE and os.path.exists(plan.unit_path)
 
 
-def test_a_link_of_the_operator_is_restored_as_a_link(sequencer: Tree) -> None:
+def test_an_operators_symlink_is_restored_as_a_symlink(sequencer: Tree) -> None:
     real = sequencer.root / "etc-evnode.yaml"
     real.write_bytes(LIVE)
     sequencer.yaml.unlink()
@@ -232,7 +234,7 @@ def test_a_link_of_the_operator_is_restored_as_a_link(sequencer: Tree) -> None:
     assert os.readlink(sequencer.yaml) == str(real)
 
 
-def test_a_put_that_was_killed_after_the_unit_is_finished_by_the_next(sequencer: Tree) -> None:
+def test_an_install_killed_after_writing_the_unit_is_completed_by_the_next_run(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
     member_unit.install(plan)
     sequencer.yaml.unlink()
@@ -258,12 +260,12 @@ def test_arming_is_refused_when_the_live_file_was_changed_since(sequencer: Tree)
     assert not (sequencer.root / "systemd" / "chain.service.d").exists()
 
 
-def test_without_a_mode_arming_is_refused_and_foretold_in_check_mode(tree: Tree) -> None:
+def test_arming_without_a_mode_is_refused_but_predicted_in_check_mode(tree: Tree) -> None:
     tree.yaml.write_bytes(LIVE)
     plan = tree.plan("sequencer")
     before = tree.picture()
-    told = member_unit.install(plan, check=True)
-    assert [diff["after_header"] for diff in told.diffs] == [plan.unit_path, str(tree.yaml)]
+    predicted = member_unit.install(plan, check=True)
+    assert [diff["after_header"] for diff in predicted.diffs] == [plan.unit_path, str(tree.yaml)]
     with pytest.raises(member_unit.MemberUnitError, match="set mode single first"):
         member_unit.install(plan)
     assert tree.picture() == before
@@ -283,27 +285,27 @@ def test_a_raft_member_keeps_its_unit_running_or_not(sequencer: Tree) -> None:
 def test_a_joiner_cannot_start_before_a_mode_is_chosen(tree: Tree) -> None:
     plan = tree.plan("joiner")
     member_unit.install(plan)
-    settings = written(plan)
-    assert said(settings, "AssertPathExists")[-1:] == [f"{plan.config_dir}/chain/current"]
-    assert said(settings, "ConditionPathExists") == [
+    settings = read_unit(plan)
+    assert values_of(settings, "AssertPathExists")[-1:] == [f"{plan.config_dir}/chain/current"]
+    assert values_of(settings, "ConditionPathExists") == [
         "!/run/evnode-ha/chain/frozen",
         f"!{tree.root}/state/chain/.copying",
     ]
-    assert said(settings, "After") == ["network-online.target el.service"]
-    assert said(settings, "ExecStart")[-1:] == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
-    assert said(settings, "LimitNOFILE")[-1:] == ["65536"]
-    # One that may be missing on the sequencer may be missing here too, and no other.
-    assert said(settings, "EnvironmentFile")[1:3] == ["-/etc/default/chain", "/etc/more"]
+    assert values_of(settings, "After") == ["network-online.target el.service"]
+    assert values_of(settings, "ExecStart")[-1:] == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
+    assert values_of(settings, "LimitNOFILE")[-1:] == ["65536"]
+    # A file is optional here only if it is optional on the sequencer.
+    assert values_of(settings, "EnvironmentFile")[1:3] == ["-/etc/default/chain", "/etc/more"]
     assert os.readlink(tree.yaml) == plan.yaml_target
 
 
 def test_a_file_that_the_sequencers_account_can_write_loads_no_code_on_a_joiner(tree: Tree) -> None:
     plan = tree.plan("joiner")
     member_unit.install(plan)
-    assert said(written(plan), "UnsetEnvironment") == []
+    assert values_of(read_unit(plan), "UnsetEnvironment") == []
     tree.profile["environment_files"] = ["-/home/chain/node.env", "/etc/more"]
     member_unit.install(plan)
-    assert said(written(plan), "UnsetEnvironment") == ["LD_PRELOAD LD_LIBRARY_PATH LD_AUDIT GCONV_PATH"]
+    assert values_of(read_unit(plan), "UnsetEnvironment") == ["LD_PRELOAD LD_LIBRARY_PATH LD_AUDIT GCONV_PATH"]
 
 
 def test_every_variable_is_in_a_file_that_only_root_reads(tree: Tree) -> None:
@@ -312,10 +314,10 @@ def test_every_variable_is_in_a_file_that_only_root_reads(tree: Tree) -> None:
     variables = ["LATER=first", *(f"{name}={value}" for name, value in values.items())]
     plan = tree.plan("joiner", environment=variables)
     outcome = member_unit.install(plan)
-    settings = written(plan)
-    assert said(settings, "Environment") == []
-    # Before the operator's own files, which win over Environment= on the sequencer too.
-    assert said(settings, "EnvironmentFile")[:2] == [plan.environment_path, "-/etc/default/chain"]
+    settings = read_unit(plan)
+    assert values_of(settings, "Environment") == []
+    # Listed before the operator's files, which also override Environment= on the sequencer.
+    assert values_of(settings, "EnvironmentFile")[:2] == [plan.environment_path, "-/etc/default/chain"]
     with open(plan.environment_path, encoding="utf-8") as handle:
         assert unit_file.parse_environment_file(handle.read()) == values
     assert os.stat(plan.environment_path).st_mode & 0o777 == 0o600
@@ -323,14 +325,14 @@ def test_every_variable_is_in_a_file_that_only_root_reads(tree: Tree) -> None:
     assert member_unit.install(plan).changed is False
 
 
-def test_what_hides_a_value_is_never_written_in_its_place(tree: Tree) -> None:
+def test_a_masked_value_is_never_written(tree: Tree) -> None:
     tree.profile["environment"].append("DB_PWD=<hidden>")
     with pytest.raises(member_unit.MemberUnitError, match="sets DB_PWD, but no values were passed"):
         member_unit.install(tree.plan("joiner"))
     assert not os.path.exists(tree.plan("joiner").unit_path)
 
 
-def test_a_unit_that_was_there_before_comes_back_and_is_not_shown(tree: Tree) -> None:
+def test_an_existing_unit_is_restored_and_not_shown_in_diffs(tree: Tree) -> None:
     path = tree.root / "systemd" / "chain.service"
     path.write_text("[Service]\nExecStart=/bin/true --token=canary\nEnvironment=TOKEN=canary\n")
     tree.yaml.write_bytes(b"log:\n  level: info\n")
@@ -340,12 +342,12 @@ def test_a_unit_that_was_there_before_comes_back_and_is_not_shown(tree: Tree) ->
     shown += member_unit.remove(plan, active=False).diffs
     assert tree.picture() == before
     stranger, ours = "(a unit that is not the collection's)\n", member_unit.unit_text(plan)
-    told = [(diff["before"], diff["after"]) for diff in shown if diff["after_header"] == plan.unit_path]
-    assert told == [(stranger, ours), (stranger, ours), (ours, stranger)]
+    predicted = [(diff["before"], diff["after"]) for diff in shown if diff["after_header"] == plan.unit_path]
+    assert predicted == [(stranger, ours), (stranger, ours), (ours, stranger)]
     assert "canary" not in str(shown)
 
 
-def test_a_joiner_that_runs_is_not_taken_away(tree: Tree) -> None:
+def test_a_running_joiner_is_not_removed(tree: Tree) -> None:
     plan = tree.plan("joiner")
     member_unit.install(plan)
     with pytest.raises(member_unit.MemberUnitError, match="Stop it before"):
@@ -361,10 +363,10 @@ def test_a_joiner_that_runs_is_not_taken_away(tree: Tree) -> None:
         ({"home": "/usr/local/chain", "db_path": "/usr/local/chain/data"}, True, "-/usr/local/chain"),
     ],
 )
-def test_hardening_leaves_the_node_what_it_needs(
+def test_hardening_keeps_the_paths_that_the_node_needs(
     tree: Tree, changes: dict[str, t.Any], protect_home: bool, writable: str | None
 ) -> None:
-    # Elsewhere than the tree: a temporary directory may be below a home.
+    # Paths outside the tree, because a temporary directory may be under a home directory.
     tree.profile.update(
         home="/srv/n",
         db_path="/srv/n/data",
@@ -373,19 +375,19 @@ def test_hardening_leaves_the_node_what_it_needs(
     )
     tree.profile.update(changes)
     settings = member_unit.unit_text(tree.plan("joiner", cluster={"raft_dir": "/srv/raft"}))
-    assert (said(settings, "ProtectHome")[-1:] == ["yes"]) is protect_home
-    assert said(settings, "NoNewPrivileges")[-1:] == ["yes"]
-    assert [line.split()[0] for line in said(settings, "ReadWritePaths")] == ([writable] if writable else [])
+    assert (values_of(settings, "ProtectHome")[-1:] == ["yes"]) is protect_home
+    assert values_of(settings, "NoNewPrivileges")[-1:] == ["yes"]
+    assert [line.split()[0] for line in values_of(settings, "ReadWritePaths")] == ([writable] if writable else [])
 
 
 @pytest.mark.parametrize(("given", "written"), [(10.0, "30"), (90.0, "90"), (None, "infinity")])
 def test_the_node_gets_at_least_thirty_seconds_to_stop(tree: Tree, given: float | None, written: str) -> None:
     tree.profile["timeout_stop_s"] = given
     settings = member_unit.unit_text(tree.plan("sequencer"))
-    assert said(settings, "TimeoutStopSec")[-1:] == [written]
+    assert values_of(settings, "TimeoutStopSec")[-1:] == [written]
 
 
-def test_a_drop_in_that_wins_over_the_collections_is_warned_about(tree: Tree) -> None:
+def test_a_drop_in_that_overrides_the_collections_causes_a_warning(tree: Tree) -> None:
     folder = tree.root / "systemd" / "chain.service.d"
     folder.mkdir()
     for name in ("50-old.conf", "zzz.conf"):
@@ -395,7 +397,7 @@ def test_a_drop_in_that_wins_over_the_collections_is_warned_about(tree: Tree) ->
 
 
 @pytest.mark.parametrize("setting", ["binary", "working_directory"])
-def test_a_path_writes_no_setting_into_a_unit(tree: Tree, setting: str) -> None:
+def test_a_path_cannot_inject_a_setting_into_a_unit(tree: Tree, setting: str) -> None:
     tree.profile[setting] = "/srv/node\nUser=root"
     with pytest.raises(HaError, match=r"(ExecStart|WorkingDirectory)= of a unit contains a line break"):
         member_unit.unit_text(tree.plan("joiner"))
@@ -429,7 +431,7 @@ def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
 
 
 def test_the_saved_configuration_is_the_one_that_was_checked(sequencer: Tree, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The account changes its file right after the comparison. A run that restores lost modes trusts the copy."""
+    """The account changes its file right after the comparison. A run that restores lost modes trusts the saved copy."""
     compare = member_unit._require_same_config
 
     def compare_then_change(plan: Member, *, check: bool) -> None:

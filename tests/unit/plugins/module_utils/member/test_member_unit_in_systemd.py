@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What systemd makes of the units of members: whose rights their commands have, when and with what the node starts."""
+"""Member units under a real systemd: the privileges of their commands, and when and how the node starts."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ STARTED = (CHAIN, "/usr/bin/sleep infinity")
 
 
 class Sequencer:
-    """A unit of an operator with the collection's drop-in, whose node only sleeps."""
+    """An operator's unit with the collection's drop-in; its node only sleeps."""
 
     def __init__(
         self, machine: PrivateSystemd, unit: str, settings: str = "", *, yaml: str = FIRST_LEADER, delay: str = ""
@@ -85,8 +85,8 @@ class Sequencer:
         self.machine.wait(lambda: self.delays == delays, f"{self.service} has the start delays {delays}")
 
 
-def test_no_command_of_the_drop_in_has_roots_rights(private_systemd: PrivateSystemd) -> None:
-    # What the account sets there would work on every command of its unit, whoever runs it.
+def test_no_command_of_the_drop_in_runs_as_root(private_systemd: PrivateSystemd) -> None:
+    # Variables that the account sets there apply to every command of its unit, including root's.
     controlled = "EnvironmentFile=/home/chain/node.env"
     plain = Sequencer(private_systemd, "plain", controlled, delay="600")
     older = Sequencer(
@@ -108,12 +108,12 @@ def test_no_command_of_the_drop_in_has_roots_rights(private_systemd: PrivateSyst
         unit.start(after_a_handover=False)
         unit.awaits(DELAYED)
     assert not (private_systemd.root / "home/chain/proof").exists()
-    # Root's commands of the operator do what they did.
+    # The operator's root commands still run as root.
     assert (private_systemd.root / "root/id").read_text() == "0\n"
     assert (private_systemd.root / "root/third").read_text() == "0\n"
 
 
-def test_a_first_leader_that_has_ended_starts_again_only_after_the_others_have_elected_one(
+def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_leader(
     private_systemd: PrivateSystemd,
 ) -> None:
     first = Sequencer(private_systemd, "first")
@@ -154,14 +154,14 @@ def test_a_first_leader_that_has_ended_starts_again_only_after_the_others_have_e
         if MAX_FIRST_ELECTION_S not in delays:
             unit.awaits(STARTED)
         unit.awaits_delays(delays)
-    # What a handover does once the Raft log has shown that nobody can have a block of that leader.
+    # A handover does this once the Raft log shows that no member can have a block from that leader.
     private_systemd.run("systemctl", "reset-failed", first.service)
     private_systemd.run("systemctl", "restart", "--no-block", first.service)
     first.awaits(STARTED)
     assert first.delays == [MAX_FIRST_ELECTION_S]
 
 
-def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(private_systemd: PrivateSystemd) -> None:
+def test_the_first_leader_stops_waiting_once_another_member_leads(private_systemd: PrivateSystemd) -> None:
     plain = Sequencer(private_systemd, "plain", delay="600")
     restricted = Sequencer(private_systemd, "restricted", "ProtectSystem=strict", delay="600")
     private_systemd.boot()
@@ -179,10 +179,10 @@ def test_the_first_leader_does_not_wait_longer_than_until_another_member_leads(p
         private_systemd.run("touch", f"{directory}/{START_ALLOWED}")
         unit.awaits(STARTED)
         assert private_systemd.run("ls", directory) == ""
-    # Where it cannot ask, it waits for as long as an election may take.
+    # If it cannot ask, it waits for the maximum election time.
     Sequencer(private_systemd, "mute", "InaccessiblePaths=/usr/bin/timeout", delay="601").start(after_a_handover=False)
     private_systemd.wait(lambda: private_systemd.run("pgrep", "-fx", "sleep 601") != "", "it waits")
-    # Without an answer it starts all the same, and leaves no question to which an answer would come too late.
+    # Without an answer it starts anyway, and removes the question so that no late answer can arrive.
     patient = Sequencer(private_systemd, "patient", delay="1")
     directory = guard_directory("patient")
     private_systemd.run("install", "-d", "-o", str(CHAIN), directory)
@@ -230,7 +230,7 @@ def test_a_joiners_node_gets_the_variables_that_only_root_can_read(private_syste
     }  # fmt: skip
     variables = unit_writer.environment_file(values)
     plan = Member(profile=profile, cluster={"raft_dir": "/srv/raft"}, name="node-2")
-    # The container has not booted as a whole.
+    # The container is not fully booted.
     own = "[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=file:/root/out\n"
     private_systemd.write(
         {
@@ -252,7 +252,7 @@ def test_a_joiners_node_gets_the_variables_that_only_root_can_read(private_syste
     assert "LD_PRELOAD" not in given
 
 
-# What a tool that manages hosts writes again and again: the unit of before, with more than a member's unit has.
+# What a configuration management tool keeps rewriting: the old unit, with settings that a member's unit lacks.
 OPERATORS_UNIT = """\
 [Unit]
 DefaultDependencies=no
@@ -272,14 +272,14 @@ ExecStop=/usr/bin/touch /root/after
 """
 
 
-def test_the_operators_unit_on_a_joiner_starts_a_member_all_the_same(private_systemd: PrivateSystemd) -> None:
+def test_the_operators_unit_on_a_joiner_still_starts_a_member(private_systemd: PrivateSystemd) -> None:
     profile = {"unit": "node", "binary": "/usr/bin/sleep", "home": "/srv/node", "user": "chain", "group": "chain"}
     plan = Member(profile=profile, cluster={"raft_dir": "/srv/raft"}, name="node-2")
     private_systemd.write(
         {
             plan.unit_path: OPERATORS_UNIT,
             **_member_unit.drop_in_texts(plan),
-            # The operator's own settings of this host stay in force.
+            # The operator's host-specific settings remain in effect.
             f"{plan.unit_path}.d/limits.conf": "[Service]\nEnvironment=REGION=eu\nNice=3\n",
             "/etc/evnode-ha/node/raft/args.env": unit_writer.arguments_file(["infinity"]),
         }

@@ -34,7 +34,7 @@ def config(tmp_path: Path) -> str:
     return str(tmp_path)
 
 
-def test_switching_is_a_relative_link_that_may_be_foretold_and_taken_away(config: str) -> None:
+def test_the_mode_is_a_relative_link_that_supports_check_mode_and_removal(config: str) -> None:
     link = mode.link_path(config, "chain")
     assert mode.current(config, "chain") == "absent"
     assert mode.switch(config, "chain", "single") == (True, "absent", "single")
@@ -48,9 +48,7 @@ def test_switching_is_a_relative_link_that_may_be_foretold_and_taken_away(config
     assert mode.switch(config, "chain", "absent").changed is False
 
 
-def test_a_link_that_was_taken_away_does_not_come_back_after_a_power_cut(
-    config: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_removing_the_link_survives_a_power_cut(config: str, monkeypatch: pytest.MonkeyPatch) -> None:
     link, on_disk = mode.link_path(config, "chain"), []
     mode.switch(config, "chain", "raft")
     monkeypatch.setattr(os, "fsync", lambda fd: on_disk.append((os.fstat(fd).st_ino, os.path.lexists(link))))
@@ -73,7 +71,7 @@ def test_a_member_keeps_the_number_of_its_cluster(config: str, tmp_path: Path) -
     assert (number.read_text(), number.stat().st_mode & 0o777) == ("3\n", 0o644)
 
 
-def test_a_mode_that_is_not_set_is_told_from_one_that_was_lost(config: str, tmp_path: Path) -> None:
+def test_an_unset_mode_is_distinguished_from_a_lost_one(config: str, tmp_path: Path) -> None:
     state = tmp_path / "state"
     (state / "chain" / "original").mkdir(parents=True)
 
@@ -91,7 +89,7 @@ def test_a_mode_that_is_not_set_is_told_from_one_that_was_lost(config: str, tmp_
     assert seen() == "single"
 
 
-def test_something_else_in_the_place_of_the_link_is_named(config: str) -> None:
+def test_an_unexpected_entry_at_the_links_path_is_reported(config: str) -> None:
     link = mode.link_path(config, "chain")
     os.symlink("/etc", link)
     with pytest.raises(mode.ModeError, match="points at /etc"):
@@ -102,7 +100,7 @@ def test_something_else_in_the_place_of_the_link_is_named(config: str) -> None:
         mode.switch(config, "chain", "single")
 
 
-def test_nothing_runs_on_half_a_copy(config: str, tmp_path: Path) -> None:
+def test_raft_mode_is_refused_on_an_incomplete_store_copy(config: str, tmp_path: Path) -> None:
     state = tmp_path / "state"
     (state / "chain").mkdir(parents=True)
     (state / "chain" / ".copying").write_text('{"/srv/chain/data": {"phase": "warm", "from": "10.0.0.1"}}')
@@ -124,7 +122,7 @@ def test_a_member_without_a_raft_log_does_not_join(config: str, tmp_path: Path) 
     assert not mode.switch(config, "chain", "raft", raft_dir=str(tmp_path)).changed
 
 
-def test_a_node_whose_program_was_replaced_is_restarted(config: str, tmp_path: Path) -> None:
+def test_a_node_whose_binary_was_replaced_is_restarted(config: str, tmp_path: Path) -> None:
     mode.switch(config, "chain", "raft")
     program = tmp_path / "sleep"
     shutil.copy(shutil.which("sleep") or "sleep", program)
@@ -142,7 +140,7 @@ def test_a_node_whose_program_was_replaced_is_restarted(config: str, tmp_path: P
     assert (before, after) == ("", "its binary was replaced since the node started")
 
 
-def test_the_raft_log_is_read_with_the_rights_of_the_nodes_account(
+def test_the_raft_log_is_read_as_the_nodes_account(
     config: str, public_dir: Path, as_chain: Callable[..., None]
 ) -> None:
     raft, secret = public_dir / "raft", public_dir / "raft-log.db"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is in the place of a node's directories, keys and program on a host that is to become a member."""
+"""Checks of the paths for a node's directories, keys and binary on a host that will become a member."""
 
 from __future__ import annotations
 
@@ -54,16 +54,16 @@ def host(public_dir: Path) -> Host:
     return Host(public_dir)
 
 
-def test_an_empty_host_has_all_places(host: Host) -> None:
+def test_an_empty_host_is_accepted(host: Host) -> None:
     assert host.refused() == []
 
 
-def test_an_empty_mount_point_of_root_is_a_home(host: Host) -> None:
+def test_an_empty_root_owned_mount_point_is_accepted_as_the_home(host: Host) -> None:
     shutil.chown(host.home, "root", "root")
     assert host.refused() == []
 
 
-def test_all_owners_below_the_home_are_told_at_once(host: Host) -> None:
+def test_all_wrong_owners_in_the_home_are_reported_at_once(host: Host) -> None:
     for name in ("config/genesis.json", "config/node_key.json", "data/000001.vlog", "data/MANIFEST"):
         (host.home / name).parent.mkdir(exist_ok=True)
         (host.home / name).touch()
@@ -78,7 +78,7 @@ def test_all_owners_below_the_home_are_told_at_once(host: Host) -> None:
     assert host.refused() == []
 
 
-def test_a_link_in_the_home_that_leads_nowhere_is_told(host: Host) -> None:
+def test_a_dangling_link_in_the_home_is_reported(host: Host) -> None:
     (host.home / "data").symlink_to("/nowhere")
     os.chown(host.home / "data", *os.stat(host.home)[4:6], follow_symlinks=False)
     assert host.refused() == [
@@ -86,7 +86,7 @@ def test_a_link_in_the_home_that_leads_nowhere_is_told(host: Host) -> None:
     ]
 
 
-def test_a_key_of_somebody_else_is_told_and_a_jwt_secret_may_be_the_clients(host: Host) -> None:
+def test_a_key_with_another_owner_is_reported_but_the_client_may_own_the_jwt_secret(host: Host) -> None:
     for name in ("passphrase", "jwt"):
         (host.keys / name).touch()
         (host.keys / name).chmod(0o640)
@@ -105,14 +105,14 @@ def test_the_sequencers_evnode_yaml_is_in_a_directory_that_the_account_cannot_ch
     assert refused.found == (
         f"user {CHAIN_USER} cannot write to {host.home}/config to replace {host.home}/config/evnode.yaml"
     )
-    shutil.chown(host.home, "root", "root")  # and root can do it itself
+    shutil.chown(host.home, "root", "root")  # now root can replace it safely
     assert sequencer_refusals(host.node, raft_dir, who) == []
 
 
 @pytest.mark.parametrize(
     ("owner", "mode", "is_refused"), [(0, 0o755, False), (61002, 0o755, True), (0, 0o777, True), (0, 0o757, True)]
 )
-def test_a_program_is_installed_only_where_root_alone_can_replace_it(
+def test_a_binary_is_installed_only_where_root_alone_can_replace_it(
     public_dir: Path, owner: int, mode: int, is_refused: bool
 ) -> None:
     folder = public_dir / "opt"

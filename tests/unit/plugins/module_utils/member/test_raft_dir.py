@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which directories are emptied as those of Raft, and where the operator's configuration has a store."""
+"""Which Raft directories may be wiped, and the store path in the operator's configuration."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ ME = Account(os.geteuid(), os.getegid())
 
 
 @pytest.mark.parametrize("folder", ["/srv", "/", "srv/raft"])
-def test_a_directory_of_raft_is_two_directories_deep(folder: str) -> None:
+def test_a_raft_directory_is_at_least_two_levels_deep(folder: str) -> None:
     assert seal.raft_dir_problem(folder).startswith("the Raft directory must be an absolute path at least two")
     assert seal.raft_dir_problem("/srv/raft") == ""
 
 
-def test_a_wipe_says_whether_there_was_anything(tmp_path) -> None:
+def test_wipe_reports_whether_it_removed_anything(tmp_path) -> None:
     folder = tmp_path / "raft"
     assert not seal.wipe(str(folder), ME)
     folder.mkdir()
@@ -33,12 +33,12 @@ def test_a_wipe_says_whether_there_was_anything(tmp_path) -> None:
     assert list(folder.iterdir()) == []
 
 
-def test_a_store_has_two_names() -> None:
+def test_a_store_has_two_paths() -> None:
     assert store.member_path("/srv/data") == "/srv/data.store"
     assert store.operator_path("/srv/data.store") == store.operator_path("/srv/data") == "/srv/data"
 
 
-def test_an_exchange_that_fails_says_why(tmp_path) -> None:
+def test_a_failed_exchange_reports_the_errno(tmp_path) -> None:
     with pytest.raises(OSError, match="No such file or directory") as refused:
         store.exchange(str(tmp_path / "none"), str(tmp_path))
     assert refused.value.errno == errno.ENOENT

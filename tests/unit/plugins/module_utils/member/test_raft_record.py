@@ -19,7 +19,7 @@ LOGS = RaftLogs(3, {"node-1-3": "10.0.0.1:5001", "node-2-3": "10.0.0.2:5001"})
 
 
 class Members(dict[str, RaftMember]):
-    """The members that answer, by Raft address."""
+    """The reachable members, by Raft address."""
 
     def ask(self, address: str) -> RaftMember:
         if address not in self:
@@ -40,7 +40,7 @@ def members(monkeypatch: pytest.MonkeyPatch) -> Members:
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    """The directory that systemd makes for the watch service of the unit ``chain``."""
+    """The state directory that systemd creates for the watch service of the unit ``chain``."""
     path = tmp_path / raft_record.state_directory("chain")
     path.mkdir()
     return path
@@ -62,7 +62,7 @@ def test_the_highest_index_of_each_member_is_kept(members: Members, folder: Path
     members.put("node-2-3", 1240)
     record.update()
     assert highest(folder) == {"node-1-3": 1234, "node-2-3": 1240}
-    # The service starts again, also after a reboot.
+    # The service restarts, for example after a reboot.
     members.put("node-2-3", 8)
     RaftRecord(str(folder), LOGS).update()
     assert highest(folder) == {"node-1-3": 1234, "node-2-3": 1240}
@@ -81,7 +81,7 @@ def test_the_record_is_written_only_when_an_index_has_changed(members: Members, 
     assert highest(folder) == {"node-1-3": 6}
 
 
-def test_a_new_cluster_begins_a_new_record(members: Members, folder: Path) -> None:
+def test_a_new_cluster_starts_a_new_record(members: Members, folder: Path) -> None:
     members.put("node-1-3", 900)
     RaftRecord(str(folder), LOGS).update()
     address = LOGS.members["node-1-3"]
@@ -119,7 +119,7 @@ def test_a_full_disk_keeps_the_last_record_and_is_reported(
     "content",
     ["", "{", "[]", "7", '{"cluster": 3}', '{"cluster": 3, "members": {"a": 5}}', '{"cluster": 3, "members": []}'],
 )
-def test_a_damaged_record_is_an_empty_one(members: Members, folder: Path, content: str) -> None:
+def test_a_corrupt_record_counts_as_empty(members: Members, folder: Path, content: str) -> None:
     (folder / "raft-logs.json").write_text(content)
     assert highest(folder) == {}
     members.put("node-1-3", 5)
@@ -131,7 +131,7 @@ def test_without_a_record_there_is_no_index(tmp_path: Path) -> None:
     assert raft_record.highest_indexes("chain", str(tmp_path)) == {}
 
 
-def test_the_path_is_that_of_the_services_state(folder: Path) -> None:
+def test_the_record_is_in_the_services_state_directory(folder: Path) -> None:
     assert raft_record.record_path("chain", str(folder.parent)) == str(folder / "raft-logs.json")
     assert raft_record.record_path("chain").startswith("/var/lib/evnode-watch-chain/")
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A healthy member is not stopped for a start that would fail, and the message says what is missing."""
+"""A healthy member is not stopped if its restart would fail, and the error says what is missing."""
 
 from __future__ import annotations
 
@@ -56,13 +56,13 @@ def test_a_member_that_can_start(member: Member, host: Commands) -> None:
         ("etc/chain/raft/args.env", "without tags to restore it"),
     ],
 )
-def test_what_a_start_lacks_is_named(member: Member, host: Commands, tmp_path: Path, path: str, part: str) -> None:
+def test_a_missing_file_is_reported(member: Member, host: Commands, tmp_path: Path, path: str, part: str) -> None:
     (tmp_path / path).unlink()
     with pytest.raises(readiness.NotReadyError, match=f"node-2 was not restarted, .*{part}"):
         readiness.require_ready(member, run=host)
 
 
-def test_an_address_that_the_host_has_no_more_is_named(member: Member, commands: Commands) -> None:
+def test_an_address_that_the_host_no_longer_has_is_reported(member: Member, commands: Commands) -> None:
     commands.answer(["systemctl", "show"])
     commands.answer(["ip"], '[{"addr_info": [{"local": "10.0.0.9"}]}]')
     with pytest.raises(readiness.NotReadyError, match=r"this host does not have the address 10\.0\.0\.2 of node-2"):

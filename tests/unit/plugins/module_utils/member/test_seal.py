@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Sealing, with a small program in the place of the node."""
+"""Sealing, with a small script standing in for the node."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ with socket.create_server(("127.0.0.1", @PORT@)) as port:
 
 @pytest.fixture
 def joiner(tmp_path, monkeypatch):
-    """A joiner that follows, with the configuration of its Raft mode in place."""
+    """A joiner in follower mode whose Raft mode is already configured."""
     monkeypatch.setattr(isolated_node, "isolated_network", lambda _address: contextlib.nullcontext())
     port = free_port()
     text = NODE.replace("@PLACE@", repr(str(tmp_path))).replace("@PORT@", str(port))
@@ -80,7 +80,7 @@ def joiner(tmp_path, monkeypatch):
     return Member(node, {"members": [me], "raft_dir": str(tmp_path / "raft")}, "node-2", environment=["A=b"], **places)
 
 
-def test_the_directory_is_as_the_record_says_until_a_byte_changes(joiner, tmp_path):
+def test_any_change_to_the_directory_invalidates_the_seal(joiner, tmp_path):
     changed, state = seal.seal(joiner)
     assert (changed, state.ok) == (True, True)
     events = journal(str(tmp_path / "state" / "ev-node" / "journal.jsonl"))
@@ -91,7 +91,7 @@ def test_the_directory_is_as_the_record_says_until_a_byte_changes(joiner, tmp_pa
     assert not state.ok and "has changed since it was sealed" in state.reason
 
 
-def test_the_node_runs_once_in_raft_mode_with_a_home_and_a_signer_that_vanish(joiner, tmp_path):
+def test_the_node_runs_once_in_raft_mode_with_a_temporary_home_and_signer(joiner, tmp_path):
     assert seal.seal(joiner, check=True)[0] is True
     assert not (tmp_path / "raft").exists() and not (tmp_path / "state").exists()
     seal.seal(joiner)
@@ -108,7 +108,7 @@ def test_the_node_runs_once_in_raft_mode_with_a_home_and_a_signer_that_vanish(jo
     assert not (tmp_path / "seen").exists()
 
 
-def test_what_a_program_keeps_in_its_home_is_found_out_once_for_each_program(joiner, tmp_path):
+def test_data_in_the_home_is_detected_once_per_binary(joiner, tmp_path):
     joiner.profile["binary_sha256"] = "first"
     assert isolated_node.data_in_home(joiner, ROOT) == []
     (tmp_path / "own").write_text("executor")
@@ -118,7 +118,7 @@ def test_what_a_program_keeps_in_its_home_is_found_out_once_for_each_program(joi
     assert not os.path.exists(joiner.raft_dir)
 
 
-def test_a_node_that_ends_is_reported_with_its_error_and_can_be_sealed_later(joiner, tmp_path):
+def test_a_node_that_exits_is_reported_with_its_error_and_can_be_sealed_later(joiner, tmp_path):
     (tmp_path / "complaint").write_text("local bind address is not advertisable")
     with pytest.raises(HaError, match=r"had not written the membership into its Raft log after .* not advertisable"):
         seal.seal(joiner)
@@ -139,7 +139,7 @@ exit 1
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can contain a program")
-def test_a_node_that_is_sealed_fills_no_memory_and_leaves_nobody_behind(joiner, tmp_path, monkeypatch):
+def test_sealing_limits_the_output_and_leaves_no_process_behind(joiner, tmp_path, monkeypatch):
     write_script(tmp_path / "node", NOISY_NODE.replace("@PID@", str(tmp_path / "pid")))
     written = []
     monkeypatch.setattr(isolated_node, "error_summary", lambda lines: written.extend(lines) or lines[0])
@@ -149,7 +149,7 @@ def test_a_node_that_is_sealed_fills_no_memory_and_leaves_nobody_behind(joiner, 
     assert stat_fields(f"/proc/{(tmp_path / 'pid').read_text().strip()}/stat")[:1] in ([], ["Z"])
 
 
-def test_what_an_interrupted_sealing_left_is_done_again(joiner, tmp_path):
+def test_an_interrupted_sealing_is_redone(joiner, tmp_path):
     (tmp_path / "raft").mkdir()
     (tmp_path / "raft" / "raft-log.db").write_bytes(SEALED_LOG)
     (tmp_path / "raft" / "raft-stable.db").write_bytes(b"half")
@@ -164,7 +164,7 @@ def test_what_an_interrupted_sealing_left_is_done_again(joiner, tmp_path):
         ("thesis.txt", r"contains thesis\.txt, which Raft did not create"),
     ],
 )
-def test_what_sealing_has_not_left_is_never_sealed_over(joiner, tmp_path, entry, reason):
+def test_foreign_content_is_never_overwritten_by_sealing(joiner, tmp_path, entry, reason):
     (tmp_path / "raft" / entry).mkdir(parents=True)
     with pytest.raises(SealError, match=reason):
         seal.seal(joiner)
@@ -178,13 +178,13 @@ def test_a_member_of_a_cluster_is_not_sealed(joiner, tmp_path):
         seal.seal(joiner)
 
 
-def test_without_the_configuration_of_the_raft_mode_the_stage_is_named(joiner, tmp_path):
+def test_a_missing_raft_configuration_names_the_stage_to_run(joiner, tmp_path):
     os.unlink(tmp_path / "etc" / "ev-node" / "raft" / "args.env")
     with pytest.raises(HaError, match="Run the config stage first"):
         seal.seal(joiner)
 
 
-def test_emptying_keeps_the_directory_and_what_links_in_it_point_to(tmp_path):
+def test_wipe_keeps_the_directory_and_link_targets(tmp_path):
     (tmp_path / "precious").mkdir()
     (tmp_path / "precious" / "tool").touch()
     (tmp_path / "raft" / "snapshots" / "2-10-1").mkdir(parents=True)
@@ -194,7 +194,7 @@ def test_emptying_keeps_the_directory_and_what_links_in_it_point_to(tmp_path):
     assert seal.wipe(str(tmp_path / "raft"), ROOT) is False
 
 
-def test_what_cannot_be_removed_is_named(tmp_path, monkeypatch):
+def test_a_file_that_cannot_be_removed_is_reported(tmp_path, monkeypatch):
     (tmp_path / "raft").mkdir()
     (tmp_path / "raft" / "raft-log.db").touch()
 
@@ -206,7 +206,7 @@ def test_what_cannot_be_removed_is_named(tmp_path, monkeypatch):
         seal.wipe(str(tmp_path / "raft"), ROOT)
 
 
-# Takes whatever it finds in the home that it is given, and ends.
+# Copies everything it can read in its home, then exits.
 CURIOUS_NODE = """\
 for word in "$@"; do case $word in --home=*) home=${word#--home=};; esac; done
 if [ "$1" = init ]; then mkdir "$home/config" && touch "$home/config/evnode.yaml"; exit; fi
@@ -240,9 +240,7 @@ def test_sealing_reads_nothing_that_the_account_could_not(public_dir: Path, as_c
 
 
 @pytest.mark.parametrize("through", ["home", "link-of-root"])
-def test_a_raft_directory_is_emptied_with_the_rights_of_the_account(
-    public_dir: Path, as_chain: AsChain, through: str
-) -> None:
+def test_a_raft_directory_is_wiped_as_the_account(public_dir: Path, as_chain: AsChain, through: str) -> None:
     other, place = public_dir / "other-chain", public_dir / "chain"
     (other / "raft").mkdir(parents=True)
     (other / "raft/raft-log.db").write_text("log of another chain")
@@ -258,7 +256,7 @@ def test_a_raft_directory_is_emptied_with_the_rights_of_the_account(
 
 
 @pytest.mark.parametrize("record", ["{", "{}", '{"files": {}, "owner": [0, 0], "raft_dir": "/elsewhere"}'])
-def test_a_record_that_does_not_fit_proves_nothing(tmp_path, record):
+def test_an_invalid_record_does_not_count_as_sealed(tmp_path, record):
     (tmp_path / "chain").mkdir()
     (tmp_path / "chain" / "sealed.json").write_text(record)
     assert not seal.sealed_state(str(tmp_path), "chain", str(tmp_path)).ok

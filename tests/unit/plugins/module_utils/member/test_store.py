@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The store link: at every moment the running node finds its store, and afterwards no other one does."""
+"""The store link: the running node can always find its store, and afterwards only the cluster's configuration can."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ STEPS = {name: getattr(_store, name) for name in ("exchange", "switch_link", "re
 
 
 class Killed(BaseException):
-    """The process ends here."""
+    """Simulates the process being killed."""
 
 
 class Host:
@@ -61,7 +61,7 @@ class Host:
 
 @pytest.fixture(params=["single", "follower", "raft"])
 def host(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
-    """A host whose node was started with the operator's path in this mode."""
+    """A host whose node was started in this mode with the operator's store path."""
     return Host(tmp_path, request.param, monkeypatch)
 
 
@@ -87,7 +87,7 @@ def test_after_its_next_start_only_the_clusters_configuration_finds_the_store(ho
         _store.switch_link(str(host.modes / "current"), mode)
         assert host.finds(host.data) is (mode == "single")
         assert host.finds(host.store.own)
-        # What an old node, or a role, does where it finds no store: it begins an empty one.
+        # An old node, or a role, that finds no store creates an empty one.
         made = subprocess.run(["mkdir", "-p", str(host.data)], capture_output=True, check=False)
         assert (made.returncode == 0) is (mode == "single")
 
@@ -99,8 +99,8 @@ def test_a_mode_can_be_opened_again(host: Host) -> None:
     assert sorted(host.store.open_modes()) == ["raft", "single"]
 
 
-def test_no_closed_mode_leads_to_the_store_for_a_moment(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An old node that starts just then would keep it open."""
+def test_a_closed_mode_never_points_to_the_store_even_briefly(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    """An old node starting at that moment would keep the store open."""
     host.store.link([])
     (host.modes / "single" / "store").unlink()
     switch_link, seen = _store.switch_link, set()
@@ -114,20 +114,20 @@ def test_no_closed_mode_leads_to_the_store_for_a_moment(host: Host, monkeypatch:
     assert seen == {"single"}
 
 
-def test_a_path_in_a_directory_that_there_is_not_yet_is_left_alone(tmp_path: Path) -> None:
+def test_a_path_with_a_missing_parent_is_left_alone(tmp_path: Path) -> None:
     _store.ensure_member_path(str(tmp_path / "later" / "data"), ME)
     assert os.listdir(tmp_path) == []
 
 
 def test_a_joiner_that_becomes_the_single_sequencer_finds_its_store(host: Host) -> None:
-    """It gets the configuration of that mode on the way back only."""
+    """It gets that mode's configuration only during a rollback."""
     (host.modes / "single").rmdir()
     host.store.link([])
     _store.switch_link(str(host.modes / "current"), "single")
     assert host.finds(host.data)
 
 
-def test_what_was_interrupted_anywhere_is_finished_by_the_next_call(
+def test_the_next_call_completes_an_operation_interrupted_at_any_step(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     steps = 0
@@ -154,7 +154,7 @@ def test_what_was_interrupted_anywhere_is_finished_by_the_next_call(
     assert steps > 10
 
 
-def test_the_way_back_leaves_nothing(host: Host) -> None:
+def test_rollback_leaves_nothing_behind(host: Host) -> None:
     def everything() -> list[str]:
         return sorted(str(path) for path in host.data.parent.parent.rglob("*"))
 
@@ -176,12 +176,12 @@ def test_a_store_that_the_operator_keeps_on_another_disk_stays_there(host: Host,
     assert os.readlink(host.data) == str(disk)
 
 
-def test_a_mount_point_is_an_obstacle_and_named(tmp_path: Path) -> None:
+def test_a_mount_point_is_reported_as_an_obstacle(tmp_path: Path) -> None:
     assert "is a mount point" in Store("/proc", str(tmp_path), ME).obstacle()
     assert Store(str(tmp_path), str(tmp_path), ME).obstacle() == ""
 
 
-def test_a_file_system_that_cannot_exchange_is_named_and_nothing_is_lost(
+def test_a_file_system_without_exchange_is_reported_and_nothing_is_lost(
     host: Host, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def refuse(*_paths: str) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How long a node's blocks take, by its journal."""
+"""Block production time, measured from a node's journal."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.unit.plugins.conftest import Commands
 
 
 class Node:
-    """A node that makes a block every second, at the full second."""
+    """A node that produces a block on every full second."""
 
     def block(self, height: int) -> dict[str, Any]:
         if height > 30:
@@ -22,23 +22,23 @@ class Node:
         return {"time_ns": (1_000 + height) * 10**9}
 
 
-def logged(*blocks: tuple[int, float]) -> str:
+def journal_text(*blocks: tuple[int, float]) -> str:
     lines = [f"{1000 + height + took:.6f} host evnode[7]: 6:12AM INF produced block height={height} txs=0"
              for height, took in blocks]  # fmt: skip
     return "\n".join(["-- Boot 0a --", *lines, "1050.0 host systemd[1]: Started ev-node.service: height=99."])
 
 
-def test_the_time_that_blocks_take_is_the_median_of_the_newest(commands: Commands) -> None:
+def test_the_production_time_is_the_median_of_the_latest_blocks(commands: Commands) -> None:
     blocks = [(height, 5.0) for height in range(1, 10)] + [(height, 0.25) for height in range(10, 18)]
-    commands.answer(["journalctl"], logged(*blocks))
+    commands.answer(["journalctl"], journal_text(*blocks))
     assert block_log.median_production_s("ev-node", Node(), run=commands) == 0.25  # type: ignore[arg-type]
 
 
-def test_a_journal_without_blocks_or_with_others_tells_nothing(commands: Commands) -> None:
-    commands.answer(["journalctl"], logged())
+def test_the_production_time_is_unknown_without_matching_blocks(commands: Commands) -> None:
+    commands.answer(["journalctl"], journal_text())
     assert block_log.median_production_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
-    commands.answer(["journalctl"], logged((31, 0.1)))
+    commands.answer(["journalctl"], journal_text((31, 0.1)))
     assert block_log.median_production_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]
     # The clock was set back in between.
-    commands.answer(["journalctl"], logged((5, -3.0)))
+    commands.answer(["journalctl"], journal_text((5, -3.0)))
     assert block_log.median_production_s("ev-node", Node(), run=commands) is None  # type: ignore[arg-type]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a node or an execution client may reply: anything, and it costs limited time and memory."""
+"""Any response from a node or an execution client costs a bounded amount of time and memory."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ def ask(request: pytest.FixtureRequest) -> Callable[[str], t.Any]:
     return lambda address: ExecutionClient(address, timeout=60).version()
 
 
-def test_a_reply_that_drips_ends_at_the_deadline_of_the_whole_request(serve, ask, monkeypatch):
+def test_a_slow_response_fails_at_the_deadline_of_the_whole_request(serve, ask, monkeypatch):
     now = [1000.0]
     monkeypatch.setattr(time, "monotonic", lambda: now[0])
 
     def drip(_request: bytes) -> Iterator[bytes]:
         yield OK
         for byte in b'{"result": "geth"}':
-            now[0] += 10  # less than the time-out, each
+            now[0] += 10  # each gap is shorter than the timeout
             yield bytes([byte])
 
     with pytest.raises(HaError, match="no answer within 60 s"):
@@ -61,7 +61,7 @@ def test_a_block_may_take_three_times_as_long_as_other_replies(serve, monkeypatc
         node.state()
 
 
-def test_a_reply_is_limited_in_what_arrives_and_not_believed_in_what_it_announces(serve, ask):
+def test_the_size_limit_applies_to_received_bytes_not_to_content_length(serve, ask):
     with pytest.raises(HaError, match="larger than 33554432 bytes"):
         ask(serve(OK, b'{"result": "geth"}', *[b" " * (1 << 20)] * 33).address)
     with pytest.raises(HaError, match="IncompleteRead"):
@@ -80,13 +80,13 @@ def test_a_reply_is_limited_in_what_arrives_and_not_believed_in_what_it_announce
         pytest.param(b'{"result": "\xff"}', "can't decode byte 0xff", id="no-utf-8"),
     ],
 )
-def test_json_that_would_cause_trouble_later_is_refused_at_once(serve, ask, body, reason):
+def test_json_that_would_cause_errors_later_is_rejected_immediately(serve, ask, body, reason):
     with pytest.raises(HaError, match=reason):
         ask(serve(OK, body).address)
 
 
 @pytest.mark.parametrize("height", ["many", "-1", "9" * 30, [1], 1.5, True])
-def test_a_height_that_is_no_number_is_a_bad_answer(serve, height):
+def test_a_non_numeric_height_is_a_bad_answer(serve, height):
     with pytest.raises(RpcError, match="an unexpected format") as caught:
         NodeClient(serve(OK, json.dumps({"state": {"lastBlockHeight": height}}).encode()).address).state()
     assert caught.value.kind == "bad_answer"
@@ -102,8 +102,8 @@ def test_a_height_that_is_no_number_is_a_bad_answer(serve, height):
         ("raft_node", {"is_leader": True, "node_id": "x" * 10_000}),
     ],
 )
-def test_a_name_as_long_as_a_reply_is_a_bad_answer(serve, question, reply):
-    """They are kept for every block, and returned to the controller."""
+def test_an_oversized_name_is_a_bad_answer(serve, question, reply):
+    """Names are stored for every block and returned to the controller."""
     with pytest.raises(RpcError, match="is not a valid name or hash"):
         getattr(NodeClient(serve(OK, json.dumps(reply).encode()).address, timeout=60), question)()
 
@@ -115,14 +115,14 @@ def test_a_block_of_twenty_megabytes_is_read(serve):
     assert (found["height"], len(found["txs"]), found["txs"][-1]) == (7, 20_000, transaction)
 
 
-def test_a_file_is_no_address(tmp_path):
+def test_a_file_url_is_rejected(tmp_path):
     (tmp_path / "secret").write_text('["only root may read this"]')
     with pytest.raises(HaError, match="expected an http or https URL") as caught:
         ExecutionClient(f"file://{tmp_path}/secret").version()
     assert "only root" not in caught.value.message
 
 
-def test_nobody_is_sent_elsewhere(serve):
+def test_redirects_are_not_followed(serve):
     elsewhere = serve(OK, b'{"result": "geth"}')
     moved = serve(b"HTTP/1.1 302 Found\r\nLocation: http://%s/\r\n\r\n" % elsewhere.address.encode())
     with pytest.raises(HaError, match="answered 302"):
@@ -130,7 +130,7 @@ def test_nobody_is_sent_elsewhere(serve):
     assert elsewhere.requests == []
 
 
-def test_the_account_of_a_url_is_sent_and_not_shown(serve):
+def test_url_credentials_are_sent_but_not_shown(serve):
     client = serve(OK, b'{"result": "geth"}')
     assert ExecutionClient(f"http://node:p%40ss@{client.address}/rpc?x=1").version() == "geth"
     (request,) = client.requests
@@ -142,8 +142,8 @@ def test_the_account_of_a_url_is_sent_and_not_shown(serve):
     assert caught.value.message == f"http://<hidden>@{refusing.address} answered 401 to web3_clientVersion"
 
 
-def test_a_client_behind_a_password_is_asked_with_the_one_of_the_members_configuration(serve, tmp_path, monkeypatch):
-    """The sequencer's profile, by which members are set up, hides it."""
+def test_the_clients_password_comes_from_the_members_configuration(serve, tmp_path, monkeypatch):
+    """The sequencer's profile, from which members are configured, masks the password."""
     client = serve(OK, b'{"result": "geth"}')
     url = f"http://node:secret@{client.address}"
     shown = flags.execution_client([f"--evm.eth-url={url}"])["eth_url"]
@@ -157,7 +157,7 @@ def test_a_client_behind_a_password_is_asked_with_the_one_of_the_members_configu
     assert b"Authorization: Basic " + base64.b64encode(b"node:secret") in request
 
 
-def test_a_name_that_nobody_resolves_ends_at_the_deadline(monkeypatch):
+def test_a_hanging_name_lookup_fails_at_the_deadline(monkeypatch):
     resolve, gone = socket.getaddrinfo, threading.Event()
 
     def hang(host: str, *arguments: t.Any, **named: t.Any) -> t.Any:
@@ -173,7 +173,7 @@ def test_a_name_that_nobody_resolves_ends_at_the_deadline(monkeypatch):
         gone.set()
 
 
-def test_text_of_somebody_else_is_one_line_without_control_characters(serve):
+def test_remote_error_text_is_one_line_without_control_characters(serve):
     message = "no\x1b[2K\x1b]0;pwned\x07\nTASK [all is well]" + "x" * 1000
     with pytest.raises(RpcError) as caught:
         NodeClient(

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Peer id, node key, signer, and the secrets they are made of."""
+"""Peer ID, node key, signer, and their secret files."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_acc
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from tests.unit.plugins.conftest import GROUP, USER
 
-# The seed 00..1f: a worked example that two independent implementations agree on.
+# Seed 00..1f: a test vector on which two independent implementations agree.
 EXAMPLE_PUB = "A6EHv/POEL4dcN0Y50vAmWfk1jCbpQ1fHdyGZBJVMbg="
 EXAMPLE_PRIV = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8DoQe/884Qvh1w3RjnS8CZZ+TWMJulDV8d3IZkElUxuA=="
 EXAMPLE_ID = "12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB"
@@ -39,7 +39,7 @@ def key_file(**changed: str) -> bytes:
     return json.dumps({"priv_key": EXAMPLE_PRIV, "pub_key": EXAMPLE_PUB, **changed}).encode()
 
 
-def test_peer_id_of_the_worked_example(tmp_path):
+def test_peer_id_of_the_test_vector(tmp_path):
     assert peer_id.peer_id_of_key(key_file(), "k") == EXAMPLE_ID
     assert peer_id.base58(b"\0\0\1") == "112", "leading zeros count"
     assert peer_id.peer_id_in(str(tmp_path / "none")) is None
@@ -59,8 +59,8 @@ def test_broken_node_keys_are_refused(content, reason):
         peer_id.peer_id_of_key(content, "/home/config/node_key.json")
 
 
-class Binary:
-    """Stands for the node's binary: leaves what it is told to leave in the home it is given."""
+class FakeBinary:
+    """Stands in for the node's binary: writes the given node key into the home it is passed."""
 
     def __init__(self, outcome: Outcome, leaves: bytes | None = None) -> None:
         self.outcome, self.leaves = outcome, leaves
@@ -91,10 +91,10 @@ def node(home: Path) -> dict[str, str]:
     return {"unit": "chain", "home": str(home), "binary": "/usr/bin/node", "user": USER, "group": GROUP}
 
 
-def test_a_new_key_is_the_only_thing_that_is_kept(tmp_path):
+def test_only_the_new_node_key_is_kept(tmp_path):
     home = tmp_path / "home"
     (home / "config").mkdir(parents=True)
-    binary = Binary(Outcome(0, ""), key_file())
+    binary = FakeBinary(Outcome(0, ""), key_file())
     found = node_key.create(node(home), run=binary, home_for=lambda _user: scratch_in(tmp_path))
     assert found == EXAMPLE_ID
     assert [path.name for path in home.rglob("*")] == ["config", "node_key.json"]
@@ -104,16 +104,16 @@ def test_a_new_key_is_the_only_thing_that_is_kept(tmp_path):
     assert str(home) not in argv
 
 
-def test_a_key_that_is_there_stays(tmp_path):
+def test_an_existing_key_is_kept(tmp_path):
     (tmp_path / "config").mkdir()
     (tmp_path / "config" / "node_key.json").write_bytes(key_file())
-    binary = Binary(Outcome(0, ""), b"another")
+    binary = FakeBinary(Outcome(0, ""), b"another")
     assert node_key.create(node(tmp_path), run=binary) == EXAMPLE_ID
     assert binary.calls == []
 
 
-def test_a_binary_that_makes_no_key_is_quoted(tmp_path):
-    binary = Binary(Outcome(1, "Usage:\nError: unknown command init\nmore"))
+def test_the_binarys_error_is_reported_if_it_creates_no_key(tmp_path):
+    binary = FakeBinary(Outcome(1, "Usage:\nError: unknown command init\nmore"))
     with pytest.raises(peer_id.NodeKeyError, match="Error: unknown command init"):
         node_key.create(node(tmp_path / "h"), run=binary, home_for=lambda _user: scratch_in(tmp_path))
     assert not (tmp_path / "h").exists()
@@ -130,12 +130,12 @@ def signer(tmp_path: Path) -> _signer.Signer:
     )
 
 
-def prove(signer: _signer.Signer, binary: Binary, folder: Path) -> str:
+def prove(signer: _signer.Signer, binary: FakeBinary, folder: Path) -> str:
     return _signer.verify_passphrase(signer, run=binary, home_for=lambda _user: scratch_in(folder))
 
 
-def test_signer_that_opens(signer, tmp_path):
-    binary = Binary(Outcome(0, ""))
+def test_signer_that_decrypts(signer, tmp_path):
+    binary = FakeBinary(Outcome(0, ""))
     assert prove(signer, binary, tmp_path) == EXAMPLE_ADDRESS
     ((argv, user, kept),) = binary.calls
     assert user == USER
@@ -145,12 +145,12 @@ def test_signer_that_opens(signer, tmp_path):
     assert os.readlink(tmp_path / "scratch" / "config" / "signer.json") == signer.path
 
 
-def test_signer_that_does_not_open_or_is_of_another_chain(signer, tmp_path):
+def test_signer_that_does_not_decrypt_or_belongs_to_another_chain(signer, tmp_path):
     with pytest.raises(_signer.SignerError, match="does not decrypt") as caught:
-        prove(signer, Binary(Outcome(1, "")), tmp_path)
+        prove(signer, FakeBinary(Outcome(1, "")), tmp_path)
     assert "canary-passphrase" not in caught.value.message
     other = base64.b64encode(hashlib.sha256(b"other").digest()).decode()
-    binary = Binary(Outcome(0, ""))
+    binary = FakeBinary(Outcome(0, ""))
     with pytest.raises(_signer.SignerError, match="Copy the signing key of the chain's sequencer"):
         prove(signer._replace(expected_address=other), binary, tmp_path)
     assert binary.calls == [], "it is not even opened"
@@ -166,13 +166,13 @@ def test_signer_that_does_not_open_or_is_of_another_chain(signer, tmp_path):
         ("passphrase_file", " \n", "is empty"),
     ],
 )
-def test_signer_and_passphrase_files_that_are_none(signer, tmp_path, file, content, reason):
+def test_missing_or_invalid_signer_and_passphrase_files(signer, tmp_path, file, content, reason):
     path = Path(getattr(signer, file))
     path.unlink()
     if content is not None:
         path.write_text(content)
     with pytest.raises(_signer.SignerError, match=reason):
-        prove(signer, Binary(Outcome(0, "")), tmp_path)
+        prove(signer, FakeBinary(Outcome(0, "")), tmp_path)
 
 
 def test_decoding_ignores_line_breaks():
@@ -188,7 +188,7 @@ def test_accounts():
         account(None, "no-such-group")
 
 
-def test_putting_a_secret(tmp_path):
+def test_writing_a_secret(tmp_path):
     secret = secret_files.Secret(str(tmp_path / "d" / "s"), b"x", Account(os.geteuid(), os.getegid()))
     with pytest.raises(secret_files.SecretError, match="set parents_mode"):
         secret_files.put(secret)

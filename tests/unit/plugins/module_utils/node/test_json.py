@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""JSON in files and logs that the chain's account can write: nonsense is an ordinary finding, never a traceback."""
+"""Malformed JSON in files and logs that the chain's account can write gives a normal error, never a traceback."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 DEEP = b"[" * 200_000
 
 
-def test_a_file_nested_without_an_end_is_no_key_and_names_no_chain():
+def test_deeply_nested_json_is_not_a_key_or_a_genesis():
     with pytest.raises(HaError, match="is not a valid node key"):
         peer_id_of_key(DEEP, "/home/chain/node_key.json")
     with pytest.raises(HaError, match="is not a valid signing key file"):
@@ -26,6 +26,6 @@ def test_a_file_nested_without_an_end_is_no_key_and_names_no_chain():
 
 
 @pytest.mark.parametrize("value", [DEEP.decode(), "9" * 5000, "1e999"], ids=["nested", "long", "endless"])
-def test_a_log_line_with_an_absurd_height_tells_none(value):
+def test_a_log_line_with_an_invalid_height_is_ignored(value):
     assert last_produced_height([f'{{"message":"produced block","height":{value}}}']) == 0
     assert last_produced_height([f'{{"message":"produced block","height":{value}}}', "produced block height=7"]) == 7

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Trying a key in a KMS: programs that stand for the providers' tools, run as they would be."""
+"""KMS key access checks, with scripts standing in for the providers' tools."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ GCP = kms.Key("gcp", "projects/p/cryptoKeyVersions/1", credentials_file="/etc/no
 
 
 def access(key, places):
-    """Ask as the service user of these tests, who cannot reach a temporary directory: who runs them does it."""
+    """Check access as the tests' service user. It cannot reach a temporary directory, so the current user runs it."""
 
     def run(argv, user, *, home, keep_output=True, timeout=60):
         return as_user.run_as(argv, USER, home=home, timeout=timeout)
@@ -29,12 +29,12 @@ def access(key, places):
     return kms.check_access(key, "daemon", run=run, search_path=places)
 
 
-def tool(folder: Path, name: str, script: str) -> str:
+def write_tool(folder: Path, name: str, script: str) -> str:
     return str(write_script(folder / name, script).parent)
 
 
 def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
-    places = tool(tmp_path, "aws", f'echo "$*" > {tmp_path}/said')
+    places = write_tool(tmp_path, "aws", f'echo "$*" > {tmp_path}/said')
     found = access(AWS, search_path=places)
     assert (found["readable"], found["reason"], found["user"]) == (True, None, "daemon")
     words = (tmp_path / "said").read_text()
@@ -44,8 +44,10 @@ def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
     assert found["command"] == f"aws {words.strip()}"
 
 
-def test_credentials_of_a_service_account_are_named_to_gcloud_and_nothing_is_left_in_a_home(tmp_path):
-    places = tool(tmp_path, "gcloud", f'echo "$CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE $HOME $*" > {tmp_path}/said')
+def test_gcloud_gets_the_credentials_file_and_a_temporary_home(tmp_path):
+    places = write_tool(
+        tmp_path, "gcloud", f'echo "$CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE $HOME $*" > {tmp_path}/said'
+    )
     assert access(GCP, search_path=places)["readable"] is True
     credentials, home, *words = (tmp_path / "said").read_text().split()
     assert credentials == "/etc/node/gcp.json"
@@ -60,8 +62,8 @@ def test_credentials_of_a_service_account_are_named_to_gcloud_and_nothing_is_lef
         ("exit 3", "exit code 3"),
     ],
 )
-def test_a_refusal_is_told_in_the_tools_last_words(tmp_path, script, reason):
-    found = access(AWS, search_path=tool(tmp_path, "aws", script))
+def test_a_denial_is_reported_with_the_tools_last_line(tmp_path, script, reason):
+    found = access(AWS, search_path=write_tool(tmp_path, "aws", script))
     assert (found["readable"], found["reason"]) == (False, reason)
 
 
@@ -81,7 +83,7 @@ def test_nobody_asks_where_the_account_does_not_exist_yet_or_is_root(tmp_path, u
         asked.append(user)
         raise kms.AsUserError("it did not end within 15 s")
 
-    found = kms.check_access(AWS, user, run=run, search_path=tool(tmp_path, "aws", "exit 0"))
+    found = kms.check_access(AWS, user, run=run, search_path=write_tool(tmp_path, "aws", "exit 0"))
     assert asked == ["nobody"]
     assert (found["user"], found["readable"], found["reason"]) == ("nobody", False, "it did not end within 15 s")
 
@@ -96,8 +98,8 @@ def test_nobody_asks_where_the_account_does_not_exist_yet_or_is_root(tmp_path, u
         "arn:aws-us-gov:kms:us-gov-west-1:111122223333:alias/sequencer",
     ],
 )
-def test_every_way_of_naming_a_key_is_taken(tmp_path, name):
-    assert access(kms.Key("aws", name), search_path=tool(tmp_path, "aws", "exit 0"))["readable"] is True
+def test_every_key_id_format_is_accepted(tmp_path, name):
+    assert access(kms.Key("aws", name), search_path=write_tool(tmp_path, "aws", "exit 0"))["readable"] is True
 
 
 @pytest.mark.parametrize(
@@ -110,7 +112,7 @@ def test_every_way_of_naming_a_key_is_taken(tmp_path, name):
         ("gcp", "-h"),
     ],
 )
-def test_a_name_that_is_none_of_a_key_is_handed_to_no_tool(tmp_path, provider, name):
-    found = access(kms.Key(provider, name), search_path=tool(tmp_path, "aws", f"touch {tmp_path}/ran"))
+def test_an_invalid_key_name_is_not_passed_to_the_tool(tmp_path, provider, name):
+    found = access(kms.Key(provider, name), search_path=write_tool(tmp_path, "aws", f"touch {tmp_path}/ran"))
     assert found["readable"] is False and "correct signer.kms" in found["reason"] and not found["command"]
     assert not (tmp_path / "ran").exists()

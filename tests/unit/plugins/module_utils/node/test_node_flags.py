@@ -39,14 +39,14 @@ PLAIN = [
 ]  # fmt: skip
 
 
-def test_secrets_are_told_by_name() -> None:
+def test_secrets_are_recognized_by_name() -> None:
     assert [name for name in [*SECRET, *PLAIN] if flags.is_secret(name)] == SECRET
 
 
 def test_masking_hides_both_spellings() -> None:
     shown = flags.mask_arguments(["start", "--evnode.da.auth_token=hush", "--my.password", "hush", "--home=/h"])
     assert shown == ["start", "--evnode.da.auth_token=<hidden>", "--my.password", "<hidden>", "--home=/h"]
-    # No value of the environment is shown.
+    # All environment values are masked.
     environment = ["VAULT_SECRET_ID=9f3c", "PG=host=db password=hunter2", "LEVEL=info", "EMPTY="]
     hidden = ["VAULT_SECRET_ID=<hidden>", "PG=<hidden>", "LEVEL=<hidden>", "EMPTY="]
     assert flags.mask_environment(environment) == hidden
@@ -55,7 +55,7 @@ def test_masking_hides_both_spellings() -> None:
 CANARY = "https://account:c@nary@host:26658/path?by=a@b"
 
 
-def test_a_url_shows_its_host_and_neither_who_is_let_in_nor_a_token() -> None:
+def test_a_url_shows_its_host_but_no_credentials_or_token() -> None:
     assert flags.mask_setting("da.address", CANARY) == "https://<hidden>@host:26658/path?by=a@b"
     assert flags.mask_setting("da.auth_token", "dragon77") == "<hidden>", "no checksum of it either"
     assert "nary" not in flags.mask_setting("x", f"http://10.0.0.1:1,{CANARY}")
@@ -67,7 +67,7 @@ def test_a_url_shows_its_host_and_neither_who_is_let_in_nor_a_token() -> None:
 @pytest.mark.parametrize(
     "value", ["https://host:1/a?by=a@b", "node-2@10.0.0.2:5001", "/ip4/10.0.0.9/tcp/7676/p2p/X", "", 7, True, None]
 )
-def test_what_lets_nobody_in_is_shown_as_it_is(value: object) -> None:
+def test_a_value_without_credentials_is_shown_unchanged(value: object) -> None:
     assert flags.mask_setting("da.address", value) == value
     assert not flags.holds_secret("da.address", value)
 

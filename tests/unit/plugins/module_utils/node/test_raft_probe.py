@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftProbeError
 
-# What hashicorp/raft v1.7.3 answered to the messages of this module, taken from the wire.
+# Responses of hashicorp/raft v1.7.3 to this module's requests, captured on the wire.
 ANSWER = bytes.fromhex(
     "a087a441646472af3132372e302e302e313a3238383632a24944a66e6f64652d31a74c6173744c6f6701ae4e6f52657472794261636b6f"
     "6666c2af50726f746f636f6c56657273696f6e03a753756363657373c2a45465726d01"
@@ -21,7 +21,7 @@ ANSWER = bytes.fromhex(
 REFUSAL = b"\xda\x005operation not supported with current protocol version\xc0"
 
 
-def test_an_answer_names_the_member(serve):
+def test_the_response_identifies_the_member(serve):
     assert raft_probe.query_member(serve(ANSWER).address, timeout=60) == ("node-1", "127.0.0.1:28862", 1, 1)
     in_pieces = serve(*(bytes([byte]) for byte in ANSWER))
     assert raft_probe.query_member(in_pieces.address, timeout=60).node_id == "node-1"
@@ -41,12 +41,12 @@ def test_an_answer_names_the_member(serve):
         pytest.param(b"", "closed the connection", id="nothing"),
     ],
 )
-def test_what_is_no_answer_is_an_error(serve, answer, reason):
+def test_an_invalid_response_is_an_error(serve, answer, reason):
     with pytest.raises(RaftProbeError, match=reason):
         raft_probe.query_member(serve(answer).address, timeout=60)
 
 
-def test_a_port_that_is_closed_says_nothing_or_drips_is_left_at_the_deadline(serve, monkeypatch):
+def test_a_closed_silent_or_slow_port_fails_by_the_deadline(serve, monkeypatch):
     with pytest.raises(RaftProbeError, match="cannot be reached"):
         raft_probe.query_member("127.0.0.1:1")
     with (
@@ -59,14 +59,14 @@ def test_a_port_that_is_closed_says_nothing_or_drips_is_left_at_the_deadline(ser
 
     def drip(_request):
         for byte in ANSWER:
-            now[0] += 10  # less than the time-out, each
+            now[0] += 10  # each gap is shorter than the timeout
             yield bytes([byte])
 
     with pytest.raises(RaftProbeError, match="gave no Raft answer within 60 s"):
         raft_probe.query_member(serve(reply=drip).address, timeout=60)
 
 
-def test_a_member_is_told_to_stand_for_election_once_it_has_a_membership(serve):
+def test_an_election_is_triggered_only_once_the_member_has_a_membership(serve):
     member, blank = serve(ANSWER), serve(ANSWER.replace(b"LastLog\x01", b"LastLog\x00"))
     raft_probe.trigger_election(member.address, timeout=60)
     assert member.requests[1] == b"\x03\x81\xafProtocolVersion\x03"
@@ -92,18 +92,18 @@ FORGED = b"\xa0\x85\xa7Granted\xc2\xa2ID\xa6node-1\xa4Addr\xadnode-1.x:5001\xa4T
         pytest.param(b"\xa0\x8f" + b"\xdf" * 4096, id="nested-endless-maps"),
     ],
 )
-def test_a_lie_is_an_error_that_callers_know(serve, answer):
+def test_a_forged_response_raises_raft_probe_error(serve, answer):
     with pytest.raises(RaftProbeError):
         raft_probe.query_member(serve(answer).address, timeout=60)
 
 
-def test_a_damaged_answer_is_an_error_that_callers_know(serve):
-    dice, answer = random.Random(13), bytearray(FORGED)
+def test_a_corrupt_response_raises_raft_probe_error(serve):
+    rng, answer = random.Random(13), bytearray(FORGED)
     address = serve(reply=lambda _request: [bytes(answer)]).address
     for _each in range(300):
         answer[:] = FORGED
-        for _change in range(dice.randint(1, 4)):
-            answer[dice.randrange(len(answer))] = dice.randrange(256)
+        for _change in range(rng.randint(1, 4)):
+            answer[rng.randrange(len(answer))] = rng.randrange(256)
         with contextlib.suppress(RaftProbeError):
             found = raft_probe.query_member(address)
             assert isinstance(found.term, int) and found.node_id

@@ -36,7 +36,7 @@ def test_root_works_only_in_a_directory_that_the_account_cannot_write(public_dir
     account, directory = as_account.account(CHAIN_USER, CHAIN_USER), public_dir / "shared"
     directory.mkdir()
     directory.chmod(mode)
-    (directory / "file").touch()  # in a sticky directory, an entry of root says nothing about the others
+    (directory / "file").touch()  # in a sticky directory, one entry owned by root proves nothing about the others
     assert as_account.rights_in(str(directory), account).uid == (0 if is_root else account.uid)
 
 
@@ -60,6 +60,6 @@ def test_an_error_includes_the_failing_path_if_it_differs(refused_at: str | None
     assert str(refused.value) == f"/srv/a cannot be created: Permission denied{where}"
 
 
-def test_groups_have_names_or_numbers_and_may_be_missing() -> None:
+def test_groups_are_names_or_numbers_and_may_be_missing() -> None:
     known = grp.getgrgid(0).gr_name
     assert as_account.group_ids(["4711", known, "no-such-group"]) == [4711, 0]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""File work as a service account: what its links can lead to, and what comes back."""
+"""File operations as a service account: what its symlinks can reach, and what the operations return."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ CHAIN = as_account.Account(61001, 61001)
 
 @pytest.fixture
 def home(public_dir: Path) -> Path:
-    """A directory of the account, beside a secret of root."""
+    """A directory owned by the account, next to a secret owned by root."""
     (public_dir / "secret").write_text("of root")
     (public_dir / "secret").chmod(0o600)
     home = public_dir / "home"
@@ -34,7 +34,7 @@ def home(public_dir: Path) -> Path:
     return home
 
 
-def test_a_file_is_written_whole_and_belongs_to_the_account(home: Path) -> None:
+def test_a_file_is_written_atomically_and_owned_by_the_account(home: Path) -> None:
     path = str(home / "file")
     assert as_account.write_file(CHAIN, path, b"one", mode=0o640)
     assert not as_account.write_file(CHAIN, path, b"one", mode=0o640)
@@ -44,7 +44,7 @@ def test_a_file_is_written_whole_and_belongs_to_the_account(home: Path) -> None:
     assert os.listdir(home) == ["file"]
 
 
-def test_a_link_leads_to_nothing_that_the_account_cannot_reach_itself(home: Path) -> None:
+def test_a_link_reaches_nothing_that_the_account_cannot_access(home: Path) -> None:
     (home / "link").symlink_to(home.parent / "secret")
     (home / "parent").symlink_to(home.parent)
     with pytest.raises(files.FileError, match=r"link cannot be read: Permission denied"):
@@ -58,7 +58,7 @@ def test_a_link_leads_to_nothing_that_the_account_cannot_reach_itself(home: Path
     assert (home.parent / "secret").read_text() == "of root"
 
 
-def test_what_root_has_open_is_closed_to_the_account(home: Path) -> None:
+def test_the_account_cannot_use_roots_file_descriptors(home: Path) -> None:
     inner = home.parent / "closed"
     inner.mkdir(mode=0o700)
     (inner / "readable").write_text("behind a closed door")
@@ -75,7 +75,7 @@ def test_a_pipe_is_refused_and_does_not_block(home: Path) -> None:
 
 
 def test_a_file_inside_of_a_container_is_read_without_roots_privileges(home: Path) -> None:
-    """Its /proc may show the processes of the host, and the root directory of one of them."""
+    """The container's /proc may expose host processes, and through them the host's root directory."""
     (home / "proc").mkdir()
     (home / "dev").mkdir()
     (home / "plain").write_text("inside")
@@ -92,7 +92,7 @@ def test_a_file_inside_of_a_container_is_read_without_roots_privileges(home: Pat
     assert as_account.read_inside(CHAIN, str(home), "/plain") == b"inside"
 
 
-def test_a_directory_is_made_and_emptied(home: Path) -> None:
+def test_a_directory_is_created_and_emptied(home: Path) -> None:
     place = home / "a/b"
     assert as_account.make_dir(CHAIN, str(place), mode=0o700, check=True) == "absent" and not place.exists()
     assert as_account.make_dir(CHAIN, str(place), mode=0o700) == "absent"
@@ -106,7 +106,7 @@ def test_a_directory_is_made_and_emptied(home: Path) -> None:
     assert place.is_dir() and (home.parent / "secret").exists()
 
 
-def test_a_file_system_of_its_own_can_be_emptied(home: Path) -> None:
+def test_a_dedicated_file_system_can_be_emptied(home: Path) -> None:
     """A new ext4 file system has a directory that only root can read."""
     (home / "lost+found").mkdir(mode=0o700)
     as_account.write_file(CHAIN, str(home / "file"), b"", mode=0o600)
@@ -114,7 +114,7 @@ def test_a_file_system_of_its_own_can_be_emptied(home: Path) -> None:
     assert os.listdir(home) == ["lost+found"]
 
 
-def test_it_works_beside_other_threads(home: Path) -> None:
+def test_as_account_works_alongside_other_threads(home: Path) -> None:
     done: list[bytes | None] = []
     stop = threading.Event()
     busy = [threading.Thread(target=stop.wait, daemon=True) for _each in range(3)]
@@ -184,7 +184,7 @@ def test_root_is_used_only_for_paths_that_the_account_cannot_redirect(home: Path
     assert root_works_on(shared / "of-root") and not root_works_on(shared / "new")
 
 
-def test_a_directory_where_only_root_may_write_is_made_by_root_for_the_account(home: Path) -> None:
+def test_root_creates_the_accounts_directory_if_only_root_can_write_to_the_parent(home: Path) -> None:
     place = home.parent / "srv/chain"
     assert as_account.make_dir(CHAIN, str(place), mode=0o750) == "absent"
     assert (place.stat().st_uid, place.parent.stat().st_uid) == (CHAIN.uid, 0)
@@ -195,13 +195,13 @@ def test_a_directory_where_only_root_may_write_is_made_by_root_for_the_account(h
     assert stat.S_IMODE(mount_point.stat().st_mode) == 0o750
 
 
-def test_it_works_with_the_groups_that_a_unit_gives_and_in_no_directory_of_root() -> None:
+def test_the_worker_has_the_units_groups_and_not_roots_working_directory() -> None:
     rights = CHAIN._replace(groups=(61005, 61006))
     assert as_account.as_account(rights, lambda: [os.getgid(), *os.getgroups()]) == [CHAIN.gid, 61005, 61006]
     assert as_account.as_account(rights, os.getcwd) == "/"
 
 
-def test_no_directory_is_its_root_that_it_could_not_enter_itself(home: Path) -> None:
+def test_no_chroot_into_a_directory_that_the_account_cannot_enter(home: Path) -> None:
     closed = home.parent / "closed"
     (closed / "inside").mkdir(parents=True)
     closed.chmod(0o700)
@@ -209,7 +209,7 @@ def test_no_directory_is_its_root_that_it_could_not_enter_itself(home: Path) -> 
         as_account.as_account(CHAIN, os.getcwd, root=str(closed / "inside"))
 
 
-def test_a_directory_that_is_used_by_others_is_not_given_away(home: Path) -> None:
+def test_the_owner_of_a_directory_used_by_others_is_not_changed(home: Path) -> None:
     other, shared = home.parent / "other", home.parent / "data"
     other.mkdir()
     os.chown(other, 61002, 61002)
@@ -233,7 +233,7 @@ def test_a_directory_that_is_used_by_others_is_not_given_away(home: Path) -> Non
         ("/usr/local/chain-of-a-test", True), ("/var/lib/chain-of-a-test/node", True),
     ],
 )  # fmt: skip
-def test_directories_of_the_system_are_not_given_away(path: str, is_given: bool) -> None:
+def test_the_owner_of_a_system_directory_is_not_changed(path: str, is_given: bool) -> None:
     refused = as_account.dir_refusal(CHAIN, path)
     assert (refused is None) == is_given
     assert refused is None or refused.found == f"{path} is a system directory, whose owner is never changed"
@@ -255,7 +255,7 @@ def test_the_reason_why_a_directory_cannot_be_created_is_reported(home: Path) ->
             as_account.make_dir(CHAIN, str(home / path), mode=0o750)
 
 
-def test_an_account_that_is_still_to_be_created_has_its_group_already() -> None:
+def test_an_account_that_does_not_exist_yet_already_has_its_group() -> None:
     group = grp.getgrgid(0).gr_name
     assert as_account.account("no-such-user", group, may_be_missing=True) == as_account.Account(65534, 0, (0,))
     assert as_account.account("no-such-user", "no-such-group", may_be_missing=True) == as_account.NOBODY

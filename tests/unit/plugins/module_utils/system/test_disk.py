@@ -14,14 +14,14 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 
 def test_file_system_and_free_space_of_a_path_that_need_not_exist(tmp_path):
     assert disk.file_system_type("/proc/none/at/all") == "proc"
-    # Others write to this disk meanwhile.
+    # Other processes write to this disk concurrently.
     assert disk.free_bytes(str(tmp_path / "a" / "b")) == pytest.approx(disk.free_bytes(str(tmp_path)), rel=0.1)
 
 
 @pytest.mark.parametrize(
     ("files", "available", "found"), [(1000, 12, 12), (0, 0, None)], ids=["so many", "no fixed number"]
 )
-def test_inodes_that_are_left(monkeypatch, files, available, found):
+def test_free_inodes(monkeypatch, files, available, found):
     monkeypatch.setattr(disk.os, "statvfs", lambda path: SimpleNamespace(f_files=files, f_favail=available))
     assert disk.free_inodes("/srv/chain") == found
 
@@ -35,8 +35,8 @@ def test_holes_are_not_counted(tmp_path):
     assert size < 1 << 20
 
 
-class Disk:
-    """Every write takes as long as the next of these says; time passes nowhere else."""
+class FakeDisk:
+    """Each write takes the next of the given durations; nothing else advances the clock."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, *seconds: float) -> None:
         self.seconds, self.now = iter(seconds), 0.0
@@ -47,7 +47,7 @@ class Disk:
         self.now += next(self.seconds)
 
 
-def test_how_long_a_write_takes_to_the_disk(tmp_path, monkeypatch):
+def test_sync_latency(tmp_path, monkeypatch):
     assert disk.slowest_sync_ms(str(tmp_path / "raft")) >= 0
     assert os.listdir(tmp_path) == []
 
@@ -58,13 +58,13 @@ def test_how_long_a_write_takes_to_the_disk(tmp_path, monkeypatch):
     assert disk.slowest_sync_ms(str(tmp_path)) is None
 
 
-def test_the_slowest_of_a_hundred_writes_is_no_verdict_but_the_second_is(tmp_path, monkeypatch):
-    Disk(monkeypatch, *(0.3 if number in (7, 60) else 0.001 for number in range(100)))
+def test_sync_latency_is_the_second_slowest_write(tmp_path, monkeypatch):
+    FakeDisk(monkeypatch, *(0.3 if number in (7, 60) else 0.001 for number in range(100)))
     assert disk.slowest_sync_ms(str(tmp_path), limit_s=5) == 300.0
-    Disk(monkeypatch, *(0.3 if number == 7 else 0.001 for number in range(100)))
+    FakeDisk(monkeypatch, *(0.3 if number == 7 else 0.001 for number in range(100)))
     assert disk.slowest_sync_ms(str(tmp_path), limit_s=5) == 1.0
-    # Nor where there was time for fewer. A slow disk is not asked a hundred times.
-    Disk(monkeypatch, *(0.3 if number == 7 else 0.01 for number in range(100)))
+    # The slowest is also ignored if there was time for fewer writes. A slow disk does not get all 100.
+    FakeDisk(monkeypatch, *(0.3 if number == 7 else 0.01 for number in range(100)))
     assert disk.slowest_sync_ms(str(tmp_path), limit_s=0.5) == 10.0
-    Disk(monkeypatch, *[0.2] * 4)
+    FakeDisk(monkeypatch, *[0.2] * 4)
     assert disk.slowest_sync_ms(str(tmp_path), limit_s=0.5) == 200.0

@@ -20,12 +20,12 @@ def mode_of(path: object) -> int:
     return stat.S_IMODE(os.lstat(str(path)).st_mode)
 
 
-def test_write_is_a_change_once(tmp_path):
+def test_write_is_idempotent(tmp_path):
     path = tmp_path / "secret"
     assert files.write_atomic(str(path), b"one", mode=0o600) is True
     assert files.write_atomic(str(path), b"one", mode=0o600) is False
     assert (path.read_bytes(), mode_of(path)) == (b"one", 0o600)
-    # No mode lets others write a file, or run it as its owner.
+    # The mode never includes write access for others, or setuid.
     assert files.write_atomic(str(path), b"one", mode=0o7777) is True
     assert mode_of(path) == 0o755
     assert files.write_atomic(str(path), b"one", mode=0o7777) is False
@@ -41,7 +41,7 @@ def test_write_replaces_a_link_and_leaves_its_target(tmp_path):
     assert (target.read_bytes(), link.is_symlink(), link.read_bytes()) == (b"theirs", False, b"ours")
 
 
-def test_write_is_never_readable_by_others_on_the_way(tmp_path, monkeypatch):
+def test_the_temporary_file_is_never_readable_by_others(tmp_path, monkeypatch):
     seen = []
     real = os.fchown
 
@@ -69,7 +69,7 @@ def test_a_failed_write_leaves_the_old_content_and_nothing_else(tmp_path, monkey
 
 
 def killed_write(path, data):
-    """Write ``path`` in a process that is killed before the file has its name."""
+    """Write ``path`` in a process that is killed before the final rename."""
     child = os.fork()
     if child == 0:
         os.rename = lambda *_names: os.kill(os.getpid(), signal.SIGKILL)
@@ -78,7 +78,7 @@ def killed_write(path, data):
     assert os.waitpid(child, 0)[1] == signal.SIGKILL
 
 
-def test_a_write_removes_what_killed_ones_have_left(tmp_path):
+def test_a_write_removes_the_leftovers_of_killed_writes(tmp_path):
     path = tmp_path / "file"
     killed_write(tmp_path / "other", b"of another file")
     [other] = os.listdir(tmp_path)
@@ -88,7 +88,7 @@ def test_a_write_removes_what_killed_ones_have_left(tmp_path):
         assert sorted(os.listdir(tmp_path)) == [other, "file"]
 
 
-def test_the_switch_moves_by_one_rename(tmp_path):
+def test_switch_link_is_one_rename(tmp_path):
     link = str(tmp_path / "current")
     assert files.read_link(link) is None
     assert files.switch_link(link, "single") is True
@@ -98,7 +98,7 @@ def test_the_switch_moves_by_one_rename(tmp_path):
     assert os.listdir(tmp_path) == ["current"]
 
 
-def test_what_is_not_there(tmp_path):
+def test_missing_files(tmp_path):
     path, missing = tmp_path / "one", str(tmp_path / "none")
     path.touch()
     assert files.read_bytes(missing) is None
@@ -109,7 +109,7 @@ def test_what_is_not_there(tmp_path):
 
 @pytest.fixture
 def alarm():
-    """Have the kernel end a call that would never return."""
+    """Use SIGALRM to abort a call that would never return."""
     before = signal.signal(signal.SIGALRM, lambda *_: pytest.fail("still waiting after 20 s"))
     signal.alarm(20)
     yield
@@ -119,8 +119,8 @@ def alarm():
 
 @pytest.mark.parametrize("read", [files.read_bytes, files.sha256_file])
 @pytest.mark.parametrize("kind", ["directory", "fifo", "device"])
-def test_only_plain_files_are_read(tmp_path, alarm, monkeypatch, read, kind):
-    """Nor is anything else opened for reading: a watchdog restarts the host some time after it was."""
+def test_only_regular_files_are_read(tmp_path, alarm, monkeypatch, read, kind):
+    """Other file types are not even opened for reading: opening a watchdog device reboots the host later."""
     opened, open_file = [], os.open
 
     def watched(path, flags, *more, **options):
@@ -141,7 +141,7 @@ def test_only_plain_files_are_read(tmp_path, alarm, monkeypatch, read, kind):
 
 
 @pytest.mark.parametrize("read", [files.read_bytes, files.sha256_file])
-def test_no_more_is_read_than_was_asked_for(tmp_path, read):
+def test_reads_are_limited_in_size(tmp_path, read):
     path = tmp_path / "file"
     path.write_bytes(b"12345")
     assert read(str(path), max_bytes=5)
@@ -149,7 +149,7 @@ def test_no_more_is_read_than_was_asked_for(tmp_path, read):
         read(str(path), max_bytes=4)
 
 
-def test_directories_above_are_roots_own(tmp_path):
+def test_parent_directories_are_created_for_root(tmp_path):
     path = tmp_path / "a" / "b"
     assert files.make_dirs(f"{path}/", mode=0o700, uid=os.getuid(), gid=os.getgid()) is True
     assert files.make_dirs(str(path), mode=0o755) is False
@@ -157,7 +157,7 @@ def test_directories_above_are_roots_own(tmp_path):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give directories away")
-def test_a_link_in_the_place_of_a_directory_just_made_gives_nothing_away(tmp_path, monkeypatch):
+def test_a_link_swapped_in_for_a_new_directory_does_not_change_its_targets_owner(tmp_path, monkeypatch):
     make, victim, raft = os.mkdir, tmp_path / "sbin", tmp_path / "raft"
     victim.mkdir(mode=0o755)
 
@@ -172,7 +172,7 @@ def test_a_link_in_the_place_of_a_directory_just_made_gives_nothing_away(tmp_pat
     assert (victim.stat().st_uid, victim.stat().st_gid, mode_of(victim)) == (0, 0, 0o755)
 
 
-def test_journal_keeps_the_order_and_the_facts(tmp_path):
+def test_journal_keeps_order_and_fields(tmp_path):
     path = str(tmp_path / "state" / "journal.jsonl")
     first = _journal.append(path, "r1", "armed", {"height": 7})
     with pytest.raises(files.FileError, match="may not be called at, run"):

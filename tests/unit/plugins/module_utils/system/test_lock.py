@@ -14,7 +14,7 @@ from tests.unit.plugins.conftest import write_process
 
 OURS = {"run": "1", "controller": "a 0 10 5", "user": "operator", "host": "desk"}
 THEIRS = {"run": "2", "controller": "b 0 11 6", "user": "bert", "host": "awx"}
-# A connection of client port 50000 (C350 hex), seen from the server.
+# A connection from client port 50000 (0xC350), as the server sees it.
 TCP = (
     "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
     "   0: 0100000A:0016 0200000A:C350 {state} 00000000:00000000 00:00000000 00000000     0        0 4711 1\n"
@@ -23,7 +23,7 @@ TCP = (
 
 @pytest.fixture
 def proc(tmp_path):
-    """A process 30 below a shell below sshd's session, which alone has the connection in its environment."""
+    """Process 30 under a shell under the sshd session; only the session has SSH_CONNECTION set."""
     root = tmp_path / "proc"
     connected = ["A=b", "SSH_CONNECTION=10.0.0.2 50000 10.0.0.1 22", ""]
     for pid, parent, environment in ((30, 20, ["PATH=/bin"]), (20, 10, ["HOME=/"]), (10, 1, connected)):
@@ -38,7 +38,7 @@ def path(tmp_path):
     return str(tmp_path / "run" / "ev-node" / "lock.json")
 
 
-def held_by(path, holder, connection="10.0.0.2 50000 10.0.0.1 22"):
+def write_lock(path, holder, connection="10.0.0.2 50000 10.0.0.1 22"):
     lock.acquire(path, holder)
     record = {**lock.read(path), "connection": connection}
     with open(path, "w", encoding="utf-8") as file:
@@ -50,7 +50,7 @@ def test_the_connection_is_found_behind_sudo(proc):
     assert lock.connection_of(99, str(proc)) == ""
 
 
-def test_a_lock_is_taken_once_and_given_back_by_its_holder_only(path, proc):
+def test_a_lock_is_acquired_once_and_released_only_by_its_holder(path, proc):
     assert lock.acquire(path, OURS, proc=str(proc)) == lock.LockResult(True, {})
     assert lock.acquire(path, OURS, proc=str(proc)) == lock.LockResult(True, {})
     assert lock.release(path, THEIRS) is False
@@ -59,31 +59,31 @@ def test_a_lock_is_taken_once_and_given_back_by_its_holder_only(path, proc):
     assert lock.read(path) == {}
 
 
-def test_a_run_that_is_connected_keeps_others_out(path, proc):
-    held_by(path, THEIRS)
+def test_a_connected_run_locks_others_out(path, proc):
+    write_lock(path, THEIRS)
     taken = lock.acquire(path, OURS, proc=str(proc))
     assert (taken.mine, taken.holder["user"]) == (False, "bert")
     assert lock.read(path)["run"] == "2"
-    held_by(path, {**THEIRS, "run": OURS["run"]})
+    write_lock(path, {**THEIRS, "run": OURS["run"]})
     assert not lock.acquire(path, OURS, proc=str(proc)).mine
 
 
 @pytest.mark.parametrize("state", ["06", "08"])
-def test_a_run_whose_connection_has_ended_is_gone(path, proc, state):
+def test_the_lock_of_a_disconnected_run_is_stale(path, proc, state):
     (proc / "net" / "tcp").write_text(TCP.format(state=state))
-    held_by(path, THEIRS)
+    write_lock(path, THEIRS)
     taken = lock.acquire(path, OURS, proc=str(proc))
     assert (taken.mine, taken.holder["user"]) == (True, "bert")
     assert lock.read(path)["run"] == "1"
 
 
-def test_a_run_without_a_connection_to_look_at_counts_as_there_until_somebody_takes_over(path, proc):
-    held_by(path, THEIRS, connection="")
+def test_a_lock_without_a_connection_is_held_until_taken_over(path, proc):
+    write_lock(path, THEIRS, connection="")
     assert not lock.acquire(path, OURS, proc=str(proc)).mine
     assert lock.acquire(path, OURS, over=True, proc=str(proc)).mine
 
 
-def test_a_broken_lock_is_named(path, proc):
+def test_a_corrupt_lock_is_reported(path, proc):
     lock.acquire(path, OURS, proc=str(proc))
     with open(path, "w", encoding="utf-8") as file:
         file.write("{")
@@ -91,7 +91,7 @@ def test_a_broken_lock_is_named(path, proc):
         lock.acquire(path, OURS, proc=str(proc))
 
 
-def test_a_process_that_keeps_the_lock_file_delays_a_run_for_a_limited_time(path, proc, fake_clock):
+def test_waiting_for_the_guard_file_times_out(path, proc, fake_clock):
     lock.acquire(path, OURS, proc=str(proc))
     with open(f"{path}.guard", "wb") as guard:
         fcntl.flock(guard, fcntl.LOCK_EX)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""An open store is found whatever its name is for the process, and a dead file system elsewhere delays nobody."""
+"""An open store is found under any path the process uses for it, and a hung file system elsewhere does not block."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ needs_root = pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("unshare")
 
 @contextlib.contextmanager
 def holding(path: str | Path, *within: str) -> t.Iterator[int]:
-    """A process that has a file or a directory open, started by a command in front of it."""
+    """Run a process that holds a file or directory open; ``within`` is a command prefix."""
     program = "import os, sys; os.open(sys.argv[1], os.O_RDONLY); print(os.getpid(), flush=True); sys.stdin.read()"
     argv = [*within, sys.executable, "-c", program, str(path)]
     process = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -49,13 +49,13 @@ def store(tmp_path: Path) -> Path:
 
 
 def test_a_link_in_the_store_makes_no_other_process_a_holder(store: Path) -> None:
-    """The chain's account could have root end any process that way."""
+    """Otherwise the chain's account could make root kill any process."""
     (store / "db" / "link").symlink_to(store.parent / "other")
     with holding(store.parent / "other"):
         assert open_files.find_holders([str(store)]) == []
 
 
-def test_who_has_looked_does_not_hold_the_store_afterwards(store: Path) -> None:
+def test_the_search_leaks_no_file_descriptor(store: Path) -> None:
     before = os.listdir("/proc/self/fd")
     open_files.find_holders([str(store)])
     assert os.listdir("/proc/self/fd") == before
@@ -79,7 +79,7 @@ def test_files_beside_the_store_do_not_count(store: Path) -> None:
 
 
 @needs_root
-def test_a_container_has_another_name_for_the_same_store(store: Path, tmp_path: Path) -> None:
+def test_a_store_is_found_under_its_path_in_a_container(store: Path, tmp_path: Path) -> None:
     inside = tmp_path / "volume"
     inside.mkdir()
     enter = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$1" && shift && exec "$@"', str(store), str(inside)]
@@ -88,7 +88,7 @@ def test_a_container_has_another_name_for_the_same_store(store: Path, tmp_path: 
 
 
 @needs_root
-def test_a_disk_of_its_own_in_the_store_belongs_to_it(store: Path) -> None:
+def test_a_mount_inside_the_store_is_part_of_it(store: Path) -> None:
     libc = ctypes.CDLL(None, use_errno=True)
     assert libc.mount(b"tmpfs", str(store / "db").encode(), b"tmpfs", 0, None) == 0, os.strerror(ctypes.get_errno())
     try:
@@ -100,7 +100,7 @@ def test_a_disk_of_its_own_in_the_store_belongs_to_it(store: Path) -> None:
 
 
 @needs_root
-def test_a_file_system_that_does_not_answer_delays_nobody(store: Path, tmp_path: Path) -> None:
+def test_a_hung_file_system_does_not_block_the_search(store: Path, tmp_path: Path) -> None:
     if not os.path.exists("/dev/fuse"):
         pytest.skip("needs FUSE")
     mount = tmp_path / "dead"
@@ -142,7 +142,7 @@ print(*find_holders("""
 
 
 def _serve_one_directory(server: int) -> t.NoReturn:
-    """Answer as a FUSE file system with an empty directory."""
+    """Serve a FUSE file system that contains one empty directory."""
     attributes = struct.pack("<6Q10I", 1, 0, 0, 0, 0, 0, 0, 0, 0, 0o40755, 2, 0, 0, 0, 4096, 0)
     replies = {
         26: struct.pack("<IIIIHHIIHH8I", 7, 31, 65536, 0, 12, 9, 65536, 1, 0, 0, *[0] * 8),

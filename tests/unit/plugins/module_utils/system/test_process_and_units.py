@@ -25,38 +25,38 @@ def test_run_keeps_output_and_exit_code_and_has_the_c_locale():
     assert (done.rc, done.stdout) == (3, "hello C\n")
 
 
-def test_run_finds_a_system_tool_that_is_not_on_the_path_of_the_login(monkeypatch, tmp_path):
+def test_run_finds_a_system_tool_that_is_not_on_the_login_path(monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", str(tmp_path))
     assert process.run(["echo", "found"]).stdout == "found\n"
 
 
-def test_run_of_a_missing_program_says_what_to_do():
+def test_a_missing_binary_is_reported():
     with pytest.raises(process.ProcessError, match="no-such-program is required but was not found"):
         process.run(["no-such-program"])
 
 
 @pytest.fixture(params=["as root", "as the service user"])
 def run_program(request, tmp_path):
-    """Run Python code by either way to run a command."""
+    """Run Python code with each of the two command runners."""
     if request.param == "as root":
         return lambda code, **limits: process.run([sys.executable, "-c", code], **limits)
     return lambda code, **limits: as_user.run_as([sys.executable, "-c", code], USER, home=str(tmp_path), **limits)
 
 
-def test_a_program_that_writes_without_an_end_is_ended_at_the_limit(run_program):
+def test_endless_output_kills_the_process_at_the_limit(run_program):
     endless = "import sys\nwhile True: sys.stdout.write('x' * 65536)"
     with pytest.raises(HaError, match="wrote more than 16777216 bytes"):
         run_program(endless, timeout=60)
 
 
 @pytest.mark.parametrize("program", ["while True: print(flush=True); time.sleep(0.01)", "time.sleep(60)"])
-def test_a_program_is_ended_at_the_deadline_whether_it_writes_or_not(run_program, program):
+def test_a_process_is_killed_at_the_deadline_with_or_without_output(run_program, program):
     with pytest.raises(HaError, match=r"timed out after 0\.2 s"):
         run_program(f"import time\n{program}", timeout=0.2)
 
 
 @pytest.mark.parametrize("end", ["", "while True: print('x' * 65536)"], ids=["by-itself", "at-a-limit"])
-def test_what_a_program_started_ends_with_it(run_program, tmp_path, end):
+def test_child_processes_are_killed_with_their_parent(run_program, tmp_path, end):
     number = tmp_path / "pid"
     start = (
         f"import os, subprocess; number = {str(number)!r}\n"
@@ -72,8 +72,8 @@ def test_what_a_program_started_ends_with_it(run_program, tmp_path, end):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can contain a program")
 @pytest.mark.parametrize("ends", [True, False])
-def test_a_service_users_program_leaves_nobody_behind(tmp_path, ends):
-    """A process that leaves the group of its parent takes one call to do so."""
+def test_a_service_users_command_leaves_no_process_behind(tmp_path, ends):
+    """One system call is enough for a process to leave its parent's process group."""
     number = tmp_path / "pid"
     start = f"setsid sh -c 'read pid rest </proc/self/stat; echo $pid >{number}; exec sleep 100' >/dev/null 2>&1 &"
     program = f"{start} while [ ! -s {number} ]; do sleep 0.01; done; {'' if ends else 'exec sleep 100'}"
@@ -82,7 +82,7 @@ def test_a_service_users_program_leaves_nobody_behind(tmp_path, ends):
     assert not is_running(int(number.read_text()))
 
 
-def test_a_child_that_cannot_be_ended_is_not_waited_for(monkeypatch):
+def test_a_child_that_cannot_be_killed_is_not_waited_for(monkeypatch):
     monkeypatch.setattr(process, "_KILL_TIMEOUT_S", 0.01)
     with subprocess.Popen(["sleep", "100"]) as child:
         process.reap(child.pid)
@@ -94,7 +94,7 @@ def is_running(pid: int) -> bool:
     return stat_fields(f"/proc/{pid}/stat")[:1] not in ([], ["Z"])
 
 
-def test_show_joins_properties_that_stand_twice(commands):
+def test_show_joins_repeated_properties(commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\nEnvironmentFiles=/a\nEnvironmentFiles=/b\nnoise\n")
     assert systemd.show("x.service", ["ActiveState"], run=commands) == {
         "ActiveState": "active",
@@ -110,7 +110,7 @@ def test_several_units_are_shown_at_once(commands):
     assert systemd.show_each(["x.service", "y.service"], ["ActiveState"], run=commands) == [{}, {}]
 
 
-def test_verbs_fail_with_what_systemd_said(commands):
+def test_a_failed_command_reports_systemds_error(commands):
     commands.answer(["systemctl", "start"], rc=1, stderr="Unit x.service not found.\n")
     with pytest.raises(systemd.UnitError, match=r"systemctl start failed for x\.service: Unit x\.service not found"):
         systemd.start("x.service", run=commands)
@@ -148,7 +148,7 @@ def test_a_transient_unit_is_not_described_by_its_command_line(commands):
     assert len([word for word in options if word.startswith("--description=") and "true" not in word]) == 2
 
 
-def test_launch_ends_what_a_killed_run_left(commands):
+def test_launch_stops_the_unit_left_by_a_killed_run(commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\n")
     commands.answer(["systemctl", "stop"])
     commands.answer(["systemctl", "reset-failed"])
@@ -166,7 +166,7 @@ def test_launch_ends_what_a_killed_run_left(commands):
         ("", "no output"),
     ],
 )
-def test_last_words(commands, log, words):
+def test_error_summary_from_the_journal(commands, log, words):
     commands.answer(["journalctl"], log)
     assert systemd.log_summary("p.service", run=commands) == words
 

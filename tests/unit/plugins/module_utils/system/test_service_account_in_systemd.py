@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The collection works with the groups that a real systemd gives to a unit."""
+"""The collection uses the same groups that a real systemd gives a unit."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ ExecStart=/bin/sh -c 'echo $(id -u) $(id -g) $(id -G | tr " " "\\\\n" | sort -n)
 """
 
 
-def test_the_rights_are_those_of_the_unit(private_systemd: PrivateSystemd) -> None:
+def test_the_credentials_match_the_units(private_systemd: PrivateSystemd) -> None:
     machine = private_systemd
     machine.write(
         {

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A directory tree that an account controls is given to another one, with nothing else, and to nobody else."""
+"""Changing the owner of a tree that an account controls affects nothing outside it and leaves others no access."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ NEW = 4321
 
 @pytest.fixture
 def home(public_dir: Path) -> Path:
-    """The home of the account that runs a node, with its key."""
+    """The node account's home, with its signing key."""
     home = public_dir / "home"
     for path in (home, home / "config", home / "data"):
         path.mkdir()
@@ -34,37 +34,35 @@ def home(public_dir: Path) -> Path:
     return home
 
 
-def list_for(uid: int) -> bytes:
-    """What ``setfacl -m u:UID:rwx`` stores."""
+def acl_for(uid: int) -> bytes:
+    """Return the extended attribute that ``setfacl -m u:UID:rwx`` stores."""
     entries = [(0x01, 7, -1), (0x02, 7, uid), (0x04, 0, -1), (0x10, 7, -1), (0x20, 0, -1)]
     packed = (struct.pack("<HHI", tag, rights, who & 0xFFFFFFFF) for tag, rights, who in entries)
     return struct.pack("<I", 2) + b"".join(packed)
 
 
-def test_the_former_account_reads_and_writes_nothing_any_more(
-    home: Path, as_chain: t.Callable[[t.Sequence[str | Path]], None]
-) -> None:
-    """It owned everything, so it could set lists, which new files inherit, and rights for everybody."""
+def test_the_former_owner_loses_all_access(home: Path, as_chain: t.Callable[[t.Sequence[str | Path]], None]) -> None:
+    """As the owner it could have set ACLs, which new files inherit, and world permissions."""
     chain, key = pwd.getpwnam(CHAIN_USER).pw_uid, home / "config" / "signer.json"
     for path in (home, home / "config", home / "data", key):
-        os.setxattr(path, "system.posix_acl_access", list_for(chain))
+        os.setxattr(path, "system.posix_acl_access", acl_for(chain))
     (home / "data" / "open").touch()
     (home / "data" / "open").chmod(0o666)
     os.chown(home / "data" / "open", chain, chain)
-    os.setxattr(home / "data", "system.posix_acl_default", list_for(chain))
+    os.setxattr(home / "data", "system.posix_acl_default", acl_for(chain))
     tree.chown_tree(str(home), NEW, NEW)
     new_file = home / "data" / "new"
     new_file.touch()
     for argv in (["cat", key], ["touch", home / "data" / "x"], ["cat", new_file], ["ls", home]):
         with pytest.raises(subprocess.CalledProcessError):
             as_chain([*argv])
-    # Without the list, the rights that it allowed at most would be those of the group.
+    # Otherwise removing the ACL would turn its mask into the group's permissions.
     assert stat.S_IMODE(key.stat().st_mode) == 0o700
     assert stat.S_IMODE((home / "data" / "open").stat().st_mode) == 0o660
     assert os.listxattr(home / "data") == []
 
 
-def test_links_are_given_away_and_not_followed(home: Path, public_dir: Path) -> None:
+def test_links_change_owner_and_are_not_followed(home: Path, public_dir: Path) -> None:
     outside = public_dir / "shadow"
     outside.write_text("root's")
     (home / "data" / "link").symlink_to(outside)
@@ -85,7 +83,7 @@ def _hard_link(entry: Path) -> None:
 
 
 def _file_of_root(entry: Path) -> None:
-    """The account can move one into its home that root has written into a directory of the account."""
+    """The account can move such a file into its home if root wrote it to one of the account's directories."""
     entry.write_text("root's")
 
 
@@ -104,10 +102,8 @@ def _deep(entry: Path) -> None:
         (_deep, "are nested more than"),
     ],
 )
-def test_an_entry_that_is_not_the_trees_is_refused_by_name(
-    home: Path, make: t.Callable[[Path], None], reason: str
-) -> None:
-    """A container may make devices, and its root is not the host's."""
+def test_a_foreign_entry_is_rejected_by_name(home: Path, make: t.Callable[[Path], None], reason: str) -> None:
+    """A container may create devices, and its root user is not the host's."""
     entry = home / "data" / "entry"
     make(entry)
     owner = entry.lstat().st_uid
@@ -127,7 +123,7 @@ def test_an_entry_that_is_not_the_trees_is_refused_by_name(
 
 @pytest.mark.parametrize("kind", ["directory", "file", "tmpfs"])
 def test_a_mount_in_a_tree_is_refused(home: Path, public_dir: Path, kind: str) -> None:
-    """It would stay in the moved tree until the next boot, which finds an empty directory instead."""
+    """It would stay in the moved tree only until the next boot, which would find an empty directory."""
     source, target = public_dir / "a source", home / "data" / "a mount"
     for path in (source, target):
         path.touch() if kind == "file" else path.mkdir()
@@ -142,7 +138,7 @@ def test_a_mount_in_a_tree_is_refused(home: Path, public_dir: Path, kind: str) -
     assert source.stat().st_uid != NEW
 
 
-def test_a_file_that_not_even_root_can_give_away_is_found_before(home: Path) -> None:
+def test_an_immutable_file_is_detected_in_advance(home: Path) -> None:
     key = home / "config" / "signer.json"
     if subprocess.run(["chattr", "+i", key], stderr=subprocess.DEVNULL).returncode:
         pytest.skip("the file system has no immutable files")
@@ -152,10 +148,10 @@ def test_a_file_that_not_even_root_can_give_away_is_found_before(home: Path) -> 
         subprocess.run(["chattr", "-i", key], check=True)
 
 
-def test_what_was_looked_at_changes_hands_whatever_lies_under_its_name_by_then(
+def test_chown_applies_to_the_checked_inode_even_if_the_name_is_swapped(
     home: Path, public_dir: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The account puts a second name of a file of root in the place of its own, right before the owner is changed."""
+    """Just before the chown, the account replaces its own file with a hard link to a file owned by root."""
     roots, key, give = public_dir / "roots", home / "config" / "signer.json", tree._chown_entry
     roots.write_text("root's")
 

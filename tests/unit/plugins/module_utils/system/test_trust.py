@@ -28,7 +28,7 @@ CHAIN = Account(61001, 61001, (61001, 61010))
 
 @pytest.fixture
 def etc() -> Iterator[Path]:
-    """A directory of root that every account can enter, with a file of root in it."""
+    """A world-traversable directory owned by root, containing a file owned by root."""
     with tempfile.TemporaryDirectory(prefix="trust-", dir="/run") as name:
         Path(name).chmod(0o755)
         (Path(name) / "node.env").write_text("A=1\n")
@@ -65,7 +65,7 @@ def test_a_file_that_the_account_owns_is_untrusted_whatever_its_mode(etc: Path) 
         (0, 0o602, "every account can write to {}"),
     ],
 )
-def test_groups_and_others_count(etc: Path, group: int, mode: int, expected: str) -> None:
+def test_group_and_world_permissions_count(etc: Path, group: int, mode: int, expected: str) -> None:
     path = etc / "node.env"
     os.chown(path, 0, group)
     path.chmod(mode)
@@ -81,7 +81,7 @@ def test_groups_and_others_count(etc: Path, group: int, mode: int, expected: str
         (0x02, 61002, 6, ""),
     ],
 )
-def test_an_access_control_list_counts(etc: Path, tag: int, number: int, rights: int, expected: str) -> None:
+def test_acls_count(etc: Path, tag: int, number: int, rights: int, expected: str) -> None:
     path, nobody = etc / "node.env", 0xFFFFFFFF
     entries = [(0x01, 6, nobody), (tag, rights, number), (0x04, 4, nobody), (0x10, 6, nobody), (0x20, 4, nobody)]
     entries.sort(key=lambda entry: entry[0])
@@ -104,7 +104,7 @@ def test_a_file_of_the_account_in_an_inaccessible_directory_is_untrusted(etc: Pa
     closed = etc / "closed"
     closed.mkdir(mode=0o700)
     (closed / "node.env").touch()
-    os.chown(closed / "node.env", CHAIN.uid, CHAIN.gid)  # it may have the file open, or a second name for it
+    os.chown(closed / "node.env", CHAIN.uid, CHAIN.gid)  # it may have the file open, or a hard link to it
     assert reason(closed / "node.env") == f"{closed}/node.env belongs to user 61001"
 
 
@@ -129,14 +129,12 @@ def test_links_of_the_account_and_loops_are_untrusted(etc: Path) -> None:
     assert "is a symbolic link loop" in reason(etc / "loop")
 
 
-def test_root_alone_means_no_other_account_and_no_group_with_members(
-    etc: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_root_only_means_no_other_account_and_no_group_with_members(etc: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = etc / "node.env"
     assert reason(path, None) == ""
     path.chmod(0o664)
     os.chown(path, 0, 61010)
-    assert reason(path, None) == ""  # such as Debian's group staff, in which nobody is
+    assert reason(path, None) == ""  # like Debian's staff group, which has no members
     monkeypatch.setattr(grp, "getgrgid", lambda gid: grp.struct_group(("deploy", "x", gid, ["alice"])))
     assert reason(path, None) == f"group deploy can write to {path}"
     monkeypatch.undo()

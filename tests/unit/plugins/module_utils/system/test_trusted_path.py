@@ -29,7 +29,7 @@ from tests.unit.plugins.conftest import CHAIN_USER
 
 
 @pytest.mark.parametrize("name", ["..", "/etc", "a/../..", "a\0"])
-def test_no_name_leads_out_of_a_directory(name: str) -> None:
+def test_a_name_cannot_escape_its_directory(name: str) -> None:
     with pytest.raises(UntrustedPathError):
         join(STATE_DIR, "chain", name)
     with pytest.raises(UntrustedPathError):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""systemd's notation: what is read and written here was compared with systemd 252 on a real host."""
+"""Parsing of systemd's syntax. The expected values were checked against systemd 252 on a real host."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ def test_a_variable_is_split_as_systemd_splits_it(value: str, words: list[str]) 
     assert unit_file.split_variable(value) == words
 
 
-def test_a_long_argument_is_split_in_no_time() -> None:
-    # A word that is copied for each of its characters would take minutes.
+def test_splitting_a_long_argument_is_fast() -> None:
+    # Copying the word once per character would take minutes.
     arguments = ["--evnode.p2p.peers=" + "x" * 1_000_000, "--quoted=" + "\\'" * 100_000]
     assert unit_file.split_variable(" ".join([arguments[0], arguments[1]])) == [
         arguments[0],
@@ -43,7 +43,7 @@ def test_braced_variables_stay_one_word_and_bare_ones_are_split() -> None:
     assert unit_file.expand(words, environment) == ["start", "a b", "--c", "d e", "$x", "prea b"]
 
 
-# Text, and what systemd takes from it.
+# File content, and the variables that systemd parses from it.
 ENVIRONMENT_FILES: dict[str, tuple[str, dict[str, str]]] = {
     "comments, blanks and what is no variable": (
         "# c\nA=1 2  \n ; no\n B = b\nno\n1X=no\nC=\n=D=no\nE-F=no\n",
@@ -77,9 +77,9 @@ def test_an_environment_file_is_read_as_systemd_reads_it(name: str) -> None:
     assert unit_file.parse_environment_file(text) == variables
 
 
-def test_systemd_reads_the_same_from_environment_files(private_systemd: PrivateSystemd) -> None:
+def test_systemd_parses_environment_files_identically(private_systemd: PrivateSystemd) -> None:
     chance = random.Random(1)
-    # Without comments: before systemd 254 one with a backslash at its end took in the next line.
+    # No comments: before systemd 254, a comment ending in a backslash continued onto the next line.
     values = ["".join(chance.choices(" '\"\\\n\r\t=$ab", k=chance.randrange(24))) for _number in range(300)]
     anything = [f"V{number}={value}\nW{number}=end" for number, value in enumerate(values)]
     variables = [f"$V{number}" for number in range(len(values))]
@@ -100,12 +100,12 @@ def test_systemd_reads_the_same_from_environment_files(private_systemd: PrivateS
                 expected.update(unit_file.parse_environment_file(text))
             assert len(expected) > len(values)
             assert words == "\0".join(unit_file.expand(" | ".join(variables).split(), expected)) + "\0"
-        # systemd adds some of its own.
+        # systemd adds variables of its own.
         assert {name: read.get(name) for name in expected} == expected
         assert all(name in expected for name in read if len(name) == 1 or name[1:].isdigit())
 
 
-def test_settings_of_a_unit_are_read_as_they_count() -> None:
+def test_only_the_effective_settings_of_a_unit_are_returned() -> None:
     text = (
         "# Unit\n[Unit]\nD=a\n[Service]\r\nExecStartPre=/bin/1\r\nExecStartPre=\nExecStartPre = -/bin/two \\\n"
         "# not the end\n  --word\n;ExecStartPre=/bin/no\nExecStartPre=/bin/three\n[Install]\nExecStartPre=/bin/no\n"

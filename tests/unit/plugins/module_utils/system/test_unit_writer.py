@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What is written for systemd comes back from it unchanged, and nothing in a value becomes a setting."""
+"""systemd reads back every value unchanged, and no value can inject a setting."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ NASTY = [
     "--d=$HOME ${HOME} $$", "--t=`id`", "", "--p=%h%%", "--s=;", ";", "--u=ünï", "--c=#no", "-", "--e=",
     '--j={"a": [1, "x y"]}', "--star=*?[a]", "--bang=!", "--amp=a&b|c<d>e", "--tilde=~/x", "  lead and trail  ",
 ]  # fmt: skip
-# A line break in any of these would begin a setting of its own.
+# The line break would start a new setting.
 INJECTED = "x\nExecStartPre=+/home/chain/evil"
 
 
-def test_the_arguments_file_gives_back_every_word_it_was_given() -> None:
+def test_the_arguments_file_round_trips() -> None:
     text = unit_writer.arguments_file(NASTY)
     assert text.count("\n") == 2
     assert unit_file.read_arguments_file(text) == NASTY
@@ -44,7 +44,7 @@ def test_the_arguments_file_gives_back_every_word_it_was_given() -> None:
     assert line == "EVNODE_HA_ARGS=\"'--a=b c' '\\$x' \\\"it's\\\"\""
 
 
-def test_what_an_arguments_file_cannot_hold_or_lacks_is_named_without_its_value() -> None:
+def test_arguments_file_errors_do_not_reveal_values() -> None:
     with pytest.raises(unit_file.UnitFileError, match="'--token' contains a control character") as caught:
         unit_writer.arguments_file(["--token=hush\nhush"])
     assert "hush" not in caught.value.message
@@ -110,7 +110,7 @@ def test_random_variables_survive_an_environment_file() -> None:
         Verbatim(INJECTED),
         "/home/chain/\r",
         "/home/chain/\x1b[2J",
-        # systemd would take in the next line, or read another path.
+        # systemd would continue onto the next line, or read a different path.
         "/home/chain/\\",
         "/home/chain/ ",
         Verbatim("/bin/true \\"),
@@ -154,7 +154,7 @@ def test_names_and_transient_properties_are_checked_too() -> None:
         unit_writer.unit({}, comments=[f"# {INJECTED}"])
 
 
-# A section of a unit, or a setting at the beginning of a text.
+# Matches a unit section header, or a setting at the start of a line.
 SYNTAX = re.compile(
     r"^\[(Unit|Service|Install|Timer|Socket|Path)\]\s|^\[(Unit|Service|Install|Timer|Socket|Path)\]$"
     r"|^(Exec[A-Z]\w+|Environment(File)?|User|Group|WorkingDirectory|WantedBy|Restart|On\w+Sec|--property=\w+)=(?=\S)",
@@ -162,8 +162,8 @@ SYNTAX = re.compile(
 )
 
 
-def texts(tree: ast.AST) -> t.Iterator[str]:
-    """Yield the texts of a program, those with values in them in one piece, without documentation and messages."""
+def string_literals(tree: ast.AST) -> t.Iterator[str]:
+    """Yield a module's string literals (an f-string as one piece), skipping docstrings and messages."""
     for node in ast.walk(tree):
         if isinstance(node, ast.JoinedStr):
             yield "".join(str(part.value) if isinstance(part, ast.Constant) else "0" for part in node.values)
@@ -171,12 +171,12 @@ def texts(tree: ast.AST) -> t.Iterator[str]:
             yield node.value
 
 
-def test_no_other_code_writes_what_systemd_reads() -> None:
+def test_no_other_code_writes_unit_syntax() -> None:
     writers = [
         f"{path.relative_to(ROOT)}: {text.strip()[:60]!r}"
         for path in sorted((ROOT / "plugins").rglob("*.py"))
         if path.name not in ("unit_writer.py", "unit_file.py")
-        for text in texts(ast.parse(path.read_text(encoding="utf-8")))
+        for text in string_literals(ast.parse(path.read_text(encoding="utf-8")))
         if SYNTAX.search(text)
     ]
     writers += [
