@@ -20,13 +20,13 @@ AWS = kms.Key("aws", "alias/sequencer", region="eu-central-1", profile="chain")
 GCP = kms.Key("gcp", "projects/p/cryptoKeyVersions/1", credentials_file="/etc/node/gcp.json")
 
 
-def access(key, places):
+def access(key, search_path):
     """Check access as the tests' service user. It cannot reach a temporary directory, so the current user runs it."""
 
     def run(argv, user, *, home, keep_output=True, timeout=60):
         return as_user.run_as(argv, USER, home=home, timeout=timeout)
 
-    return kms.check_access(key, "daemon", run=run, search_path=places)
+    return kms.check_access(key, "daemon", run=run, search_path=search_path)
 
 
 def write_tool(folder: Path, name: str, script: str) -> str:
@@ -34,8 +34,8 @@ def write_tool(folder: Path, name: str, script: str) -> str:
 
 
 def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
-    places = write_tool(tmp_path, "aws", f'echo "$*" > {tmp_path}/said')
-    found = access(AWS, search_path=places)
+    search_path = write_tool(tmp_path, "aws", f'echo "$*" > {tmp_path}/said')
+    found = access(AWS, search_path=search_path)
     assert (found["readable"], found["reason"], found["user"]) == (True, None, "daemon")
     words = (tmp_path / "said").read_text()
     assert words.startswith(
@@ -45,10 +45,10 @@ def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
 
 
 def test_gcloud_gets_the_credentials_file_and_a_temporary_home(tmp_path):
-    places = write_tool(
+    search_path = write_tool(
         tmp_path, "gcloud", f'echo "$CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE $HOME $*" > {tmp_path}/said'
     )
-    assert access(GCP, search_path=places)["readable"] is True
+    assert access(GCP, search_path=search_path)["readable"] is True
     credentials, home, *words = (tmp_path / "said").read_text().split()
     assert credentials == "/etc/node/gcp.json"
     assert home != pwd.getpwnam(USER).pw_dir and not os.path.exists(home)
