@@ -13,15 +13,23 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml as _node_yaml
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import timings as _timings
 
 MEMBERS = _member_files.members_from(
     [
-        {"name": f"m{n}", "node_id": f"m{n}", "address": f"10.0.0.{n}", "peer_id": f"P{n}", "sequencer": n == 0}
+        {
+            "name": f"m{n}",
+            "node_id": f"m{n}",
+            "address": f"10.0.0.{n}",
+            "raft_address": f"10.0.0.{n}:5001",
+            "peer_id": f"P{n}",
+            "sequencer": n == 0,
+        }
         for n in range(3)
     ]
 )
@@ -99,7 +107,7 @@ def written(
 ) -> tuple[Timing, bool]:
     """Return the timings that the collection writes, and whether it reports them as lengthened for a lease."""
     request = _member_files.Request(
-        profile={"unit": "node", "home": "/srv/node", "db_path": "/srv/node/data"},
+        profile=cast(Profile, {"unit": "node", "home": "/srv/node", "db_path": "/srv/node/data"}),
         base=b"da: {address: http://da, namespace: lab}\n",
         arguments=["start"],
         member=MEMBERS[member].name,

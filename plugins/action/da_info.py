@@ -60,7 +60,8 @@ def _probe_arguments(inventory: Inventory, name: str, mode: str) -> dict[str, ob
 def _rpc_address(inventory: Inventory, name: str) -> str | None:
     """Return where this host's node responds. None on a new host, where that port may belong to another chain."""
     chain = inventory.chain
-    has_node = name == inventory.sequencer or inventory.profiles.get(name, {}).get("mode") in ("follower", "raft")
+    profile = inventory.profiles.get(name)
+    has_node = name == inventory.sequencer or (profile and profile["mode"] in ("follower", "raft"))
     if not chain or not has_node:
         return None
     return profile_of(name, chain["sequencer"], chain["cluster"]["members"]).get("rpc_address")

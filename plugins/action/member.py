@@ -25,7 +25,7 @@ class ActionModule(ActionBase):
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         inventory, name = Inventory(task_vars), str((task_vars or {})["inventory_hostname"])
         chain = inventory.chain
-        is_first = name == inventory.sequencer and not chain["sequencer"]["provisioned"]
+        is_first = name == inventory.sequencer and not inventory.sequencer_profile["provisioned"]
         material = (inventory.registered("node_config_material", inventory.sequencer) or {}).get("material")
         variables = (material or {}).get("environment") or []
         default_args = {

@@ -89,7 +89,7 @@ class ActionModule(ActionBase):
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         _validation, options = self.validate_argument_spec(argument_spec=_SPEC)
         inventory, variables = Inventory(task_vars), task_vars or {}
-        profile, name = inventory.chain["sequencer"], str(variables["inventory_hostname"])
+        profile, name = inventory.sequencer_profile, str(variables["inventory_hostname"])
         with secrets_hidden(inventory):
             on_disk: OnDisk | None = None
             if options["stage"] == "final":
@@ -157,7 +157,7 @@ class ActionModule(ActionBase):
     def _request(
         self, inventory: Inventory, name: str, original: Original, inputs: Inputs, options: dict[str, t.Any]
     ) -> Request:
-        profile, cluster, round_trip_ms = inventory.chain["sequencer"], options["cluster"], options["round_trip_ms"]
+        profile, cluster, round_trip_ms = inventory.sequencer_profile, options["cluster"], options["round_trip_ms"]
         if inventory.chain["state"] == "cluster":
             round_trip_ms = stable_rtt_ms(round_trip_ms, float(profile.get("round_trip_ms") or 0))
         return Request(
@@ -241,7 +241,8 @@ def _operators_single(
     if sources.cluster_readings(inventory):
         return {}
     running = sources.running_sequencer(inventory)
-    single = sources.readings_of(inventory).get(name, {}).get("single")
+    on_disk = sources.readings_of(inventory).get(name)
+    single = on_disk["single"] if on_disk else None
     is_generated = single and inventory.chain["sequencer"].get("provisioned")
     environment = Snapshot.from_texts(single).environment if single and is_generated else {}
     return {"single": Snapshot(running.yaml, running.arguments, environment)}

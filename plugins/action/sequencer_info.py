@@ -20,7 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.p
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
 
 if t.TYPE_CHECKING:
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import Probed
+    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import ProbeResult
 
 
 class ActionModule(ActionBase):
@@ -52,7 +52,7 @@ class ActionModule(ActionBase):
             reading = Reading(raw, overrides)
             if options["material"]:
                 return {**result, "changed": False, "material": reading.material()}
-            probed: Probed | None = {} if options["judge"] else None
+            probed: ProbeResult | None = {} if options["judge"] else None
             if options["judge"] and (raw["home"] or raw["binary"]):
                 probed = call(self, "sequencer_info", {**module_args, "probe": reading.request()}, variables)["probed"]
             result.update(changed=False, sequencer=reading.profile(probed))

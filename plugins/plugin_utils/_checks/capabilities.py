@@ -28,10 +28,13 @@ PRIVILEGED_PORT = rule("privileged-port", WARN)("""
 
 def privileged_ports(evidence: Evidence) -> Iterator[Verdict]:
     """Report the ports of a member that its service account cannot bind without a capability."""
-    if evidence.sequencer.get("user") in (None, "", "root", "0"):
+    if not evidence.sequencer or evidence.sequencer["user"] in ("", "root", "0"):
         return
-    node = evidence.sequencer.get("ports") or {}
-    ports = {"P2P": node.get("p2p"), "RPC": node.get("rpc"), "Raft": evidence.options.get("raft_port")}
+    ports = {
+        "P2P": evidence.node_port("p2p"),
+        "RPC": evidence.node_port("rpc"),
+        "Raft": evidence.options["raft_port"],
+    }
     low = [
         f"{purpose} port {port}"
         for purpose, port in ports.items()

@@ -21,7 +21,7 @@ class Clients(t.NamedTuple):
     refuses the node.
     """
 
-    source: ClientSource
+    source: ClientSource | None
     reason: str
     hosts: t.Mapping[str, NewClient]
     unusable: t.Mapping[str, NewClient] = MappingProxyType({})
@@ -29,9 +29,9 @@ class Clients(t.NamedTuple):
     @property
     def step(self) -> str:
         """What will be installed, as a step of the plan; empty if nothing is."""
-        if not self.hosts:
-            return ""
         source = self.source
+        if not source or not self.hosts:
+            return ""
         return (
             f"Install the sequencer's execution client on {', '.join(self.hosts)}: {source['program']} as "
             f"{source['unit']}.service, with account {source['user']}, data directory {source['directories'][0]} "
@@ -43,9 +43,14 @@ def clients(inventory: Inventory) -> Clients:
     """Return the clients that the stage provision installs, as the tasks of this run have read them."""
     result = inventory.registered("client_source", inventory.sequencer) or {}
     source = result.get("source")
-    results: dict[str, NewClient] = inventory.results("new_clients", inventory.chain["joining"])
+    # A task that was skipped or has failed returns no ``needed``.
+    results: dict[str, NewClient] = {
+        name: client
+        for name, client in inventory.results("new_clients", inventory.chain["joining"]).items()
+        if client and "needed" in client
+    }
     # Variables, contents of files and the command line may hold secrets.
-    public: ClientSource = {}
+    public: ClientSource | None = None
     if source:
         public = {
             "unit": source["unit"],
@@ -58,10 +63,6 @@ def clients(inventory: Inventory) -> Clients:
     return Clients(
         source=public,
         reason=str(result.get("reason") or ""),
-        hosts={name: client for name, client in results.items() if source and client and client.get("needed")},
-        unusable={
-            name: client
-            for name, client in results.items()
-            if client and not client.get("needed") and client.get("refused")
-        },
+        hosts={name: client for name, client in results.items() if source and client["needed"]},
+        unusable={name: client for name, client in results.items() if not client["needed"] and client["refused"]},
     )

@@ -48,13 +48,15 @@ _CONSEQUENCE = "As the leader, this member would not publish blocks"
 
 
 def access_problem(
-    member: str, access: DaAccess, severity: str, *, consequence: str = _CONSEQUENCE, where: str = IN_INVENTORY
+    member: str, access: DaAccess | None, severity: str, *, consequence: str = _CONSEQUENCE, where: str = IN_INVENTORY
 ) -> Verdict | None:
     """Return why a member could not publish; None if it could, or if that is unknown.
 
     ``where`` says where the operator has to correct a setting.
     """
-    node, reason = f"DA node at {access.get('node')}", access.get("reason", "")
+    if access is None:
+        return None
+    node, reason = f"DA node at {access['node']}", access["reason"]
     new_token = f"on that DA node (celestia light auth write), and set it as da.auth_token {where}"
     rejects = "rejects da.auth_token" if access.get("has_token") else "needs a token, but da.auth_token is not set"
     problems = {
@@ -76,11 +78,11 @@ def access_problem(
         da_client.UNFUNDED: (DA_UNFUNDED, f"The account that pays at the {node} is out of funds: {reason}", ""),
         da_client.CANNOT_SUBMIT: (
             DA_CANNOT_SUBMIT,
-            f"The {node} cannot submit blobs: {reason}" if access.get("node") else f"ev-node cannot connect: {reason}",
-            "start the Celestia node with --core.ip" if access.get("node") else f"correct da.address {where}",
+            f"The {node} cannot submit blobs: {reason}" if access["node"] else f"ev-node cannot connect: {reason}",
+            "start the Celestia node with --core.ip" if access["node"] else f"correct da.address {where}",
         ),
     }
-    if access.get("result") not in problems:
+    if access["result"] not in problems:
         return None
     issue, message, remedy = problems[access["result"]]
     expected = "a DA node that accepts this member's submissions"

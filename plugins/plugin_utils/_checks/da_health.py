@@ -60,22 +60,22 @@ def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, objec
     return [
         verdict
         for name, status in statuses.items()
-        for verdict in check_node(name, status, settings, is_producer=bool(status.get("leader")))
+        for verdict in check_node(name, status, settings, is_producer=bool(status["leader"]))
     ]
 
 
 def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool) -> Iterator[Verdict]:
     """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
-    if status.get("height") is None or not (status.get("raft") or is_producer):
+    if status["height"] is None or not (status["raft"] or is_producer):
         return
-    da = status.get("da")
+    da = status["da"]
     if not da:
-        if reason := (status.get("reasons") or {}).get("da"):
+        if reason := status["reasons"].get("da"):
             yield DA_UNREAD(name, "the node's DA heights", reason)
         return
     is_stalled = is_producer and is_submission_stalled(da, settings)
     stall = f"Blocks {da['submitted'] + 1} to {da['height']}{_span(da['submit_lag_s'])} have not been submitted"
-    access = da.get("access", {})
+    access = da.get("access")
     if is_producer:
         consequence = stall if is_stalled else "This member is the leader, so blocks are not being published"
         problem = access_problem(name, access, WARN, consequence=consequence, where=_APPLY)
@@ -84,7 +84,7 @@ def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_
     if problem:
         yield problem
         return
-    if access.get("result") == da_client.OK:
+    if access and access["result"] == da_client.OK:
         yield DA_ACCESS(name, "write permission and funds", f"{access.get('payer')} has {access.get('balance')} utia")
     if is_stalled:
         message = f"Nothing is being published to the DA layer. {stall}"
@@ -123,11 +123,11 @@ def describe_inclusion_lag(progress: DaProgress) -> str:
 def _included_behind(name: str, status: Status, da: DaStatus) -> Verdict:
     message = f"This member's {describe_inclusion_lag(da)}. It neither prunes nor finalizes the blocks after it"
     see = f"See {MANUAL}#frozen-included-height"
-    if not status.get("raft"):
+    if not status["raft"]:
         remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
     else:
         # Only a follower reads the DA layer, and the leader restarts as one.
-        start = da.get("included_da_height")
+        start = da["included_da_height"]
         pin = f" If that does not help, set da.start_height: {start} {_APPLY}." if start else ""
         remedy = f"if that height is not advancing, run --tags restart -e evnode_restart={name}.{pin} {see}"
     expected = f"a DA-included height near {da['submitted']}"

@@ -61,9 +61,9 @@ def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[V
     reference = _access(evidence, next(iter(evidence.sequencers), ""))
     # A problem of an existing member must not prevent the repair of a cluster.
     severity = WARN if evidence.migrated and not _is_joining(evidence, name) else BLOCK
-    if access["result"] == reference.get("result") == da_client.UNREACHABLE:
+    if reference and access["result"] == reference["result"] == da_client.UNREACHABLE:
         severity = WARN  # the node may use a proxy or a certificate authority that the probe does not
-    network, expected = access.get("network"), reference.get("network")
+    network, expected = access.get("network"), reference.get("network") if reference else None
     if network and expected and network != expected:
         message = f"The DA node at {access['node']} is on the network {network}, but the sequencer's is on {expected}"
         yield DA_NETWORK_DIFFERS(name, expected, network, severity=severity, message=message)
@@ -77,12 +77,12 @@ def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[V
     if access.get("websocket") is False:
         yield DA_NO_WEBSOCKET(name, "a WebSocket connection", access["node"])
     # A member that has a DA-included height continues from there, unless da.start_height overrides that.
-    resumes = evidence.migrated and _progress(evidence, name).get("included") and not _is_pinned(evidence, access)
+    resumes = evidence.migrated and _has_included_blocks(evidence, name) and not _is_pinned(evidence, access)
     if "start_served" in access and not resumes:
         yield _check_start_height(evidence, name, access, severity)
 
 
-def _unchecked_reason(access: DaAccess, reference: DaAccess) -> str | None:
+def _unchecked_reason(access: DaAccess, reference: DaAccess | None) -> str | None:
     node = f"the DA node at {access['node']}"
     if access["result"] == da_client.UNCHECKED:
         return f"{node} {'gave no result' if 'account' in access else 'is not a Celestia node'} ({access['reason']})"
@@ -90,7 +90,7 @@ def _unchecked_reason(access: DaAccess, reference: DaAccess) -> str | None:
         return f"{node} returned an error for DA height {access['start_height']} ({access['start_error']})"
     # No call lists a node's keys. Those of the sequencer's DA node are in use.
     foreign = [signer for signer in access.get("signers", []) if signer != access.get("account")]
-    if foreign and access.get("account") != reference.get("account"):
+    if foreign and access.get("account") != (reference.get("account") if reference else None):
         return f"it is unknown whether {node} has the keys for {', '.join(foreign)}"
     return None
 
@@ -119,21 +119,21 @@ def _check_start_height(evidence: Evidence, name: str, access: DaAccess, severit
 
 def _needed_da_height(evidence: Evidence, name: str) -> int | None:
     """Return the DA height from which a member has to read, so that its DA-included height advances."""
-    if own := _progress(evidence, name).get("included_da_height"):
+    if own := _included_da_height(evidence, name):
         return own
     if evidence.seed_source and _is_joining(evidence, name):
-        return _progress(evidence, evidence.seed_source).get("included_da_height")
+        return _included_da_height(evidence, evidence.seed_source)
     return _first_da_height(evidence)
 
 
 def _start_height_remedy(evidence: Evidence, name: str) -> str:
     """Return one remedy for all new members and the sequencer, because they share the setting."""
-    oldest = max(_access(evidence, member).get("tail", 1) for member in evidence.da)
+    oldest = max(access.get("tail", 1) if (access := _access(evidence, member)) else 1 for member in evidence.da)
     first = _first_da_height(evidence)
     source = evidence.seed_source or next(iter(evidence.sequencers), "")
-    latest = _progress(evidence, source).get("included_da_height")
+    latest = _included_da_height(evidence, source)
     see = f"See {MANUAL}#retention"
-    if evidence.migrated and _progress(evidence, name).get("included"):
+    if evidence.migrated and _has_included_blocks(evidence, name):
         return f"remove da.start_height from this member's evnode_config_overrides, and run --tags restart. {see}"
     if first and first >= oldest:
         return f"set da.start_height: {first} in evnode_config_overrides, the DA height of the first block. {see}"
@@ -150,24 +150,35 @@ def _start_height_remedy(evidence: Evidence, name: str) -> str:
 
 
 def _first_da_height(evidence: Evidence) -> int | None:
-    return min(filter(None, (_progress(evidence, name).get("first_da_height") for name in evidence.da)), default=None)
+    heights = [progress["first_da_height"] for name in evidence.da if (progress := _progress(evidence, name))]
+    return min(filter(None, heights), default=None)
 
 
 def _is_pinned(evidence: Evidence, access: DaAccess) -> bool:
-    return access.get("start_height") != evidence.sequencer.get("da_start_height")
+    return access.get("start_height") != (evidence.sequencer["da_start_height"] if evidence.sequencer else None)
 
 
 def _is_joining(evidence: Evidence, name: str) -> bool:
-    return name in (evidence.options.get("joining") or [])
+    return name in (evidence.options["joining"])
 
 
 def _connection_state(evidence: Evidence, name: str) -> str | None:
-    return next((answer.get("state") for answer in evidence.ports.get(name) or [] if answer.get("peer") == DA), None)
+    return next((answer["state"] for answer in evidence.ports.get(name) or [] if answer["peer"] == DA), None)
 
 
-def _access(evidence: Evidence, name: str) -> DaAccess:
-    return evidence.da.get(name, {}).get("access", {})
+def _access(evidence: Evidence, name: str) -> DaAccess | None:
+    return evidence.da.get(name, {}).get("access")
 
 
-def _progress(evidence: Evidence, name: str) -> DaProgress:
-    return evidence.da.get(name, {}).get("progress", {})
+def _progress(evidence: Evidence, name: str) -> DaProgress | None:
+    return evidence.da.get(name, {}).get("progress")
+
+
+def _has_included_blocks(evidence: Evidence, name: str) -> bool:
+    progress = _progress(evidence, name)
+    return bool(progress and progress["included"])
+
+
+def _included_da_height(evidence: Evidence, name: str) -> int | None:
+    progress = _progress(evidence, name)
+    return progress["included_da_height"] if progress else None

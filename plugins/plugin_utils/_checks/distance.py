@@ -49,7 +49,7 @@ def distance(evidence: Evidence) -> Iterator[Verdict]:
         limit_ms = first_poll_ms(duration_ms(raft_timings(evidence)[SEND]))
     except TimingError:
         return  # the check ``network.mesh`` reports it
-    names = [name for name in evidence.hosts if name in evidence.answering]
+    names = list(evidence.answering)
     late = {
         (leader, dead): answer
         for leader, dead in permutations(names, 2)
@@ -73,7 +73,7 @@ def _commit(evidence: Evidence, leader: str, followers: list[str]) -> Answer | N
     for follower in followers:
         trip_ms = _trip_ms(evidence, leader, follower)
         if trip_ms is not None:
-            write_ms = max(float(evidence.hosts[name].get("sync_ms") or 0) for name in (leader, follower))
+            write_ms = max(float(evidence.answering[name]["sync_ms"] or 0) for name in (leader, follower))
             answers.append(Answer(2 * trip_ms + write_ms, follower, trip_ms, write_ms))
     needed = quorum(len(evidence.members)) - 1
     return sorted(answers)[needed - 1] if 0 < needed <= len(answers) else None
@@ -85,6 +85,6 @@ def _trip_ms(evidence: Evidence, one: str, other: str) -> float | None:
         float(peer["min_ms"])
         for source, target in ((one, other), (other, one))
         for peer in evidence.rtt.get(source) or []
-        if peer.get("peer") == target and peer.get("min_ms") is not None
+        if peer["peer"] == target and peer["min_ms"] is not None
     ]
     return min(times, default=None)

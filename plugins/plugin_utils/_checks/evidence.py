@@ -12,6 +12,7 @@ import typing as t
 from types import MappingProxyType
 from urllib.parse import urlsplit
 
+from .._model.hosts import UnreadableHost, only_readable
 from .._model.rtt import max_rtt_ms
 from .._node_config.timings import timings
 
@@ -37,7 +38,7 @@ _RESTART_S = 1.5
 _CLUSTER = ("committed", "cluster")
 
 
-class Options(t.TypedDict, total=False):
+class Options(t.TypedDict):
     """Settings of the inventory, and what the run has found out about the chain; see ``ChainFacts``.
 
     ``unknown``: names of settings that do not exist. ``unread``: why the sequencer's host could not be read.
@@ -80,8 +81,8 @@ class Evidence(t.NamedTuple):
     measurements, by member. ``outside``: the ports as probed from the controller. ``da``: what ``da_info`` returned.
     """
 
-    sequencer: Profile
-    hosts: Mapping[str, HostFacts]
+    sequencer: Profile | None
+    hosts: Mapping[str, HostFacts | UnreadableHost]
     members: Sequence[MemberFacts]
     sequencers: Sequence[str]
     joiners: Sequence[str]
@@ -95,31 +96,50 @@ class Evidence(t.NamedTuple):
     @property
     def migrated(self) -> bool:
         """Whether the sequencer is a member of a cluster already."""
-        return self.options.get("state") in (*_CLUSTER, "regroup", "replace")
+        return self.options["state"] in (*_CLUSTER, "regroup", "replace")
 
     @property
     def complete(self) -> bool:
         """Whether the cluster has all members that the inventory names: nothing has to be prepared."""
-        return self.options.get("state") in _CLUSTER
+        return self.options["state"] in _CLUSTER
 
     @property
     def seed_source(self) -> str:
         """The member whose store the joiners copy, empty where they follow."""
-        copies = self.options.get("seed") == "copy"
-        return str(self.options.get("seed_from") or next(iter(self.sequencers), "")) if copies else ""
+        copies = self.options["seed"] == "copy"
+        return str(self.options["seed_from"] or next(iter(self.sequencers), "")) if copies else ""
 
     @property
     def answering(self) -> dict[str, HostFacts]:
-        return {name: host for name, host in self.hosts.items() if not failure(host)}
+        """The facts of the hosts that were read."""
+        return only_readable(self.hosts)
 
+    @property
+    def sequencer_host(self) -> HostFacts | None:
+        """The facts of the sequencer's host, None if it was not read or the inventory has none."""
+        return self.answering.get(self.sequencers[0]) if self.sequencers else None
 
-def failure(host: HostFacts | None) -> str | None:
-    """Return why the facts of a host are missing, None if they were read."""
-    if not host:
-        return "the host returned no result"
-    if host.get("failed") or host.get("unreachable"):
-        return str(host.get("msg") or "no error message")
-    return None
+    @property
+    def block_time_s(self) -> float:
+        """The chain's block time, or ev-node's default if it is unknown."""
+        return float((self.sequencer["block_time_s"] if self.sequencer else None) or 1.0)
+
+    @property
+    def chain_id(self) -> str | None:
+        return self.sequencer["chain_id"] if self.sequencer else None
+
+    @property
+    def db_path(self) -> str | None:
+        return self.sequencer["db_path"] if self.sequencer else None
+
+    @property
+    def problem_ids(self) -> set[str]:
+        """The ids of the problems in the sequencer's profile."""
+        return {problem["id"] for problem in self.sequencer["problems"]} if self.sequencer else set()
+
+    def node_port(self, name: str) -> int | None:
+        """Return the sequencer's ``p2p`` or ``rpc`` port, None if it is unknown."""
+        return self.sequencer["ports"][name] if self.sequencer else None
 
 
 def measured_rtt_ms(evidence: Evidence) -> float:
@@ -128,19 +148,19 @@ def measured_rtt_ms(evidence: Evidence) -> float:
         peer
         for name, peers in evidence.rtt.items()
         for peer in peers or []
-        if name in evidence.answering and str(peer.get("peer")) in evidence.answering
+        if name in evidence.answering and peer["peer"] in evidence.answering
     )
 
 
 def raft_timings(evidence: Evidence) -> dict[str, str]:
     """Return the Raft timings for the members; raises TimingError if the overrides are not valid timings."""
-    return timings(measured_rtt_ms(evidence), evidence.options.get("overrides"))
+    return timings(measured_rtt_ms(evidence), evidence.options["overrides"])
 
 
 def named_pauses(verdicts: Iterable[Verdict], evidence: Evidence) -> Iterator[Verdict]:
     """Add to each remedy that restarts the sequencer for how long no block is made."""
-    block_time = float(evidence.sequencer.get("block_time_s") or 1.0)
-    pause = math.ceil(_RESTART_S + float(evidence.sequencer.get("start_s") or 0) + 2 * block_time)
+    start_s = evidence.sequencer["start_s"] if evidence.sequencer else 0
+    pause = math.ceil(_RESTART_S + start_s + 2 * evidence.block_time_s)
     for verdict in verdicts:
         remedy = verdict.remedy.replace(_RESTART, f"{_RESTART} (about {pause} s of downtime)", 1)
         yield verdict._replace(remedy=remedy)
@@ -174,9 +194,9 @@ def is_lazy(profile: Profile) -> bool:
     return str(value(profile, "node.lazy_mode")).lower() == "true"
 
 
-def value(profile: Profile, key: str) -> object:
+def value(profile: Profile | None, key: str) -> object:
     """Return the value of a setting that is in effect on the running node."""
-    setting = (profile.get("effective") or {}).get(key)
+    setting = profile["effective"].get(key) if profile else None
     return setting["value"] if setting else None
 
 

@@ -21,7 +21,8 @@ from .verify import EXECUTION_BEHIND, EXECUTION_SILENT
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
-    from .._model.host_facts import ClientAnswer, HostFacts
+    from .._model.host_facts import ClientAnswer, ClientSource, HostFacts, NewClient
+    from .._model.profile import Profile
     from .evidence import Evidence
 
 # How a client answers to a JWT that was made with another secret.
@@ -41,8 +42,9 @@ EXECUTION_SHARED = rule("execution-shared", BLOCK)("""
 
 def execution(evidence: Evidence) -> Iterator[Verdict]:
     """Check that every node has an execution client of its own, with the genesis of the sequencer's."""
-    sequencer_client = evidence.sequencer.get("execution")
-    if not sequencer_client or not evidence.sequencers:
+    profile = evidence.sequencer
+    sequencer_client = profile["execution"] if profile else None
+    if not profile or not sequencer_client or not evidence.sequencers:
         return
     source = evidence.sequencers[0]
     urls = {str(sequencer_client[key]) for key in ("eth_url", "engine_url")}
@@ -56,31 +58,31 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
         message = f"The sequencer uses an execution client on another host ({listed}), which all members would share"
         yield EXECUTION_SHARED(source, expected, f"one at {listed}", message=message)
         return
-    origin = evidence.answering.get(source, {})
-    expected_genesis = (origin.get("execution") or {}).get("genesis_hash")
-    new_clients = evidence.options.get("clients") or Clients({}, "", {})
-    is_copied = bool(evidence.options.get("execution_service")) and not evidence.complete
+    origin = evidence.sequencer_host
+    expected_genesis = origin["execution"]["genesis_hash"] if origin and origin["execution"] else None
+    new_clients = evidence.options["clients"]
+    is_copied = bool(evidence.options["execution_service"]) and not evidence.complete
     if is_copied:
         yield from _units(evidence, origin, new_clients)
     for name, host in evidence.answering.items():
-        client = host.get("execution") or {}
-        if client.get("height") is None:
-            if name in new_clients.hosts:
-                yield from _installation(new_clients, name)
+        client = host["execution"]
+        if client is None or client["height"] is None:
+            if new_clients.source and name in new_clients.hosts:
+                yield from _installation(name, new_clients.source, new_clients.hosts[name])
                 continue
-            if is_copied and (host.get("client") or {}).get("half_copied"):
+            if is_copied and (host["client"] or {}).get("half_copied"):
                 # An interrupted run stopped this client. The next run completes the copy and starts it.
                 continue
             url = rewrite_for_member(str(sequencer_client["eth_url"]), name, evidence.members)
             remedy = f"start an execution client with the chain's genesis on this host, listening at {url}"
             if new_clients.reason:
                 remedy += f". This run cannot install it from {source}: {new_clients.reason}"
-            reason = str(client.get("reason") or "it was not queried")
+            reason = (client["reason"] if client else None) or "it was not queried"
             yield EXECUTION_SILENT(name, "an answer of its execution client", reason, remedy)
             continue
-        yield from _client(evidence, name, host, client, expected_genesis)
+        yield from _client(evidence, profile, name, client, expected_genesis)
     yield from _flags(evidence, sequencer_client)
-    yield from _secrets(evidence, origin, new_clients)
+    yield from _secrets(evidence, profile["jwt_file"], new_clients)
 
 
 EXECUTION_REFUSED = rule("execution-refused", BLOCK)("""
@@ -98,9 +100,8 @@ EXECUTION_SPACE = rule("execution-space", BLOCK)("""
 EXECUTION_NEW = rule("execution-new", OK)("The host has no execution client, and the run can install the sequencer's.")
 
 
-def _installation(clients: Clients, name: str) -> Iterator[Verdict]:
+def _installation(name: str, source: ClientSource, host: NewClient) -> Iterator[Verdict]:
     """Report what keeps the stage provision from installing a client on this host."""
-    source, host = clients.source, clients.hosts[name]
     for refusal in host["refused"]:
         yield EXECUTION_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
     needed, free = int(source["bytes"]) + _SPARE_BYTES, host["free_bytes"]
@@ -120,11 +121,11 @@ EXECUTION_KIND = rule("execution-kind", BLOCK)("""
     Remedy: install the same execution client on every member""")
 
 
-def _units(evidence: Evidence, origin: HostFacts, new_clients: Clients) -> Iterator[Verdict]:
+def _units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -> Iterator[Verdict]:
     """Check the clients whose data are copied: the same program on all members, and enough free space."""
-    source = origin.get("client") or {}
+    source = (origin["client"] if origin else None) or {}
     for name, host in evidence.answering.items():
-        client = host.get("client") or {}
+        client = host["client"] or {}
         if name in new_clients.hosts and client.get("reason"):
             continue  # the stage provision installs one before the copy
         # A joiner receives all data. The source of the copy only needs room for a temporary checkpoint.
@@ -157,7 +158,7 @@ EXECUTION_READY = rule("execution-ready", OK)("The execution client responds, an
 
 
 def _client(
-    evidence: Evidence, name: str, host: HostFacts, client: ClientAnswer, expected_genesis: str | None
+    evidence: Evidence, profile: Profile, name: str, client: ClientAnswer, expected_genesis: str | None
 ) -> Iterator[Verdict]:
     genesis_hash = client["genesis_hash"]
     if expected_genesis and genesis_hash != expected_genesis:
@@ -166,19 +167,19 @@ def _client(
         return
     if evidence.complete:
         return
-    height = int(client["height"])
+    height = client["height"] or 0
     if name in evidence.sequencers:
-        node_height = (evidence.sequencer.get("node") or {}).get("height")
+        node_height = profile["node"]["height"]
         if node_height is not None and height < int(node_height) - _MAX_LAG:
             remedy = "check the journals of the node and the execution client to see why blocks are not imported"
             message = f"The execution client is at height {height}, behind its node at {node_height}"
             expected = f"a client at {node_height}, like its node"
             yield EXECUTION_BEHIND(name, expected, str(height), remedy, message=message)
             return
-    elif not host.get("home_has_blocks") and height > 0:
+    elif not evidence.answering[name]["home_has_blocks"] and height > 0:
         yield EXECUTION_AHEAD(name, "a client without blocks, like its node", str(height))
         return
-    yield EXECUTION_READY(name, "a client of the chain's genesis", str(client.get("version")))
+    yield EXECUTION_READY(name, "a client of the chain's genesis", str(client["version"]))
 
 
 EXECUTION_FLAGS = rule("execution-flags", BLOCK)("""
@@ -192,7 +193,7 @@ EXECUTION_FLAGS = rule("execution-flags", BLOCK)("""
 
 def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[Verdict]:
     """Check that ``evnode_application_flags`` of a member configure the execution client as on the sequencer."""
-    for name, flags in (evidence.options.get("application_flags") or {}).items():
+    for name, flags in evidence.options["application_flags"].items():
         if not flags or name in evidence.sequencers:
             continue
         member_client = execution_client([str(flag) for flag in flags]) or {}
@@ -219,19 +220,18 @@ JWT_DIFFERS = rule("jwt-differs", BLOCK)("""
     file if it is unused""")
 
 
-def _secrets(evidence: Evidence, origin: HostFacts, clients: Clients) -> Iterator[Verdict]:
+def _secrets(evidence: Evidence, jwt_file: str | None, clients: Clients) -> Iterator[Verdict]:
     """Check that no member holds another JWT secret. The secrets stay on the hosts."""
     for name, client in clients.unusable.items():
         for refusal in client["refused"]:
             issue = JWT_DIFFERS if _NOT_ALLOWED.search(refusal["found"]) else EXECUTION_SILENT
             yield issue(name, refusal["expected"], refusal["found"], refusal["remedy"])
-    sequencer_mark = origin.get("jwt_mark")
+    sequencer_mark = evidence.sequencer_host["jwt_mark"] if evidence.sequencer_host else None
     for name, host in evidence.answering.items():
         if name in clients.unusable:
             continue
-        member_mark = host.get("jwt_mark")
+        member_mark = host["jwt_mark"]
         if sequencer_mark and member_mark and member_mark != sequencer_mark:
-            jwt_file = evidence.sequencer.get("jwt_file")
             remedy = (
                 "configure this host's execution client with the sequencer's secret and restart it, or remove "
                 f"{jwt_file} if it is unused"

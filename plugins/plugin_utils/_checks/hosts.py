@@ -11,10 +11,11 @@ import typing as t
 from collections import Counter
 from itertools import combinations
 
+from .._model.hosts import UnreadableHost
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import TimingError, duration_ms
-from .evidence import failure, raft_timings, size
+from .evidence import raft_timings, size
 from .kernel import missing_features
 from .tools import missing_tools
 
@@ -83,12 +84,12 @@ REBOOT_PENDING = rule("reboot-pending", WARN)("""
 
 def platform(evidence: Evidence) -> Iterator[Verdict]:
     """Check that a member can run on the host's system."""
-    origin = evidence.answering.get(evidence.sequencers[0], {}) if evidence.sequencers else {}
+    origin = evidence.sequencer_host
     for name, host in evidence.answering.items():
-        if host.get("root") is False:
+        if host["root"] is False:
             remedy = "give the login user sudo access, and run the play with become"
             yield NO_SUDO(name, "root by become", "tasks run as an unprivileged user", remedy)
-        version, least = host.get("systemd_version"), _LEAST_FOR_COPIES if evidence.seed_source else _LEAST_SYSTEMD
+        version, least = host["systemd_version"], _LEAST_FOR_COPIES if evidence.seed_source else _LEAST_SYSTEMD
         if version is None:
             yield NO_SYSTEMD(name, f"systemd {least} or newer", "none")
         elif int(version) < least:
@@ -98,9 +99,9 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
             yield SYSTEMD_TOO_OLD(name, f"systemd {least} or newer", f"systemd {version}", remedy)
         else:
             yield SYSTEMD(name, f"systemd {least} or newer", f"systemd {version}")
-        yield PYTHON(name, "Python 3.9 or newer", str(host.get("python")))
-        if origin.get("architecture") and host.get("architecture") != origin["architecture"]:
-            yield OTHER_ARCHITECTURE(name, str(origin["architecture"]), str(host.get("architecture")))
+        yield PYTHON(name, "Python 3.9 or newer", str(host["python"]))
+        if origin and origin["architecture"] and host["architecture"] != origin["architecture"]:
+            yield OTHER_ARCHITECTURE(name, str(origin["architecture"]), str(host["architecture"]))
         if host.get("isolation_problem"):
             expected = "permission to create a network namespace"
             yield NO_NETWORK_NAMESPACE(name, expected, str(host["isolation_problem"]))
@@ -108,11 +109,11 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
         yield from missing_features(evidence, name)
         yield from _memory(evidence, name, host, origin)
         yield from _system(name, host, origin)
-        for path, kind in (host.get("fstypes") or {}).items():
+        for path, kind in host["fstypes"].items():
             if str(kind).startswith(("nfs", "cifs", "smb", "fuse.sshfs")):
                 yield NETWORK_FILE_SYSTEM(name, f"{path} on a local file system", str(kind))
         yield from _mounts(evidence, name, host)
-        if host.get("reboot_pending"):
+        if host["reboot_pending"]:
             yield REBOOT_PENDING(name, "no reboot due", "an upgrade waits for one")
 
 
@@ -134,7 +135,7 @@ def disk_speed(evidence: Evidence) -> Iterator[Verdict]:
     except TimingError:
         return  # the check ``network.mesh`` reports it
     expected = f"a write on the disk of the Raft log within {limit_ms:g} ms (all but one of 100)"
-    times = {name: host["sync_ms"] for name, host in evidence.answering.items() if host.get("sync_ms") is not None}
+    times = {name: host["sync_ms"] for name, host in evidence.answering.items() if host["sync_ms"] is not None}
     slow = {name: time for name, time in times.items() if time > limit_ms}
     if slow:
         latencies = ", ".join(f"{time:g} ms" for time in slow.values())
@@ -163,13 +164,13 @@ SELINUX = rule("selinux", WARN)("""
     write its data""")
 
 
-def _system(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
-    swapped = (host.get("memory") or {}).get("swapped") or 0
+def _system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Verdict]:
+    swapped = host["memory"]["swapped"] or 0
     if swapped > _MAX_SWAPPED:
         yield SWAPPING(name, "almost nothing swapped out", f"{size(swapped)} swapped out")
-    if host.get("upgrades"):
+    if host["upgrades"]:
         yield AUTOMATIC_UPGRADES(name, "no automatic upgrades", ", ".join(host["upgrades"]))
-    if host.get("selinux") and not origin.get("selinux"):
+    if host["selinux"] and not (origin and origin["selinux"]):
         yield SELINUX(name, "no SELinux, like the sequencer", "SELinux enforces its policy")
 
 
@@ -190,16 +191,16 @@ FEW_INODES = rule("few-inodes", BLOCK)(f"""
 
 
 def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]:
-    read_only_paths = host.get("read_only") or []
+    read_only_paths = host["read_only"]
     if read_only_paths:
         yield READ_ONLY(name, "a file system to write to", ", ".join(read_only_paths))
-    if host.get("no_exec"):
-        binary = str(evidence.sequencer.get("binary") or "the binary")
+    if host["no_exec"]:
+        binary = (evidence.sequencer["binary"] if evidence.sequencer else None) or "the binary"
         message = f"The file system for {binary} is mounted noexec, so the node cannot be started"
         yield NO_EXEC(name, f"{binary} on a file system that allows execution", "mounted noexec", message=message)
-    inodes = host.get("free_inodes")
+    inodes = host["free_inodes"]
     if inodes is not None and inodes < _LEAST_INODES:
-        expected = f"{_LEAST_INODES} free inodes at {evidence.sequencer.get('db_path')}"
+        expected = f"{_LEAST_INODES} free inodes at {evidence.db_path}"
         message = f"The run needs {expected}, but the file system has only {inodes}"
         yield FEW_INODES(name, expected, str(inodes), message=message)
 
@@ -213,14 +214,16 @@ LITTLE_MEMORY = rule("little-memory", WARN)("""
     Remedy: give this host about as much memory as the sequencer, because any member can become the leader""")
 
 
-def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
-    memory, needed = host.get("memory") or {}, (origin.get("memory") or {}).get("node")
-    if needed and memory.get("available") is not None and name in evidence.joiners and not evidence.complete:
-        free = memory["available"] + (memory.get("node") or 0)
+def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Verdict]:
+    if origin is None:
+        return
+    memory, needed = host["memory"], origin["memory"]["node"]
+    if needed and memory["available"] is not None and name in evidence.joiners and not evidence.complete:
+        free = memory["available"] + (memory["node"] or 0)
         if free < needed:
             message = f"Only {size(free)} of memory is available, and the sequencer's node uses {size(needed)}"
             yield MEMORY_FULL(name, f"{size(needed)} of available memory", size(free), message=message)
-    member_total, sequencer_total = memory.get("total"), (origin.get("memory") or {}).get("total")
+    member_total, sequencer_total = memory["total"], origin["memory"]["total"]
     if member_total and sequencer_total and member_total < sequencer_total / 2:
         total, wanted = size(member_total), size(sequencer_total)
         message = f"This host has {total} of memory, less than half of the sequencer's {wanted}"
@@ -238,10 +241,10 @@ PORT_TAKEN = rule("port-taken", BLOCK)("""
 
 def own_ports(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the ports of a member are free, or used by its own node."""
-    p2p = (evidence.sequencer.get("ports") or {}).get("p2p")
-    ports = {"Raft": evidence.options.get("raft_port"), "handover": evidence.options.get("handover_port"), "P2P": p2p}
+    p2p = evidence.node_port("p2p")
+    ports = {"Raft": evidence.options["raft_port"], "handover": evidence.options["handover_port"], "P2P": p2p}
     for name, host in evidence.answering.items():
-        listening, listeners = host.get("listening") or {}, host.get("listeners") or {}
+        listening, listeners = host["listening"], host["listeners"]
         chains = _ports_of_other_chains(evidence, name)
         for purpose, port in ports.items():
             if port in chains:
@@ -251,10 +254,10 @@ def own_ports(evidence: Evidence) -> Iterator[Verdict]:
                 continue
             owner = str(listeners.get(str(port), "an unknown process"))
             pid = owner.rpartition("[")[2].rstrip("]")
-            by_unit = pid == str(host.get("unit_pid"))
-            is_member = evidence.migrated or host.get("mode") == "raft"
+            by_unit = pid == str(host["unit_pid"])
+            is_member = evidence.migrated or host["mode"] == "raft"
             # A handover process may still wait for a lost host. The next handover ends it.
-            by_handover = pid == str(host.get("handover_pid"))
+            by_handover = pid == str(host["handover_pid"])
             if not listening[str(port)] or by_handover or (by_unit and (purpose == "P2P" or is_member)):
                 yield PORT_FREE(name, f"{purpose} port {port} for the member", "it is")
             elif pid not in _reported_nodes(evidence, host) and not (by_unit and port in _ports_of_node(evidence)):
@@ -276,18 +279,18 @@ def _port_taken(evidence: Evidence, name: str, purpose: str, port: int, owner: s
 
 def _ports_of_other_chains(evidence: Evidence, name: str) -> dict[int, str]:
     """Return the Raft ports of other chains on this host, with their units."""
-    unit = evidence.sequencer.get("unit")
+    unit = evidence.sequencer["unit"] if evidence.sequencer else None
     return {
         int(entry["port"]): str(entry["unit"])
         for entry in evidence.ports.get(name) or []
-        if entry.get("state") == "taken" and entry.get("unit") and unit and entry["unit"] != unit
+        if entry["state"] == "taken" and entry.get("unit") and unit and entry["unit"] != unit
     }
 
 
 def _free_raft_port(evidence: Evidence) -> int | None:
     """Return a port that is free on all members together with the next one, if the hosts have told of their ports."""
-    entries = [entry for answers in evidence.ports.values() for entry in answers or [] if entry.get("state") == "taken"]
-    first = min(int(evidence.options[name]) for name in ("raft_port", "handover_port") if evidence.options.get(name))
+    entries = [entry for answers in evidence.ports.values() for entry in answers or [] if entry["state"] == "taken"]
+    first = min(filter(None, (evidence.options["raft_port"], evidence.options["handover_port"])))
     taken = {int(entry["port"]) for entry in entries} | _ports_of_node(evidence)
     candidates = range(first + 1, min(first + 97, 65535)) if entries else ()
     return next((port for port in candidates if not taken & {port, port + 1}), None)
@@ -295,18 +298,17 @@ def _free_raft_port(evidence: Evidence) -> int | None:
 
 def _reported_nodes(evidence: Evidence, host: HostFacts) -> set[str]:
     """Return the processes that the check ``joiners.beside`` reports, with a better remedy."""
-    chain_id = evidence.sequencer.get("chain_id")
+    chain_id = evidence.chain_id
     return {
         str(node["pid"])
-        for node in host.get("strays") or []
-        if node.get("aggregator") is not False and (not chain_id or node.get("chain_id") in (None, chain_id))
+        for node in host["strays"] or []
+        if node["aggregator"] is not False and (not chain_id or node["chain_id"] in (None, chain_id))
     }
 
 
 def _ports_of_node(evidence: Evidence) -> set[int]:
     """Return the sequencer's P2P and RPC ports; the checks of its settings report one that is also a Raft port."""
-    ports = evidence.sequencer.get("ports") or {}
-    return {port for port in (ports.get("p2p"), ports.get("rpc")) if port is not None}
+    return {port for port in (evidence.node_port("p2p"), evidence.node_port("rpc")) if port is not None}
 
 
 DISK_FULL = rule("disk-full", BLOCK)("""
@@ -328,23 +330,23 @@ DISK = rule("disk", OK)("The disk has enough space for the block store.")
 
 def space(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the disks have room for what a migration writes."""
-    origin = evidence.answering.get(evidence.sequencers[0], {}) if evidence.sequencers else {}
-    store = int(origin.get("store_bytes") or 0)
-    path = evidence.sequencer.get("db_path")
+    origin = evidence.sequencer_host
+    store = (origin["store_bytes"] if origin else None) or 0
+    path = evidence.db_path
     # The log of a running cluster is already on the disk.
     raft_log = (
-        0 if evidence.complete else estimate_raft_log(evidence.sequencer, evidence.options.get("overrides")).size_bytes
+        0 if evidence.complete else estimate_raft_log(evidence.sequencer, evidence.options["overrides"]).size_bytes
     )
     for name, host in evidence.answering.items():
-        joins = name not in evidence.sequencers and not host.get("home_has_blocks") and not evidence.complete
+        joins = name not in evidence.sequencers and not host["home_has_blocks"] and not evidence.complete
         # A joiner writes at least the present size of the store. The chain grows meanwhile.
         needed = _LEAST_FREE + (store if joins else 0)
         if name == evidence.seed_source and not evidence.complete:
-            needed += int(host.get("checkpoint_bytes") or 0)
-        free = host.get("free_bytes")
+            needed += int(host["checkpoint_bytes"] or 0)
+        free = host["free_bytes"]
         if free is None:
             continue
-        raft_free = host.get("raft_free_bytes")
+        raft_free = host["raft_free_bytes"]
         shared_raft_log = raft_log if raft_free is None else 0
         ample = needed + max(store, _GIB) + shared_raft_log
         if free < needed:
@@ -353,7 +355,7 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
             share = f" (including {size(shared_raft_log)} for the Raft log)" if shared_raft_log else ""
             yield DISK_SMALL(name, f"{size(ample)} free at {path}{share}", size(free))
         elif raft_free is not None and raft_free < raft_log + _LEAST_FREE:
-            expected = f"{size(raft_log + _LEAST_FREE)} free at {evidence.options.get('raft_dir')} for the Raft log"
+            expected = f"{size(raft_log + _LEAST_FREE)} free at {evidence.options['raft_dir']} for the Raft log"
             yield DISK_SMALL(name, expected, size(raft_free))
         else:
             yield DISK(name, f"{size(needed)} free at {path}", size(free))
@@ -380,11 +382,12 @@ def reachable(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the facts of every host were read, and name the cause if they were not."""
     for member in evidence.members:
         name = str(member["name"])
-        host = evidence.hosts.get(name)
-        reason = failure(host)
-        if reason is None:
+        host = evidence.hosts[name]
+        if not isinstance(host, UnreadableHost):
             yield REACHABLE(name, "facts of the host", "read")
-        elif _UNKNOWN_PROMPT in reason:
+            continue
+        reason = host.reason
+        if _UNKNOWN_PROMPT in reason:
             # Ansible reports such a host as unreachable.
             remedy = (
                 "set ansible_become_exe to a sudo whose password prompt Ansible recognizes (sudo.ws on hosts with "
@@ -393,8 +396,8 @@ def reachable(evidence: Evidence) -> Iterator[Verdict]:
             yield NO_SUDO(name, "a sudo prompt that Ansible recognizes", reason, remedy)
         elif _OLD_PYTHON in reason:
             yield PYTHON_TOO_OLD(name, "Python 3.9 or newer", reason.rpartition("found ")[2])
-        elif host and host.get("unreachable"):
-            message = f"The SSH connection failed: {reason.removeprefix('was unreachable: ')}"
+        elif host.is_unreachable:
+            message = f"The SSH connection failed: {host.error}"
             yield UNREACHABLE(name, "an SSH connection", reason, message=message)
         elif _NO_SUDO.search(reason):
             yield NO_SUDO(name, "root by become", reason)
@@ -414,10 +417,9 @@ def tasks(evidence: Evidence) -> Iterator[Verdict]:
     """Check that a task ends soon on every host: a stage has a dozen tasks, and each waits for the slowest member."""
     slow = {}
     for name, host in evidence.answering.items():
-        clock = host.get("clock") or {}
-        before, after = clock.get("controller_before"), clock.get("controller_after")
-        if before is not None and after is not None and after - before > _TASK_S:
-            slow[name] = after - before
+        duration_s = host["clock"]["controller_after"] - host["clock"]["controller_before"]
+        if duration_s > _TASK_S:
+            slow[name] = duration_s
     if slow:
         longest = f"up to {max(slow.values()):.1f} s"
         yield SLOW_TASKS(", ".join(slow), f"a task on the host within {_TASK_S:g} s", longest)
@@ -433,7 +435,7 @@ FEW_FORKS = rule("few-forks", BLOCK, WARN)("""
 def forks(evidence: Evidence) -> Iterator[Verdict]:
     """Check that Ansible runs a task on all members at once: the handover is one task in which all take part."""
     count = len(evidence.members)
-    forks = int(evidence.options.get("forks") or count)
+    forks = int(evidence.options["forks"] or count)
     if forks < count:
         severity = WARN if evidence.migrated else BLOCK
         message = f"Ansible runs with forks={forks}, but a handover must run on all {count} members at the same time"
@@ -456,13 +458,12 @@ CLOCK_OFFSET = rule("clock-offset", BLOCK, WARN)("""
 
 def clocks(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the clocks of the members agree."""
-    block_time = float(evidence.sequencer.get("block_time_s") or 1.0)
+    block_time = evidence.block_time_s
     limit_s = block_time * _CLOCK_BLOCK_PARTS
     for name, host in evidence.answering.items():
-        clock = host.get("clock") or {}
-        if clock.get("synchronized") is False:
+        if host["clock"]["synchronized"] is False:
             yield CLOCK_UNSYNCHRONIZED(name, "a synchronized clock", "an unsynchronized clock")
-    bounds = {name: bound for name, host in evidence.answering.items() if (bound := clock_bounds(host)) is not None}
+    bounds = {name: clock_bounds(host) for name, host in evidence.answering.items()}
     offsets = {
         (name_a, name_b): offset
         for (name_a, bounds_a), (name_b, bounds_b) in combinations(bounds.items(), 2)
@@ -484,11 +485,9 @@ def clocks(evidence: Evidence) -> Iterator[Verdict]:
         yield CLOCK_OFFSET(member, expected, difference, severity=BLOCK if longest > limit_s else WARN, message=message)
 
 
-def clock_bounds(host: HostFacts) -> tuple[float, float] | None:
+def clock_bounds(host: HostFacts) -> tuple[float, float]:
     """Return by how many seconds the host's clock is ahead of the controller's, at least and at most."""
-    clock = host.get("clock") or {}
-    if not clock.get("began") or "controller_before" not in clock:
-        return None
+    clock = host["clock"]
     return clock["ended"] - clock["controller_after"], clock["began"] - clock["controller_before"]
 
 

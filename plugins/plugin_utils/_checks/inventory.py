@@ -85,7 +85,7 @@ def inventory(evidence: Evidence) -> Iterator[Verdict]:
         yield MEMBER_COUNT("all", "an odd number of members from 3", str(count))
     source = evidence.seed_source
     if source and source not in evidence.sequencers:
-        mode = (evidence.hosts.get(source) or {}).get("mode")
+        mode = evidence.answering[source]["mode"] if source in evidence.answering else None
         if mode not in ("follower", "raft"):
             source_mode = f"{source}, mode {mode}" if source in names else f"{source}, not in the inventory"
             yield SEED_SOURCE(source, "a member that holds the chain", source_mode)
@@ -107,9 +107,9 @@ SETTING_RANGE = rule("setting-range", BLOCK)("""
 
 def settings(evidence: Evidence) -> Iterator[Verdict]:
     """Check that every setting exists and that numbers are within their range."""
-    for name in evidence.options.get("unknown") or []:
+    for name in evidence.options["unknown"]:
         yield UNKNOWN_SETTING("all", "known settings", name)
-    for name, value in (evidence.options.get("numbers") or {}).items():
+    for name, value in evidence.options["numbers"].items():
         least, most = RULES[name].limits or (-math.inf, math.inf)
         try:
             is_fitting = least <= float(value) <= most
@@ -133,12 +133,12 @@ PORT_USED_TWICE = rule("port-used-twice", BLOCK)("""
 
 def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the collection neither listens on a port of the node nor closes one that members need."""
-    numbers, node_ports = evidence.options.get("numbers") or {}, evidence.sequencer.get("ports") or {}
+    numbers = evidence.options["numbers"]
     used_ports = {
-        "Raft": evidence.options.get("raft_port"),
-        "handover": evidence.options.get("handover_port"),
-        "P2P": node_ports.get("p2p"),
-        "RPC": node_ports.get("rpc"),
+        "Raft": evidence.options["raft_port"],
+        "handover": evidence.options["handover_port"],
+        "P2P": evidence.node_port("p2p"),
+        "RPC": evidence.node_port("rpc"),
     }
     for name in ("evnode_watch_port", "evnode_copy_port"):
         port = int(numbers.get(name) or 0) if str(numbers.get(name) or 0).isdigit() else 0
@@ -147,7 +147,7 @@ def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
                 remedy = f"set {name} to an unused port"
                 message = f"{name} is {port}, which is already the {purpose} port"
                 yield PORT_USED_TWICE("all", f"{name} beside the {purpose} port", str(port), remedy, message=message)
-    closed = {str(port) for port in evidence.options.get("intake_ports") or []}
+    closed = {str(port) for port in evidence.options["intake_ports"]}
     for purpose in ("Raft", "handover", "P2P"):
         if str(used_ports[purpose]) in closed:
             remedy = "remove it from evnode_intake_ports"
@@ -204,7 +204,8 @@ def identities(evidence: Evidence) -> Iterator[Verdict]:
         for member in evidence.members:
             name = str(member["name"])
             # Early in a run, only the facts of a host with a node key have its peer id.
-            identifier = member.get(key) or (evidence.answering.get(name, {}).get(key) if key == "peer_id" else None)
+            host = evidence.answering.get(name)
+            identifier = member.get(key) or (host["peer_id"] if host and key == "peer_id" else None)
             if identifier:
                 groups.setdefault(str(identifier), []).append(name)
         shared = {value: names for value, names in groups.items() if len(names) > 1}
@@ -215,14 +216,14 @@ def identities(evidence: Evidence) -> Iterator[Verdict]:
             yield distinct("all", f"a different {key} for each member", "all different")
     for member in evidence.members:
         name = str(member["name"])
-        if not NODE_ID.match(str(member.get("node_id") or "")):
-            yield BAD_NODE_ID(name, "a plain node id", repr(member.get("node_id")))
-        problem = address_problem(str(member.get("address") or ""))
-        if name not in evidence.answering and not is_address(str(member.get("address"))):
+        if not NODE_ID.match(str(member["node_id"])):
+            yield BAD_NODE_ID(name, "a plain node id", repr(member["node_id"]))
+        problem = address_problem(str(member["address"]))
+        if name not in evidence.answering and not is_address(str(member["address"])):
             continue  # the address is looked up on the host once that can be read
         if problem:
             remedy = BAD_ADDRESS.remedy
-            host_addresses = evidence.answering.get(name, {}).get("addresses") or []
+            host_addresses = evidence.answering[name]["addresses"] if name in evidence.answering else []
             if candidates := [address for address in map(str, host_addresses) if not address_problem(address)]:
                 remedy = (
                     f"set evnode_address of {name} to the address that the other members reach: "
@@ -243,13 +244,13 @@ ADDRESS_ON_HOST = rule("address-on-host", OK)("The member's address is configure
 def addresses(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the address of each member is configured on its host."""
     for member in evidence.members:
-        name, address = str(member["name"]), str(member.get("address") or "")
+        name, address = str(member["name"]), str(member["address"])
         host = evidence.answering.get(name)
         if host is None or address_problem(address):
             continue
-        host_addresses = [str(item) for item in host.get("addresses") or []]
-        if host.get("has_address") is False or (
-            host.get("has_address") is None and host_addresses and address not in host_addresses
+        host_addresses = [str(item) for item in host["addresses"]]
+        if host["has_address"] is False or (
+            host["has_address"] is None and host_addresses and address not in host_addresses
         ):
             candidates = [item for item in host_addresses if not address_problem(item)]
             remedy = f"set evnode_address to one of the host's own addresses: {', '.join(candidates) or 'none found'}"

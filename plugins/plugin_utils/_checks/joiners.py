@@ -42,29 +42,30 @@ def joiners(evidence: Evidence) -> Iterator[Verdict]:
     """Check that a joiner is empty, or holds only what an earlier run of this collection left there."""
     if evidence.complete:
         return
-    profile = evidence.sequencer
-    origin = evidence.answering.get(evidence.sequencers[0], {}) if evidence.sequencers else {}
+    profile, origin = evidence.sequencer, evidence.sequencer_host
+    unit = profile["unit"] if profile else None
     for name in evidence.joiners:
         host = evidence.answering.get(name)
         if host is None:
             continue
-        mode = host.get("mode")
+        mode = host["mode"]
         foreign = mode in (None, "unmanaged")
-        if mode == "raft" and (evidence.migrated or evidence.options.get("state") == "unknown"):
+        if mode == "raft" and (evidence.migrated or evidence.options["state"] == "unknown"):
             continue  # a member that stays, or one of a cluster whose state could not be read
         if mode == "raft":
             yield OLD_MEMBER(name, "a host that is not a member", "a member of a former cluster")
-        if foreign and host.get("unit_exists"):
-            state = "running" if host.get("unit_active") else "stopped"
-            message = f"This host already has a {state} {profile.get('unit')}.service. The new member needs that name"
+        if foreign and host["unit_exists"]:
+            state = "running" if host["unit_active"] else "stopped"
+            message = f"This host already has a {state} {unit}.service. The new member needs that name"
             yield UNIT_NAME_TAKEN(name, "no unit with the sequencer's name", f"a {state} unit", message=message)
-        if host.get("half_copies") and evidence.options.get("seed", "follow") == "follow":
-            copy_mark = f"/var/lib/evnode-ha/{profile.get('unit')}/.copying"
+        if host["half_copies"] and evidence.options["seed"] == "follow":
+            copy_mark = f"/var/lib/evnode-ha/{unit}/.copying"
             remedy = f"run again with evnode_seed: copy, or empty these directories and remove {copy_mark}"
             yield HALF_COPIED(name, "no interrupted copy", ", ".join(host["half_copies"]), remedy)
         yield from _home(name, host, profile, foreign=foreign, copies=bool(evidence.seed_source))
         yield _binary(name, host, profile)
-        yield from _environment(name, host, origin)
+        if origin:
+            yield from _environment(name, host, origin)
 
 
 SEQUENCER_PRUNED = rule("sequencer-pruned", BLOCK)("""
@@ -82,17 +83,18 @@ CLIENT_HISTORY_PRUNED = rule("client-history-pruned", WARN)("""
 
 def pruned_history(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the new members do not need blocks that the sequencer has pruned."""
-    pruned_height = (evidence.sequencer.get("node") or {}).get("pruned_height")
-    if not pruned_height or evidence.complete:
+    profile = evidence.sequencer
+    pruned_height = profile["node"]["pruned_height"] if profile else None
+    if not profile or not pruned_height or evidence.complete:
         return
     # For a joiner that has blocks, the sync stage checks that it can continue from them.
-    hosts = [evidence.answering.get(name) for name in evidence.options.get("joining") or []]
-    if all(host is None or host.get("home_has_blocks") for host in hosts):
+    hosts = [evidence.answering.get(name) for name in evidence.options["joining"]]
+    if all(host is None or host["home_has_blocks"] for host in hosts):
         return
     sequencer, found = next(iter(evidence.sequencers), "all"), f"its blocks up to {pruned_height}"
     if not evidence.seed_source:
         yield SEQUENCER_PRUNED(sequencer, "all blocks, or evnode_seed: copy", found)
-    elif evidence.sequencer.get("execution") and not evidence.options.get("execution_service"):
+    elif profile["execution"] and not evidence.options["execution_service"]:
         yield CLIENT_HISTORY_PRUNED(sequencer, "all blocks, or evnode_execution_service", found)
 
 
@@ -125,20 +127,20 @@ def places(evidence: Evidence) -> Iterator[Verdict]:
 
 def _is_about_another_jwt_secret(evidence: Evidence, name: str, refusal: str) -> bool:
     """Tell whether a refusal concerns a file that ``jwt-differs`` already tells the operator to replace."""
-    return refusal.startswith(f"{evidence.sequencer.get('jwt_file')} ") and any(
+    jwt_file = evidence.sequencer["jwt_file"] if evidence.sequencer else None
+    return refusal.startswith(f"{jwt_file} ") and any(
         (verdict.id, verdict.member) == (JWT_DIFFERS.id, name) for verdict in execution(evidence)
     )
 
 
 def beside(evidence: Evidence) -> Iterator[Verdict]:
     """Check that no node outside of the members' units can make blocks during the handover."""
-    chain_id = evidence.sequencer.get("chain_id") or ""
+    chain_id = evidence.chain_id or ""
     hosts: dict[str, Beside] = {
-        name: {"strays": host.get("strays") or [], "chain_id": chain_id} for name, host in evidence.answering.items()
+        name: {"strays": host["strays"] or [], "chain_id": chain_id} for name, host in evidence.answering.items()
     }
-    problems = {str(problem["id"]) for problem in evidence.sequencer.get("problems") or []}
     remedy = "stop that process and disable whatever starts it, or it can cause a split brain"
-    if problems & {"rpc_silent", "chain_stalled"}:
+    if evidence.problem_ids & {"rpc_silent", "chain_stalled"}:
         remedy = "find out which of the two nodes produces the chain's blocks before you stop either"
     yield from second_nodes(hosts, "node of this chain", remedy)
 
@@ -157,19 +159,19 @@ HOME_IN_USE = rule("home-in-use", WARN)("""
 HOME = rule("home", OK)("The new member's home directory contains no other chain.")
 
 
-def _home(name: str, host: HostFacts, profile: Profile, *, foreign: bool, copies: bool) -> Iterator[Verdict]:
-    genesis, sequencer_genesis = host.get("home_genesis_sha256"), profile.get("genesis_sha256")
-    home = str(profile.get("home") or "the home")
+def _home(name: str, host: HostFacts, profile: Profile | None, *, foreign: bool, copies: bool) -> Iterator[Verdict]:
+    genesis, sequencer_genesis = host["home_genesis_sha256"], profile["genesis_sha256"] if profile else None
+    home = (profile["home"] if profile else None) or "the home"
     if genesis and sequencer_genesis and genesis != sequencer_genesis:
-        other_genesis = f"a different genesis (chain {host.get('home_chain_id') or 'unknown'})"
+        other_genesis = f"a different genesis (chain {host['home_chain_id'] or 'unknown'})"
         message = f"{home} belongs to another chain: it has {other_genesis}"
         remedy = f"move {home} away on this host"
         yield OTHER_CHAIN(name, f"no other chain in {home}", other_genesis, remedy, message=message)
-    elif host.get("home_has_blocks") and not genesis:
+    elif host["home_has_blocks"] and not genesis:
         remedy = f"move {home} away on this host"
         message = f"{home} contains blocks but no genesis file, so it is unknown which chain they belong to"
         yield UNKNOWN_CHAIN(name, f"no other chain in {home}", "blocks without a genesis", remedy, message=message)
-    elif host.get("home_has_blocks") and foreign:
+    elif host["home_has_blocks"] and foreign:
         outcome = "The copy replaces them" if copies else "They are kept, and the sync continues from there"
         message = f"{home} already contains blocks of this chain. {outcome}"
         yield HOME_IN_USE(name, f"an empty {home}", "blocks of this chain", message=message)
@@ -184,9 +186,9 @@ BINARY_DIFFERS = rule("binary-differs", BLOCK)("""
 BINARY = rule("binary", OK)("The new member has the sequencer's binary, or none yet.")
 
 
-def _binary(name: str, host: HostFacts, profile: Profile) -> Verdict:
-    checksum, sequencer_checksum = host.get("binary_sha256"), profile.get("binary_sha256")
-    binary = str(profile.get("binary") or "the binary")
+def _binary(name: str, host: HostFacts, profile: Profile | None) -> Verdict:
+    checksum, sequencer_checksum = host["binary_sha256"], profile["binary_sha256"] if profile else None
+    binary = (profile["binary"] if profile else None) or "the binary"
     if checksum and sequencer_checksum and checksum != sequencer_checksum:
         remedy = f"remove {binary} on this host. The provision stage then copies the sequencer's binary"
         expected = f"{binary} with checksum {str(sequencer_checksum)[:12]} or none"
@@ -202,8 +204,8 @@ ENVIRONMENT_FILE_DIFFERS = rule("environment-file-differs", BLOCK)("""
 
 
 def _environment(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
-    member_marks = host.get("environment_files") or {}
-    for path, sequencer_mark in (origin.get("environment_files") or {}).items():
+    member_marks = host["environment_files"]
+    for path, sequencer_mark in origin["environment_files"].items():
         if member_marks.get(path) and member_marks[path] != sequencer_mark:
             expected = f"the sequencer's {path}, or none" if sequencer_mark else f"no {path}, as on the sequencer"
             difference = "differs from the sequencer's" if sequencer_mark else "exists here, but not on the sequencer"
@@ -225,13 +227,13 @@ def raft_dirs(evidence: Evidence) -> Iterator[Verdict]:
     if evidence.complete:
         return
     for name, host in evidence.answering.items():
-        if evidence.options.get("state") == "replace" and name not in evidence.options["joining"]:
+        if evidence.options["state"] == "replace" and name not in evidence.options["joining"]:
             continue  # already a member of this cluster, whose Raft log it holds
-        entries = host.get("raft_dir_entries") or []
-        raft_dir = str(evidence.options.get("raft_dir") or "the Raft directory")
+        entries = host["raft_dir_entries"] or []
+        raft_dir = str(evidence.options["raft_dir"] or "the Raft directory")
         if not entries:
             yield RAFT_DIR_EMPTY(name, f"an empty {raft_dir}", "empty or absent")
-        elif host.get("sealed"):
+        elif host["sealed"]:
             yield RAFT_DIR_SEALED(name, f"an empty {raft_dir}, or one that this collection sealed", "sealed")
         else:
             remedy = (

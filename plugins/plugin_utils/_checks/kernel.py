@@ -35,11 +35,11 @@ NO_RENAME_EXCHANGE = rule("no-rename-exchange", WARN)("""
 
 def missing_features(evidence: Evidence, name: str) -> Iterator[Verdict]:
     """Report the features that a host is known to lack."""
-    features = evidence.hosts[name].get("kernel") or {}
-    if features.get("socket_destroy") is False:
+    features = evidence.answering[name]["kernel"]
+    if features["socket_destroy"] is False:
         yield NO_SOCKET_DESTROY(name, "ss --kill to close a test connection", "that it stayed open")
-    if features.get("rename_exchange") is False:
-        directory = posixpath.dirname(str(evidence.sequencer.get("db_path")))
+    if features["rename_exchange"] is False:
+        directory = posixpath.dirname(str(evidence.db_path))
         yield NO_RENAME_EXCHANGE(
             name,
             f"RENAME_EXCHANGE in {directory}, which the store link needs",

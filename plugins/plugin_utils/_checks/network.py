@@ -71,27 +71,27 @@ def mesh(evidence: Evidence) -> Iterator[Verdict]:
     pair_count, targets, filtered = 0, _targets(evidence), _closed_ports(evidence)
     for name, peers in evidence.rtt.items():
         for peer in peers or []:
-            target = str(peer.get("peer"))
+            target = str(peer["peer"])
             if target not in targets or name not in evidence.answering:
                 continue
             pair = f"{name} -> {target}"
             pair_count += 1
-            if not peer.get("received"):
+            if not peer["received"]:
                 if (name, target) in filtered:
                     continue
                 yield NO_ROUTE(pair, "an answer to a TCP connect", str(peer.get("reason") or "no answer"))
                 continue
-            loss, jitter = float(peer.get("loss") or 0), float(peer.get("jitter_ms") or 0)
+            loss, jitter = float(peer["loss"]), float(peer["jitter_ms"] or 0)
             if loss > 0:
                 severity = BLOCK if loss >= _LOSS_BLOCK_RATIO else WARN
                 yield PACKET_LOSS(pair, "no packet lost", f"{loss:.0%} lost", severity=severity)
-            if peer.get("full_size") is False:
-                expected = f"an answer to packets of {peer.get('mtu')} bytes, the route's own size"
-                message = f"Small packets arrive, but packets of the route's MTU ({peer.get('mtu')} bytes) are dropped"
+            if peer["full_size"] is False:
+                expected = f"an answer to packets of {peer['mtu']} bytes, the route's own size"
+                message = f"Small packets arrive, but packets of the route's MTU ({peer['mtu']} bytes) are dropped"
                 yield PATH_MTU(pair, expected, "only small packets arrive", message=message)
             if jitter > _JITTER_WARN_MS:
                 yield JITTER(pair, f"jitter below {_JITTER_WARN_MS:g} ms", f"{jitter:g} ms")
-            if float(peer.get("max_ms") or 0) > _RTT_WARN_MS:
+            if float(peer["max_ms"] or 0) > _RTT_WARN_MS:
                 yield LONG_WAY(pair, f"an RTT below {_RTT_WARN_MS:g} ms", f"{peer['max_ms']:g} ms")
     if pair_count:
         yield _timing(evidence)
@@ -130,11 +130,11 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
     targets = _targets(evidence)
     for name, answers in evidence.ports.items():
         for answer in answers or []:
-            target = str(answer.get("peer"))
+            target = str(answer["peer"])
             if target == DA:
                 yield _data_availability(evidence, name, answer)
             elif target in targets and _is_reached(evidence, name, answer):
-                pair, port = f"{name} -> {target}", answer.get("port")
+                pair, port = f"{name} -> {target}", answer["port"]
                 yield PORT_REACHED(pair, f"a connection to port {port}", str(answer["state"]))
     # A firewall often blocks several ports for several hosts. Equal results become one verdict.
     alike: dict[tuple[str, str, str], list[str]] = {}
@@ -174,7 +174,7 @@ def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
     ]
     if blocked and source in _targets(evidence):
         joiners = ", ".join(blocked)
-        ports = "that TCP port and the next one" if evidence.options.get("execution_service") else "that TCP port"
+        ports = "that TCP port and the next one" if evidence.options["execution_service"] else "that TCP port"
         yield COPY_PORT_FILTERED(
             f"{joiners} -> {source}",
             "a connection to a random port for the copy of the block store (evnode_copy_port is 0)",
@@ -185,11 +185,12 @@ def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
 
 
 def _is_copy_port(evidence: Evidence, answer: PortAnswer) -> bool:
-    return answer.get("port") in (evidence.answering.get(str(answer.get("peer")), {}).get("copy_ports") or [])
+    host = evidence.answering.get(answer["peer"])
+    return host is not None and answer["port"] in host["copy_ports"]
 
 
 def _is_random_copy_port(evidence: Evidence, answer: PortAnswer) -> bool:
-    return _is_copy_port(evidence, answer) and not (evidence.options.get("numbers") or {}).get("evnode_copy_port")
+    return _is_copy_port(evidence, answer) and not evidence.options["numbers"].get("evnode_copy_port")
 
 
 def _ports(listed: str) -> str:
@@ -202,20 +203,20 @@ def _targets(evidence: Evidence) -> set[str]:
         str(member["name"])
         for member in evidence.members
         if (host := evidence.answering.get(str(member["name"]))) is not None
-        and not address_problem(str(member.get("address") or ""))
-        and host.get("has_address") is not False
+        and not address_problem(str(member["address"]))
+        and host["has_address"] is not False
     }
 
 
 def _is_reached(evidence: Evidence, source: str, answer: PortAnswer) -> bool:
     """Tell whether a connection arrived. A refusal shows that too, but not where something listens on the port."""
-    if answer.get("state") != "refused":
-        return answer.get("state") in ("open", "silent")
-    host = evidence.answering.get(str(answer.get("peer")), {})
-    by_member = host.get("mode") == "raft" and (host.get("listening") or {}).get(str(answer.get("port")))
-    is_raft_port = answer.get("port") in (evidence.options.get("raft_port"), evidence.options.get("handover_port"))
+    if answer["state"] != "refused":
+        return answer["state"] in ("open", "silent")
+    host = evidence.answering.get(answer["peer"])
+    by_member = host and host["mode"] == "raft" and host["listening"].get(str(answer["port"]))
+    is_raft_port = answer["port"] in (evidence.options["raft_port"], evidence.options["handover_port"])
     # The Raft firewall refuses a new member until the run has acquired the lock. The run tests the port again then.
-    is_admitted = source not in evidence.options.get("joining", ())
+    is_admitted = source not in evidence.options["joining"]
     return not answer.get("opened") and not (by_member and is_raft_port and is_admitted)
 
 
@@ -227,7 +228,7 @@ def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]
         for answer in answers or []:
             if _is_random_copy_port(evidence, answer):
                 continue  # opening that port would not help
-            if answer.get("peer") in targets and not _is_reached(evidence, name, answer):
+            if answer["peer"] in targets and not _is_reached(evidence, name, answer):
                 closed.setdefault((name, str(answer["peer"])), []).append(answer)
     return closed
 
@@ -246,8 +247,8 @@ def open_to_others(evidence: Evidence) -> Iterator[Verdict]:
     addresses, targets = {str(member["address"]) for member in evidence.members}, _targets(evidence)
     reached: dict[str, list[str]] = {}
     for answer in evidence.outside:
-        source, name = str(answer.get("source")), str(answer["peer"])
-        if answer.get("state") == "open" and source not in addresses and not is_loopback(source) and name in targets:
+        source, name = str(answer["source"]), str(answer["peer"])
+        if answer["state"] == "open" and source not in addresses and not is_loopback(source) and name in targets:
             reached.setdefault(name, []).append(str(answer["port"]))
     if reached:
         ports = ", ".join(sorted({port for ports in reached.values() for port in ports}))
@@ -273,19 +274,19 @@ DA_SILENT = rule("da-silent", BLOCK)("""
 
 
 def _data_availability(evidence: Evidence, name: str, answer: PortAnswer) -> Verdict:
-    da_address = f"{answer.get('address')}:{answer.get('port')}"
+    da_address = f"{answer['address']}:{answer['port']}"
     expected = f"a connection to the chain's DA node at {da_address}"
-    if answer.get("state") == "open":
+    if answer["state"] == "open":
         return DA_REACHED(name, expected, "open")
-    if answer.get("state") == "silent":
-        reason = str(answer.get("reason"))
+    if answer["state"] == "silent":
+        reason = str(answer["reason"])
         message = f"The DA node at {da_address} accepts connections but does not respond: {reason}"
         return DA_SILENT(name, f"a response from the chain's DA node at {da_address}", reason, message=message)
     sequencer_answers = [
-        reply for origin in evidence.sequencers for reply in evidence.ports.get(origin) or [] if reply.get("peer") == DA
+        reply for origin in evidence.sequencers for reply in evidence.ports.get(origin) or [] if reply["peer"] == DA
     ]
     # Behind a proxy, or while the DA node is down, the sequencer cannot connect either and still makes blocks.
-    severity = BLOCK if any(reply.get("state") == "open" for reply in sequencer_answers) else WARN
-    reason = f"{answer.get('state')}: {answer.get('reason')}"
+    severity = BLOCK if any(reply["state"] == "open" for reply in sequencer_answers) else WARN
+    reason = f"{answer['state']}: {answer['reason']}"
     message = f"This host cannot connect to the DA node at {da_address} ({reason})"
     return DA_UNREACHABLE(name, expected, reason, severity=severity, message=message)

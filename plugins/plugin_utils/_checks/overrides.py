@@ -50,23 +50,23 @@ CONFIG_OVERRIDE = rule("config-override", BLOCK, WARN)("""
 def overrides(evidence: Evidence) -> Iterator[Verdict]:
     """Check that every override is a setting of the sequencer's binary, with a valid value."""
     options, profile = evidence.options, evidence.sequencer
-    shared = options.get("overrides") or {}
-    settings = {key: entry["value"] for key, entry in (profile.get("effective") or {}).items()}
+    shared = options["overrides"]
+    settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
     verdicts = list(
         _check_members(
-            options.get("member_overrides") or {"all": shared},
-            options.get("environments") or {},
-            options.get("settings") or {},
+            options["member_overrides"] or {"all": shared},
+            options["environments"],
+            options["settings"] or {},
             settings,
-            (profile.get("namespaces") or {}).get("header"),
+            profile["namespaces"]["header"] if profile else None,
         )
     )
     # An address without a valid port is already a problem of the sequencer.
-    has_port = (profile.get("ports") or {}).get("p2p") is not None
+    has_port = evidence.node_port("p2p") is not None
     if profile and (has_port or "p2p.listen_address" in shared):
         verdicts += _listen_address(settings, shared)
     for verdict in verdicts:
-        only_warns = options.get("starts_members") and verdict.rule is CONFIG_OVERRIDE
+        only_warns = options["starts_members"] and verdict.rule is CONFIG_OVERRIDE
         yield verdict._replace(severity=WARN) if only_warns else verdict
 
 

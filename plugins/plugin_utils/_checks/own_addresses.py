@@ -43,14 +43,14 @@ SERVICE_ON_SEQUENCER = rule("service-on-sequencer", WARN)("""
 
 def own_addresses(evidence: Evidence) -> Iterator[Verdict]:
     """Check listeners and URLs with an address of the sequencer's host."""
-    if not evidence.sequencers:
+    if not evidence.sequencers or not evidence.sequencer:
         return
     name = evidence.sequencers[0]
     member = next((str(member["address"]) for member in evidence.members if member["name"] == name), "")
-    host_addresses = {str(address) for address in evidence.answering.get(name, {}).get("addresses") or []}
+    host_addresses = set(evidence.sequencer_host["addresses"] if evidence.sequencer_host else ())
     others = sorted(address for address in host_addresses - {member} if not is_loopback(address))
-    flags = [str(word) for word in evidence.sequencer.get("application_flags") or []]
-    overrides = evidence.options.get("overrides") or {}
+    flags = [str(word) for word in evidence.sequencer["application_flags"]]
+    overrides = evidence.options["overrides"]
     settings = [f"{key}={value(evidence.sequencer, key) or ''}" for key in _LISTENERS if key not in overrides]
     for address in others:
         elsewhere = rewrite_for_host([*settings, *flags], address, "")

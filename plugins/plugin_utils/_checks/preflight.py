@@ -128,9 +128,11 @@ def judge(evidence: Evidence) -> list[Verdict]:
 def _without_input(evidence: Evidence) -> frozenset[str]:
     """Return the ids of checks whose input is missing. The sequencer has a blocking problem that gives the reason."""
     profile = evidence.sequencer
-    if profile.get("home") == "" or any(problem["id"] == "home_unknown" for problem in profile.get("problems") or []):
+    if profile is None:
+        return frozenset()
+    if profile["home"] == "" or "home_unknown" in evidence.problem_ids:
         return _NEED_HOME | _NEED_SETTINGS
-    return _NEED_SETTINGS if profile.get("settings_known") is False else frozenset()
+    return frozenset() if profile["settings_known"] else _NEED_SETTINGS
 
 
 def _causes(verdicts: Iterable[Verdict]) -> Iterator[Verdict]:

@@ -21,8 +21,10 @@ from .evidence import value
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from .._model.host_facts import HostFacts
     from .._model.profile import Profile
-    from .._model.strays import Beside, Stray
+    from .._model.status import Status
+    from .._model.strays import Stray
     from .evidence import Evidence
 
 _EXPECTED = "the unit whose node produces the chain's blocks"
@@ -80,22 +82,22 @@ SEQUENCER_OUTDATED = rule("sequencer-outdated", BLOCK)("""
 
 def producer(evidence: Evidence) -> Iterator[Verdict]:
     """Yield one verdict if the unit runs no node, or one of before a living cluster; nothing otherwise."""
-    if evidence.options.get("outdated"):
+    if evidence.options["outdated"]:
         # The first sentence is the finding. The rest is its remedy, which depends on whether this host may be right.
         finding, _period, remedy = str(evidence.options["outdated"]).partition(". ")
         yield SEQUENCER_OUTDATED(
             evidence.sequencers[0], "the newest state of the chain", f"{finding}.", remedy[:1].lower() + remedy[1:]
         )
         return
-    problems = {str(problem["id"]): problem for problem in evidence.sequencer.get("problems") or []}
+    problems = {problem["id"]: problem for problem in evidence.sequencer["problems"]} if evidence.sequencer else {}
     cause = next((problems[name] for name in ("unit_missing", "not_evnode", "unit_inactive") if name in problems), None)
     if cause is None or evidence.migrated or not evidence.sequencers:
         return
     name, unit_state = evidence.sequencers[0], str(cause["found"])
-    chain_id = evidence.sequencer.get("chain_id")
+    chain_id = evidence.chain_id
     nodes = [
         node
-        for node in makers_of_blocks(evidence.hosts.get(name) or {})
+        for node in (makers_of_blocks(evidence.sequencer_host) if evidence.sequencer_host else [])
         if not (chain_id and node["chain_id"]) or node["chain_id"] == chain_id
     ]
     supervised = [unit.removesuffix(".service") for unit in map(_system_unit, nodes) if unit]
@@ -108,7 +110,7 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
         yield issue(name, _EXPECTED, unit_state, "set evnode_service to the unit that produces blocks")
     elif nodes:
         processes = ", ".join(running_as(node) for node in nodes)
-        start = nodes[0].get("origin") or {}
+        start = nodes[0]["origin"] or {}
         container = start.get("container") or {"engine": "docker", "engine_user": None}
         is_adoptable = container["engine"] == "docker" and not container["engine_user"]
         remedy = _REMEDIES.get(str(start.get("kind")), _ADOPT if is_adoptable else _BY_HAND)
@@ -133,11 +135,12 @@ SECOND_SEQUENCER = rule("second-sequencer", BLOCK)("""
 
 def second_sequencers(evidence: Evidence) -> Iterator[Verdict]:
     """Check that no joiner produces blocks while the host in evnode_sequencer runs its node."""
-    chain_id = evidence.sequencer.get("chain_id")
-    if evidence.sequencer.get("active_state") != "active" or evidence.options.get("outdated") or not chain_id:
+    chain_id = evidence.chain_id
+    is_active = evidence.sequencer and evidence.sequencer["active_state"] == "active"
+    if not is_active or evidence.options["outdated"] or not chain_id:
         return
-    for name, profile in (evidence.options.get("profiles") or {}).items():
-        is_alone = profile.get("mode") in ("single", "unmanaged") and profile.get("active_state") == "active"
+    for name, profile in evidence.options["profiles"].items():
+        is_alone = profile["mode"] in ("single", "unmanaged") and profile["active_state"] == "active"
         if name not in evidence.sequencers and is_alone and is_aggregator(profile) and profile["chain_id"] == chain_id:
             yield SECOND_SEQUENCER(
                 name, "one sequencer", f"a single sequencer of {chain_id}, in {profile['unit']}.service"
@@ -163,38 +166,38 @@ P2P_ELSEWHERE = rule("p2p-elsewhere", BLOCK)("""
 def places(evidence: Evidence) -> Iterator[Verdict]:
     """Check that the running node uses the node key, store and P2P port of its present configuration."""
     name = evidence.sequencers[0] if evidence.sequencers else ""
-    host, profile = evidence.answering.get(name, {}), evidence.sequencer
-    if evidence.migrated or not host.get("unit_pid"):
+    host, profile = evidence.sequencer_host, evidence.sequencer
+    if evidence.migrated or not host or not host["unit_pid"]:
         return
-    running_peer_id, key_file_peer_id = host.get("running_peer_id"), profile.get("peer_id")
+    running_peer_id, key_file_peer_id = host.get("running_peer_id"), profile["peer_id"] if profile else None
     if running_peer_id and key_file_peer_id and running_peer_id != key_file_peer_id:
         peer_ids = f"The running node has peer id {running_peer_id}, but its key file is for {key_file_peer_id}"
         yield NODE_KEY_REPLACED(name, "the key file that the node was started with", peer_ids)
-    if host.get("store_open") is False:
-        open_files = f"The running node has no open files in its configured block store, {profile.get('db_path')}"
+    if host["store_open"] is False:
+        open_files = f"The running node has no open files in its configured block store, {evidence.db_path}"
         yield STORE_ELSEWHERE(name, "a node that runs on the store of its settings", open_files)
-    port = str((profile.get("ports") or {}).get("p2p"))
+    port = str(evidence.node_port("p2p"))
     # The facts of a host list TCP ports only.
-    if (host.get("listening") or {}).get(port) is False and "/udp/" not in str(value(profile, "p2p.listen_address")):
+    if host["listening"].get(port) is False and "/udp/" not in str(value(profile, "p2p.listen_address")):
         not_listening = f"Nothing listens on port {port}, the sequencer's configured P2P port"
         yield P2P_ELSEWHERE(name, "a node on the P2P port of its settings", not_listening)
 
 
-def is_aggregator(profile: Profile) -> bool | None:
+def is_aggregator(profile: Profile | None) -> bool | None:
     """Return whether a unit is configured to produce blocks, None if its settings are unknown."""
     if str(value(profile, "node.aggregator")).lower() in ("1", "t", "true"):
         return True
-    return False if profile.get("settings_known") else None
+    return False if profile and profile["settings_known"] else None
 
 
-def makers_of_blocks(host: Beside) -> list[Stray]:
+def makers_of_blocks(host: HostFacts | Status) -> list[Stray]:
     """Return the nodes outside of the unit that may make blocks, which excludes full nodes."""
-    return [node for node in host.get("strays") or [] if node["aggregator"] is not False]
+    return [node for node in host["strays"] or [] if node["aggregator"] is not False]
 
 
 def _system_unit(node: Stray) -> str | None:
     """Return the system unit that runs a node, itself or below a script; None for any other node."""
-    start = node.get("origin") or {}
+    start = node["origin"] or {}
     if node["runs_as"] == "unit":
         return str(node["started_by"])
     return str(start["unit"]) if start.get("kind") == origin.UNIT else None
@@ -202,7 +205,7 @@ def _system_unit(node: Stray) -> str | None:
 
 def running_as(node: Stray) -> str:
     """Describe how a node runs that is in no unit, and which process it is."""
-    known = node.get("origin")
+    known = node["origin"]
     start = origin.describe(known) if known else f"in {node['started_by']}"
     return f"{start} (process {node['pid']}, {node['program']})"
 
@@ -216,7 +219,5 @@ def _on_other_hosts(evidence: Evidence, *, by_unit: bool) -> list[str]:
         name
         for name, host in evidence.answering.items()
         if name not in evidence.sequencers
-        and (
-            makers_of_blocks(host) or (by_unit and host.get("unit_active") and host.get("mode") in (None, "unmanaged"))
-        )
+        and (makers_of_blocks(host) or (by_unit and host["unit_active"] and host["mode"] in (None, "unmanaged")))
     ]

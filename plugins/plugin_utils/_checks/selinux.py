@@ -27,7 +27,7 @@ SELINUX_LABEL = rule("selinux-label", WARN)("""
 def labels(evidence: Evidence) -> Iterator[Verdict]:
     """Report each file of an enforcing host that needs a file context rule."""
     for name, host in evidence.answering.items():
-        for file in host.get("selinux_missing_rules", ()) if host.get("selinux") else ():
+        for file in host["selinux_missing_rules"] if host["selinux"] else ():
             path, needed = file["path"], file["needed_type"]
             pattern = shlex.quote(re.sub(r"[][.^$*+?(){}|\\]", r"\\\g<0>", path))
             yield SELINUX_LABEL(

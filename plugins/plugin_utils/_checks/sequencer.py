@@ -18,12 +18,17 @@ from .evidence import is_loopback, value
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from .._model.host_facts import KmsAccess
+    from .._model.profile import Profile
     from .evidence import Evidence
 
 # Not reported for a cluster: it may have lost its quorum, or be half started, and the run is there to repair it.
 _SINGLE_SEQUENCER_ONLY = frozenset(
     {"raft_already_on", "unit_inactive", "rpc_silent", "chain_stalled", "block_time_missed"}
 )
+
+
+_NOT_TESTED: KmsAccess = {"readable": None, "user": "", "command": "", "reason": None}
 
 
 SEQUENCER_UNREAD = rule("sequencer-unread", BLOCK)("""
@@ -41,11 +46,11 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
     if not profile:
         # A host that was not read at all, or is missing in the inventory, has a verdict already.
         if name in evidence.answering:
-            reason = str(evidence.options.get("unread") or "nothing was read")
+            reason = str(evidence.options["unread"] or "nothing was read")
             yield SEQUENCER_UNREAD(name, "a readable sequencer", reason)
         return
-    overrides = evidence.options.get("overrides") or {}
-    problems = profile.get("problems") or []
+    overrides = evidence.options["overrides"]
+    problems = profile["problems"]
     for problem in problems:
         identity = str(problem["id"])
         if identity in _SINGLE_SEQUENCER_ONLY and evidence.migrated:
@@ -57,13 +62,13 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
         finding, remedy = str(problem["found"]), str(problem["remedy"])
         yield rule_of(problem)(name, "a sequencer that can be migrated", finding, remedy)
     if not problems:
-        wrapper, binary = profile.get("wrapper"), profile.get("binary")
+        wrapper, binary = profile["wrapper"], profile["binary"]
         without = f"; members start {binary} without {wrapper}" if wrapper else ""
         yield SEQUENCER(name, "a sequencer that can be migrated", f"it can{without}")
     if any(problem["id"] in ("other_program", "ev_abci") for problem in problems):
         return  # signer and settings are those of another kind of program
-    yield from _signer(evidence, name)
-    yield from _settings(evidence, name)
+    yield from _signer(evidence, profile, name)
+    yield from _settings(evidence, profile, name)
 
 
 SIGNER_IS_PROPOSER = rule("signer-is-proposer", OK)("The key is the one that signs the chain's blocks.")
@@ -75,17 +80,17 @@ SIGNER_LOCKED = rule("signer-locked", BLOCK)("""
 SIGNER_OPENS = rule("signer-opens", OK)("The passphrase opens the signing key.")
 
 
-def _signer(evidence: Evidence, name: str) -> Iterator[Verdict]:
-    signer = evidence.sequencer.get("signer") or {}
-    proposer, address = evidence.sequencer.get("proposer_address"), signer.get("address")
-    if signer.get("type") == "kms":
-        yield from _kms(evidence, name)
+def _signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
+    signer = profile["signer"]
+    proposer, address = profile["proposer_address"], signer["address"]
+    if signer["type"] == "kms":
+        yield from _kms(evidence)
     elif address and address == proposer:
         yield SIGNER_IS_PROPOSER(name, f"a signer of address {proposer}", "it is")
-    host = evidence.answering.get(name, {})
-    if host.get("signer_problem"):
+    host = evidence.answering.get(name)
+    if host and host.get("signer_problem"):
         yield SIGNER_LOCKED(name, "a passphrase that opens the signer", str(host["signer_problem"]))
-    elif host.get("signer_address"):
+    elif host and host.get("signer_address"):
         yield SIGNER_OPENS(name, "a passphrase that opens the signer", "it does")
 
 
@@ -104,24 +109,23 @@ SIGNER_IN_KMS = rule("signer-in-kms", WARN)("""
     Remedy: grant this host permission to read the public key and to sign, and test that manually""")
 
 
-def _kms(evidence: Evidence, origin: str) -> Iterator[Verdict]:
+def _kms(evidence: Evidence) -> Iterator[Verdict]:
     # The node may have credentials that the tool lacks, from its unit for example. The tool then fails on the
     # sequencer's host too, and a failure on a member is only a warning.
-    tool_works = (evidence.answering.get(origin, {}).get("kms") or {}).get("readable") is True
+    origin = evidence.sequencer_host
+    tool_works = origin and "kms" in origin and origin["kms"]["readable"]
     expected = "permission to read the chain's public key from the KMS, and to sign"
     for name, host in evidence.answering.items():
-        attempt = host.get("kms") or {}
-        attempted_command = f"as {attempt.get('user')}: {attempt.get('command')}"
-        if attempt.get("readable"):
+        attempt = host.get("kms", _NOT_TESTED)
+        attempted_command = f"as {attempt['user']}: {attempt['command']}"
+        if attempt["readable"]:
             yield KMS_READ(name, expected, "the public key was read")
-        elif attempt.get("readable") is False:
+        elif attempt["readable"] is False:
             remedy = f"grant this host access to the key before the migration. The test ran {attempted_command}"
-            yield KMS_REFUSED(
-                name, expected, str(attempt.get("reason")), remedy, severity=BLOCK if tool_works else WARN
-            )
+            yield KMS_REFUSED(name, expected, str(attempt["reason"]), remedy, severity=BLOCK if tool_works else WARN)
         else:
             remedy = f"grant this host access to the key, and test it manually {attempted_command}"
-            failure = f"not tested: {attempt.get('reason') or attempt.get('msg') or 'no answer'}"
+            failure = f"not tested: {attempt['reason'] or 'no answer'}"
             yield SIGNER_IN_KMS(name, expected, failure, remedy)
 
 
@@ -152,17 +156,16 @@ RPC_EXPOSED = rule("rpc-exposed", WARN)("""
     Remedy: bind rpc.address to loopback, or restrict the port in your firewall""")
 
 
-def _settings(evidence: Evidence, name: str) -> Iterator[Verdict]:
-    profile, ports = evidence.sequencer, evidence.sequencer.get("ports") or {}
-    problem_ids = {str(problem["id"]) for problem in profile.get("problems") or []}
-    raft_ports = [evidence.options.get(port) for port in ("raft_port", "handover_port")]
+def _settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
+    ports, problem_ids = profile["ports"], evidence.problem_ids
+    raft_ports = [evidence.options["raft_port"], evidence.options["handover_port"]]
     for owner in ("p2p", "rpc"):
         if ports.get(owner) is not None and ports[owner] in raft_ports:
             message = f"Port {ports[owner]} is needed for Raft, but it is already the node's {owner.upper()} port"
             yield RAFT_PORT_CLASH("all", f"two Raft ports beside the {owner} port", str(ports[owner]), message=message)
-    namespaces = profile.get("namespaces") or {}
-    answers = (profile.get("node") or {}).get("height") is not None
-    if answers and not namespaces.get("header") and "namespace_missing" not in problem_ids and not evidence.migrated:
+    namespaces = profile["namespaces"]
+    answers = profile["node"]["height"] is not None
+    if answers and not namespaces["header"] and "namespace_missing" not in problem_ids and not evidence.migrated:
         yield NAMESPACE_UNKNOWN(name, "the DA namespaces in use", "not reported")
     peers = str(value(profile, "p2p.peers") or "")
     if re.search(r"\s", peers):
@@ -170,7 +173,7 @@ def _settings(evidence: Evidence, name: str) -> Iterator[Verdict]:
     limit = str(value(profile, "node.max_pending_headers_and_data") or "0")
     if limit not in ("0", ""):
         yield PENDING_LIMIT(name, "no limit of pending headers", limit)
-    yield from _forced_inclusion(evidence, name)
+    yield from _forced_inclusion(evidence, profile, name)
     rpc = host_of(str(value(profile, "rpc.address") or ""))
     if rpc and not is_loopback(rpc):
         yield RPC_EXPOSED(name, "an RPC on loopback", rpc)
@@ -186,16 +189,16 @@ FORCED_INCLUSION = rule("forced-inclusion", WARN)("""
     nodes of the chain, including full nodes""")
 
 
-def _forced_inclusion(evidence: Evidence, name: str) -> Iterator[Verdict]:
+def _forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
     """Warn if forced inclusion is on.
 
     A member that becomes leader again first reads every DA height since it last led, and makes no block until then.
     """
     key = "da.forced_inclusion_namespace"
-    if not (evidence.options.get("overrides") or {}).get(key, value(evidence.sequencer, key)):
+    if not evidence.options["overrides"].get(key, value(profile, key)):
         return
-    block_s = float(evidence.sequencer.get("block_time_s") or 1.0)
-    da_block_s = float(evidence.sequencer.get("da_block_time_s") or 1.0)
+    block_s = float(profile["block_time_s"] or 1.0)
+    da_block_s = float(profile["da_block_time_s"] or 1.0)
     # It reads one DA height per block time, while DA adds new ones.
     hours = 24 * block_s / (da_block_s - block_s) if da_block_s > block_s else None
     delay = "never resumes block production" if hours is None else f"produces no blocks for {hours:.1f} hours"

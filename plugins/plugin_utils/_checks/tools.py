@@ -54,8 +54,8 @@ TOOL_MISSING = rule("tool-missing", BLOCK, WARN)("""
 
 def missing_tools(evidence: Evidence, name: str) -> Iterator[Verdict]:
     """Report the tools that a host lacks, in one result for each severity."""
-    host = evidence.hosts[name]
-    missing = {tool for tool, path in (host.get("tools") or {}).items() if path is None}
+    host = evidence.answering[name]
+    missing = {tool for tool, path in host["tools"].items() if path is None}
     for severity in (BLOCK, WARN):
         tools, reasons = set(), []
         for need in _needs(evidence, name):
@@ -64,17 +64,18 @@ def missing_tools(evidence: Evidence, name: str) -> Iterator[Verdict]:
                 tools.update(lacking)
                 reasons.append(f"{', '.join(lacking)} (needed {need.purpose})")
         if tools:
-            command = install_command(tools, host.get("distribution_family"))
+            command = install_command(tools, host["distribution_family"])
             remedy = f"run as root on the host: {command}"
             yield TOOL_MISSING(name, ", ".join(reasons), "not installed", remedy, severity=severity)
 
 
 def _needs(evidence: Evidence, name: str) -> Iterator[Need]:
-    host, options = evidence.hosts[name], evidence.options
-    joining = options.get("joining", () if evidence.complete else evidence.joiners)
+    host, options = evidence.answering[name], evidence.options
+    joining = options["joining"]
+    followers = [other for other, facts in evidence.answering.items() if facts["mode"] == "follower"]
     # A joiner that follows the chain already has its copy.
-    copying = [other for other in joining if (evidence.hosts.get(other) or {}).get("mode") != "follower"]
-    if host.get("systemd_version") is not None:  # otherwise no-systemd reports the cause
+    copying = [other for other in joining if other not in followers]
+    if host["systemd_version"] is not None:  # otherwise no-systemd reports the cause
         yield _SYSTEMD
     yield _BASE
     if name in joining:
@@ -85,9 +86,9 @@ def _needs(evidence: Evidence, name: str) -> Iterator[Need]:
         yield _SEND_STORE
     if name in copying and evidence.seed_source:
         yield _FETCH_STORE
-    if options.get("intake_ports"):
+    if options["intake_ports"]:
         yield _INTAKE
-    if options.get("close_raft_ports", True):
+    if options["close_raft_ports"]:
         yield _RAFT_FIREWALL
     yield _DEAD_CONNECTIONS
     yield _PATH_MTU

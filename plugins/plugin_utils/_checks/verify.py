@@ -13,7 +13,8 @@ from itertools import pairwise
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import bare_hex
 
-from .._model.running_nodes import MAX_LAG, block_age_s, block_times
+from .._model.hosts import UnreadableHost, only_readable
+from .._model.running_nodes import MAX_LAG, block_age_s, block_times, height_of, responding
 from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule, worst_first
 from .._node_config.unfit import NAMESPACE_DIFFERS
 
@@ -40,7 +41,7 @@ class Chain(t.NamedTuple):
     to compare. ``quorum``: how many members must answer.
     """
 
-    statuses: Mapping[str, Status]
+    statuses: Mapping[str, Status | UnreadableHost]
     last_height: int | None
     last_hash: str | None
     window: Sequence[int]
@@ -50,13 +51,13 @@ class Chain(t.NamedTuple):
 def verify(chain: Chain) -> list[Verdict]:
     """Run all checks and return their verdicts, worst first."""
     silent = {member: reason for member, status in chain.statuses.items() if (reason := _silent(status))}
-    answering = {member: status for member, status in chain.statuses.items() if member not in silent}
+    answering = responding(chain.statuses)
     verdicts: list[Verdict] = []
     verdicts += _answers(chain, answering, silent)
     remedy = "the cluster has no leader, so find out whether this process produces the blocks before you stop it"
-    if any(status.get("leader") for status in answering.values()):
+    if any(status["leader"] for status in answering.values()):
         remedy = "stop that process, and find out what started it. With the signing key it can fork the chain"
-    verdicts += second_nodes(chain.statuses, "node", remedy)
+    verdicts += second_nodes(only_readable(chain.statuses), "node", remedy)
     if answering:
         for check in _CHECKS:
             verdicts += check(chain, answering)
@@ -68,11 +69,11 @@ def producing(chain: Chain, earlier: Mapping[str, Status]) -> str:
 
     ``earlier``: the statuses of the first reading, by member.
     """
-    answering = {member: status for member, status in chain.statuses.items() if not _silent(status)}
-    leaders = [member for member, status in answering.items() if status.get("leader")]
+    answering = responding(chain.statuses)
+    leaders = [member for member, status in answering.items() if status["leader"]]
     answer_count = f"{len(answering)} of {len(chain.statuses)} members respond"
     if len(leaders) == 1:
-        height, before = answering[leaders[0]]["height"], (earlier.get(leaders[0]) or {}).get("height")
+        height, before = height_of(answering[leaders[0]]), _earlier_height(earlier, leaders[0])
         if before is not None and int(height) > int(before):
             return (
                 f"The cluster is producing blocks: {leaders[0]} is the leader at height {height}, and {answer_count}."
@@ -93,9 +94,9 @@ def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -
     ``interval_s``: the longest normal time between two blocks.
     """
     verdicts = []
-    for member, status in chain.statuses.items():
-        before = (earlier.get(member) or {}).get("height")
-        if _silent(status) or not status.get("leader") or before is None or int(status["height"]) > int(before):
+    for member, status in responding(chain.statuses).items():
+        before = _earlier_height(earlier, member)
+        if not status["leader"] or before is None or height_of(status) > int(before):
             continue
         age_s = block_age_s(status)
         if age_s is not None and age_s > 2 * interval_s:
@@ -118,7 +119,8 @@ def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str,
     verdicts = []
     has_quorum = len(answering) >= chain.quorum
     for member, reason in silent.items():
-        if dead_end := ((chain.statuses.get(member) or {}).get("reasons") or {}).get("start"):
+        status = chain.statuses[member]
+        if not isinstance(status, UnreadableHost) and (dead_end := status["reasons"].get("start")):
             remedy = f"run --tags rebuild -e evnode_rebuild={member}. See docs/operate/members.md#rebuild-a-member"
             message = f"The node cannot start: {dead_end}"
             verdicts.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
@@ -139,12 +141,12 @@ def nodes_beside(statuses: Mapping[str, Beside], *, may_sign: bool) -> dict[str,
     Full nodes and nodes of other chains are left out. A process whose role or chain is unknown is included.
     ``may_sign``: return the processes whose account can read the signer, or only those whose account cannot.
     """
-    chains = {status["chain_id"] for status in statuses.values() if (status or {}).get("chain_id")}
+    chains = {status["chain_id"] for status in statuses.values() if status["chain_id"]}
     processes: dict[str, list[str]] = {}
     for member, status in statuses.items():
-        for stray in (status or {}).get("strays") or []:
+        for stray in status["strays"] or []:
             is_other_chain = stray["chain_id"] is not None and chains and stray["chain_id"] not in chains
-            if stray["aggregator"] is not False and not is_other_chain and stray.get("may_sign", True) is may_sign:
+            if stray["aggregator"] is not False and not is_other_chain and stray["may_sign"] is may_sign:
                 process = f"process {stray['pid']}, {stray['program']} of {stray['started_by']}, home {stray['home']}"
                 processes.setdefault(member, []).append(
                     process if may_sign else f"{process}, started by {stray['user']}"
@@ -197,7 +199,7 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     last_height, last_hash = chain.last_height, bare_hex(chain.last_hash)
     verdicts = []
     for member, status in answering.items():
-        height = int(status["height"])
+        height = height_of(status)
         if height < last_height:
             message = (
                 f"This member is at height {height}, but the last block before the cutover was {last_height}. It has "
@@ -207,10 +209,11 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
                 HEIGHT_WENT_BACK(member, f"height {last_height} or more", f"height {height}", message=message)
             )
             continue
-        block_hash = bare_hex((_header(status, last_height) or {}).get("hash"))
+        last, following = _header(status, last_height), _header(status, last_height + 1)
+        block_hash = bare_hex(last["hash"]) if last else None
         if block_hash is None and height == last_height:
-            block_hash = bare_hex(status.get("head_hash"))
-        parent = bare_hex((_header(status, last_height + 1) or {}).get("parent"))
+            block_hash = bare_hex(status["head_hash"])
+        parent = bare_hex(following["parent"]) if following else None
         if height > last_height and parent is None:
             verdicts += _unreadable(SEAM, member, last_height + 1, status)
         for name, value in ((f"the parent of block {last_height + 1}", parent), (f"block {last_height}", block_hash)):
@@ -253,13 +256,13 @@ def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict
     for height in sorted(heights):
         headers = {member: _header(status, height) for member, status in answering.items()}
         for member, status in answering.items():
-            if headers[member] is None and int(status["height"]) >= height:
+            if headers[member] is None and height_of(status) >= height:
                 verdicts += _unreadable(HASH_UNKNOWN, member, height, status)
         present = {member: header for member, header in headers.items() if header is not None}
         differs = False
-        digests = {
-            "hash": {member: header.get("hash") for member, header in present.items()},
-            "header": {member: header.get("header_digest") for member, header in present.items()},
+        digests: dict[str, Mapping[str, str | None]] = {
+            "hash": {member: header["hash"] for member, header in present.items()},
+            "header": {member: header["header_digest"] for member, header in present.items()},
         }
         for label, member_digests in digests.items():
             values = {member: digest.lower() for member, digest in member_digests.items() if digest is not None}
@@ -296,9 +299,9 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
     the cluster works, and since a run that ends here would not bring its services up to date.
     """
     verdicts = []
-    histories = {member: status["history"] for member, status in answering.items() if status.get("history")}
+    histories = {member: status["history"] for member, status in answering.items() if status["history"]}
     for member, status in answering.items():
-        reason = (status.get("reasons") or {}).get("history")
+        reason = status["reasons"].get("history")
         if reason:
             verdicts.append(HISTORY_UNREAD(member, "blocks that can be compared", str(reason)))
     forks: dict[tuple[int, str, str], list[str]] = {}
@@ -350,11 +353,11 @@ NODE_ID_SHARED = rule("node-id-shared", BLOCK)("""
 
 def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     verdicts = []
-    leaders = [member for member, status in answering.items() if status.get("leader")]
+    leaders = [member for member, status in answering.items() if status["leader"]]
     # A member that does not answer counts: nobody knows that it does not run.
-    could_lead = sum(status.get("raft") is not False for status in (answering.get(name, {}) for name in chain.statuses))
+    could_lead = sum(name not in answering or answering[name]["raft"] is not False for name in chain.statuses)
     for member, status in answering.items():
-        if status.get("raft") is False:
+        if status["raft"] is False:
             remedy = (
                 "stop its unit immediately, then run the playbook again without tags. It can double-sign heights that "
                 "the other members produce"
@@ -376,7 +379,7 @@ def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
         )
         message = f"{len(leaders)} members report that they are the leader"
         verdicts.append(LEADER(", ".join(leaders), "exactly one leader", f"{len(leaders)}", remedy, message=message))
-    node_ids = {member: status["node_id"] for member, status in answering.items() if status.get("node_id")}
+    node_ids = {member: status["node_id"] for member, status in answering.items() if status["node_id"]}
     for node_id, members in _shared(node_ids).items():
         message = f"These members have the same Raft node id, {node_id}"
         verdicts.append(NODE_ID_SHARED(", ".join(members), "different node ids", f"both {node_id}", message=message))
@@ -397,7 +400,7 @@ def _applying(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     times = block_times(answering)
     verdicts = []
     for member, status in answering.items():
-        height, read_ns = int(status["height"]), (status["read_at"] - _PROPAGATION_S) * 1e9
+        height, read_ns = height_of(status), (status["read_at"] - _PROPAGATION_S) * 1e9
         top = max([height, *(int(block_height) for block_height, time_ns in times.items() if time_ns <= read_ns)])
         if top - height > MAX_LAG:
             message = f"This member is at height {height}, {top - height} blocks behind {top}. The limit is {MAX_LAG}"
@@ -425,20 +428,20 @@ EXECUTION_EQUAL = rule("execution-equal", OK)("All execution clients have the sa
 
 def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     """Check that the execution clients, if any, hold the same blocks and are not behind their nodes."""
-    clients = {member: status["execution"] for member, status in answering.items() if status.get("execution")}
+    clients = {member: status["execution"] for member, status in answering.items() if status["execution"]}
     verdicts: list[Verdict] = []
     for member, status in answering.items():
-        reason = (status.get("reasons") or {}).get("execution")
+        reason = status["reasons"].get("execution")
         if reason:
             verdicts.append(EXECUTION_SILENT(member, "an answer of its execution client", str(reason)))
     if not clients:
         return verdicts
-    heights = sorted({height for client in clients.values() for height in client.get("hashes") or {}}, key=int)
+    heights = sorted({height for client in clients.values() for height in client["hashes"]}, key=int)
     for height in heights:
         values = {
             member: str(client["hashes"][height]).lower()
             for member, client in clients.items()
-            if (client.get("hashes") or {}).get(height)
+            if client["hashes"].get(height)
         }
         for member, member_hash, expected in _minority(values):
             message = f"The execution client has hash {member_hash} for block {height}, {_but_majority(expected)}"
@@ -446,7 +449,7 @@ def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
                 EXECUTION_DIFFERS(member, f"execution block {expected} at {height}", member_hash, message=message)
             )
     for member, client in clients.items():
-        behind = int(answering[member]["height"]) - int(client["height"])
+        behind = height_of(answering[member]) - int(client["height"])
         if behind > MAX_LAG:
             client_height = f"execution client at {client['height']}"
             node_height = answering[member]["height"]
@@ -465,7 +468,7 @@ TIME_GROWS = rule("time-grows", OK)("Each block's timestamp is later than the pr
 def _time_grows(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     verdicts = []
     for member, status in answering.items():
-        headers = status.get("headers") or {}
+        headers = status["headers"]
         times = [(int(height), int(headers[height]["time_ns"])) for height in sorted(headers, key=int)]
         for (low, before), (high, after) in pairwise(times):
             if after <= before:
@@ -484,7 +487,7 @@ PEER_IDS = rule("peer-ids", OK)("No two members that respond have the same peer 
 
 
 def _distinct_peers(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
-    ids = {member: status["peer_id"] for member, status in answering.items() if status.get("peer_id")}
+    ids = {member: status["peer_id"] for member, status in answering.items() if status["peer_id"]}
     verdicts = []
     for peer, members in _shared(ids).items():
         message = f"These members have the same P2P peer id, {peer}"
@@ -515,8 +518,8 @@ def _equal(
 
 
 def _namespaces(status: Status) -> str | None:
-    namespaces = status.get("namespaces")
-    return f"{namespaces.get('header')}/{namespaces.get('data')}" if namespaces else None
+    namespaces = status["namespaces"]
+    return f"{namespaces['header']}/{namespaces['data']}" if namespaces else None
 
 
 NAMESPACE_EQUAL = rule("namespace-equal", OK)("All members use the same DA namespaces.")
@@ -551,30 +554,32 @@ _CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Verdict]], ...] = (
         "chain",
         CHAIN_DIFFERS,
         CHAIN_EQUAL,
-        lambda status: status.get("chain_id"),
+        lambda status: status["chain_id"],
     ),
     _equal(
         "proposer",
         PROPOSER_DIFFERS,
         PROPOSER_EQUAL,
-        lambda status: status.get("next_proposer"),
+        lambda status: status["next_proposer"],
     ),
 )
 
 
-def _silent(status: Status | None) -> str | None:
+def _silent(status: Status | UnreadableHost) -> str | None:
     """Return why a member has no usable status, None if it has one."""
-    if not status:
-        return "the host was skipped because an earlier task failed on it"
-    if status.get("unreachable") or status.get("failed"):
-        return str(status.get("msg") or "the host returned no status")
-    if status.get("height") is None:
-        return str((status.get("reasons") or {}).get("height") or "the node did not report its height")
+    if isinstance(status, UnreadableHost):
+        return status.error
+    if status["height"] is None:
+        return status["reasons"].get("height") or "the node did not report its height"
     return None
 
 
+def _earlier_height(earlier: Mapping[str, Status], member: str) -> int | None:
+    return earlier[member]["height"] if member in earlier else None
+
+
 def _header(status: Status, height: int) -> Header | None:
-    return (status.get("headers") or {}).get(str(height))
+    return status["headers"].get(str(height))
 
 
 def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[Verdict]:
@@ -583,7 +588,7 @@ def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[V
     A member that joined after the handover is not asked for the blocks around it, so it gets no verdict for them. Its
     newest blocks build on them and are compared.
     """
-    reason = (status.get("reasons") or {}).get(f"headers.{height}")
+    reason = status["reasons"].get(f"headers.{height}")
     message = f"Block {height} could not be read: {reason}"
     return (
         [issue(member, f"block {height} readable", str(reason), HASH_UNKNOWN.remedy, message=message)] if reason else []

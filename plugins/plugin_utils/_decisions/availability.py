@@ -100,7 +100,7 @@ def describe_quorum(size: int, available: int) -> str:
 def recorded_peer_id(address: str, profiles: Mapping[str, Profile]) -> str:
     """Return the peer ID under which the other members dial the member at ``address``; empty if none does."""
     for profile in profiles.values():
-        for peer in profile.get("p2p_peers") or []:
+        for peer in profile["p2p_peers"]:
             parts = peer.split("/")
             # Members are listed before any full node on the same host.
             if parts[2:3] == [address] and parts[-2] == "p2p":
@@ -117,7 +117,7 @@ def require_recorded_settings(profiles: Mapping[str, Profile], peer_ids: Mapping
     missing += [
         f"the Raft timeouts of {name}"
         for name, profile in profiles.items()
-        if profile and not all(profile["raft_timings"].values())
+        if not all(profile["raft_timings"].values())
     ]
     if missing:
         raise AvailabilityError(

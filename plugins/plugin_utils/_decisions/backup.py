@@ -31,7 +31,7 @@ def backup_member(inventory: Inventory) -> dict[str, str]:
             "A backup needs a complete cluster of the members in the inventory. Run the playbook without tags first. "
             "No node was stopped."
         )
-    if chain["sequencer"].get("execution") and not inventory.setting("evnode_execution_service"):
+    if inventory.sequencer_profile["execution"] and not inventory.setting("evnode_execution_service"):
         raise BackupError(
             "The backup of an EVM chain includes the execution client's data. Set evnode_execution_service to the "
             "client's unit. No node was stopped."
@@ -66,6 +66,6 @@ def _obstacle(inventory: Inventory, name: str, leader: str, in_sync: t.Collectio
     if name not in in_sync:
         return "is not in sync"
     # The start after the checkpoint would apply it, outside of a rolling restart.
-    if inventory.profiles[name].get("restart"):
+    if name in inventory.profiles and inventory.profiles[name]["restart"]:
         return "has a pending restart (run --tags restart)"
     return None

@@ -18,6 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_p
 from .._checks.evidence import DA, host_and_port, value
 from .._model import members as _members
 from .._model.hosts import Host, hosts_from
+from .._model.profile import EmptyProfile
 from .._node_config.problems import CHAIN_STALLED
 from .._node_config.secret_files import secret_files, sources
 from .._settings.inventory import cluster_suffix, unreadable
@@ -28,7 +29,7 @@ from . import status_table as _status_table
 from .plan import chosen_seed, pruned_height
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
     from collections.abc import Set as AbstractSet
 
     from .._model.chain import ChainFacts, Cluster, Endpoint
@@ -51,7 +52,8 @@ def describe(inventory: Inventory) -> ChainFacts:
     _refuse_a_limit(inventory)
     _refuse_different_settings(inventory)
     profiles = inventory.profiles
-    hosts, sequencer = hosts_from(profiles), inventory.sequencer
+    hosts, sequencer = hosts_from({name: profiles.get(name) for name in inventory.names}), inventory.sequencer
+    profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
     stages = _stages(inventory)
     outdated = _members.living_cluster(hosts, sequencer)
@@ -71,17 +73,18 @@ def describe(inventory: Inventory) -> ChainFacts:
     _refuse_without_cluster(inventory, stages, state)
     changes = bool(CHANGING & stages)
     newest = max((host.cluster for host in hosts.values()), default=0)
+    earlier = inventory.find_chain()
     chain: ChainFacts = {
-        "run": inventory.chain.get("run") or datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ"),
+        "run": earlier["run"] if earlier else datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ"),
         "changes": changes,
         "state": state,
-        "producing": _producing(sequencer, profiles.get(sequencer) or {}, state),
-        "before": _status_table.members({name: {"mode": mode or ""} for name, mode in modes.items()}),
-        "sequencer": profiles.get(sequencer) or {},
+        "producing": _producing(sequencer, profile, state),
+        "before": _status_table.rows_from_modes(modes),
+        "sequencer": profile or EmptyProfile(),
         "cluster": cluster(inventory, newest + 1),
         "old": None,
         "taken_out": {},
-        "peer_ids": {name: (profiles.get(name) or {}).get("peer_id") or "" for name in inventory.names},
+        "peer_ids": {name: (profiles[name]["peer_id"] if name in profiles else None) or "" for name in inventory.names},
         "unread": unread,
         "down": down,
         "outdated": outdated,
@@ -97,6 +100,12 @@ def describe(inventory: Inventory) -> ChainFacts:
         "starting": [],
         "joining": [],
         "away": 0,
+        "seed": "",
+        "seed_from": "",
+        "execution_rpc": {},
+        "secrets": secret_files(profile) if profile else [],
+        "secret_sources": sources(profile) if profile else [],
+        "endpoints": {name: _da_node(inventory, profile, name) for name in inventory.names},
     }
     if state in ("committed", "cluster"):
         running = cluster(inventory, newest)
@@ -124,22 +133,20 @@ def describe(inventory: Inventory) -> ChainFacts:
     _refuse_member_count(inventory, stages, chain["state"])
     _refuse_finalizing_other_members(inventory, stages, chain)
     if "rebuild" in stages:
-        chain.update(_rebuild(inventory, chain["state"], hosts))
+        member, seed, source = _rebuild(inventory, chain["state"], hosts)
+        chain.update({"state": "replace", "joining": [member], "seed": seed, "seed_from": source})
     # Chosen once in a run: the chain may grow beyond the limit meanwhile.
-    chain["seed_from"] = (
-        chain.get("seed_from") or inventory.chain.get("seed_from") or _seed_source(inventory, chain, hosts)
-    )
-    chain["seed"] = chain.get("seed") or inventory.chain.get("seed") or _seed(inventory, chain)
-    _refuse_a_stop(inventory, stages, chain)
+    if earlier:
+        chain["seed_from"], chain["seed"] = chain["seed_from"] or earlier["seed_from"], chain["seed"] or earlier["seed"]
+    chain["seed_from"] = chain["seed_from"] or _seed_source(inventory, chain, hosts)
+    chain["seed"] = chain["seed"] or _seed(inventory, chain, profile)
+    _refuse_a_stop(inventory, stages, chain, profile)
     members = chain["cluster"]["members"]
     chain["execution_rpc"] = {
         name: (profile_of(name, chain["sequencer"], members).get("execution") or {}).get("eth_url") or ""
         for name in inventory.names
     }
-    chain["secrets"] = secret_files(chain["sequencer"])
-    chain["secret_sources"] = sources(chain["sequencer"])
-    chain["endpoints"] = {name: _da_node(inventory, chain["sequencer"], name) for name in inventory.names}
-    chain["starting"] = _starting(chain["state"], {name: profiles[name] for name in profiles if name not in down})
+    chain["starting"] = _starting(chain["state"], [name for name in inventory.names if name not in down], profiles)
     # A rollback writes the members' peers too. The automatic one is in a run that has read the chain before.
     may_roll_back = state in ("committed", "cluster") and ("rollback" in stages or bool(inventory.chain))
     absent = list(unread) if may_roll_back else down
@@ -152,8 +159,8 @@ def describe(inventory: Inventory) -> ChainFacts:
     return chain
 
 
-def _rebuild(inventory: Inventory, state: str, hosts: Mapping[str, Host]) -> ChainFacts:
-    """Describe the rebuild of a member as its replacement. A copy stops its source, so it has to be asked for."""
+def _rebuild(inventory: Inventory, state: str, hosts: Mapping[str, Host]) -> tuple[str, str, str]:
+    """Return the member to rebuild, its seed method and its source. A copy stops its source, so it is opt-in."""
     member = str(inventory.setting("evnode_rebuild"))
     # An interrupted rebuild has left the member in the mode of a full node.
     outside = [
@@ -173,29 +180,26 @@ def _rebuild(inventory: Inventory, state: str, hosts: Mapping[str, Host]) -> Cha
     source = max(others, key=lambda name: (hosts[name].is_running, hosts[name].leads is False))
     copies = inventory.setting("evnode_seed") == "copy" if inventory.is_chosen("evnode_seed") else bool(chosen)
     seed = "copy" if copies else "follow"
-    return {"state": "replace", "joining": [member], "seed": seed, "seed_from": chosen or source}
+    return member, seed, chosen or source
 
 
-def _starting(state: str, profiles: Mapping[str, Profile]) -> list[str]:
-    """Return the members of a cluster whose node is stopped, or would not start at a boot; all of an incomplete one."""
+def _starting(state: str, names: Sequence[str], profiles: Mapping[str, Profile]) -> list[str]:
+    """Return the members whose unit is stopped or disabled, or all of them if the cluster is incomplete."""
     return [
         name
-        for name, profile in profiles.items()
+        for name in names
         if state == "committed"
-        or (state == "cluster" and (profile["active_state"] != "active" or not profile["enabled"]))
+        or (state == "cluster" and (profiles[name]["active_state"] != "active" or not profiles[name]["enabled"]))
     ]
 
 
-def _producing(sequencer: str, profile: Profile, state: str) -> str:
-    """Return who made blocks when the run began, as far as a first reading tells; empty for a cluster."""
-    node = profile.get("node") or {}
-    if (
-        state != "single"
-        or node.get("height") is None
-        or any(problem["id"] == CHAIN_STALLED.id.replace("-", "_") for problem in profile.get("problems") or [])
-    ):
+def _producing(sequencer: str, profile: Profile | None, state: str) -> str:
+    """Return a sentence about the single sequencer, if it was producing blocks when the run began."""
+    if state != "single" or profile is None or profile["node"]["height"] is None:
         return ""
-    return f"{sequencer} is the single sequencer. It was at height {node['height']} when this run started."
+    if any(problem["id"] == CHAIN_STALLED.id.replace("-", "_") for problem in profile["problems"]):
+        return ""
+    return f"{sequencer} is the single sequencer. It was at height {profile['node']['height']} when this run started."
 
 
 def cluster(inventory: Inventory, number: int) -> Cluster:
@@ -207,7 +211,8 @@ def cluster(inventory: Inventory, number: int) -> Cluster:
     """
     number = max(number, 1)
     suffix = cluster_suffix(number)
-    home = ((inventory.registered("host", inventory.sequencer) or {}).get("sequencer") or {}).get("home") or ""
+    profile = inventory.profiles.get(inventory.sequencer)
+    home = profile["home"] if profile else ""
     folder = (inventory.setting("evnode_config_overrides") or {}).get("raft.raft_dir") or posixpath.join(home, "raft")
     first = inventory.setting("evnode_raft_port")
     port = first + (number - 1) % 2
@@ -325,10 +330,10 @@ def _refuse_a_healthy_member(wiped: str, host: Host) -> None:
         )
 
 
-def _seed(inventory: Inventory, chain: ChainFacts) -> str:
+def _seed(inventory: Inventory, chain: ChainFacts, profile: Profile | None) -> str:
     """Return whether joiners ``follow`` or ``copy``."""
     setting, has_source = str(inventory.setting("evnode_seed")), bool(inventory.setting("evnode_seed_from"))
-    must_copy = chain["state"] == "single" and pruned_height(chain["sequencer"]) > 0
+    must_copy = chain["state"] == "single" and pruned_height(profile) > 0
     if (has_source or must_copy) and not inventory.is_chosen("evnode_seed"):
         setting = "copy"
     elif chain["state"] == "replace" and chain["seed_from"] != inventory.sequencer and setting != "copy":
@@ -337,7 +342,7 @@ def _seed(inventory: Inventory, chain: ChainFacts) -> str:
     elif setting == "auto" and chain["state"] in ("regroup", "replace") and not has_source:
         # The sequencer's host may lead the cluster, and a copy from it would stop the leader.
         return "follow"
-    return chosen_seed(setting, chain["sequencer"], str(inventory.setting("evnode_execution_service") or ""))
+    return chosen_seed(setting, profile, str(inventory.setting("evnode_execution_service") or ""))
 
 
 def _seed_source(inventory: Inventory, chain: ChainFacts, hosts: Mapping[str, Host]) -> str:
@@ -354,9 +359,9 @@ def _seed_source(inventory: Inventory, chain: ChainFacts, hosts: Mapping[str, Ho
     return followers[-1] if followers and has_margin else inventory.sequencer
 
 
-def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts) -> None:
+def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts, profile: Profile | None) -> None:
     if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == inventory.sequencer:
-        is_pruned = pruned_height(chain["sequencer"]) > 0
+        is_pruned = pruned_height(profile) > 0
         choice = (
             "It has pruned old blocks, so the copy is required. Run"
             if is_pruned
@@ -369,7 +374,7 @@ def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainF
         )
 
 
-def _da_node(inventory: Inventory, profile: Profile, name: str) -> list[Endpoint]:
+def _da_node(inventory: Inventory, profile: Profile | None, name: str) -> list[Endpoint]:
     """Return the endpoint of a member's DA node, empty if its address has no host or no port."""
     overrides = inventory.setting("evnode_config_overrides", name) or {}
     place = host_and_port(str(overrides.get("da.address") or value(profile, "da.address") or ""))

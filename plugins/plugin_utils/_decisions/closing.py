@@ -101,13 +101,13 @@ def _failure(inventory: Inventory, state: Health) -> str:
 
 def _began_in_outage(inventory: Inventory) -> bool:
     """Return whether the cluster had no quorum when this run began, and the run has acted on that."""
-    chain, values = inventory.chain, inventory.values
-    node = (chain.get("sequencer") or {}).get("node") or {}
-    had_cluster = any(profile.get("mode") in ("raft", "lost") for profile in inventory.profiles.values())
+    chain, values, sequencer = inventory.find_chain(), inventory.values, inventory.find_sequencer_profile()
+    is_leader = sequencer and sequencer["node"]["leads"]
+    had_cluster = any(profile["mode"] in ("raft", "lost") for profile in inventory.profiles.values())
     # Hosts that are only unreachable for Ansible do not stop the chain.
-    if not chain.get("lacks_quorum") or not had_cluster or chain["state"] == "single" or node.get("leads"):
+    if not chain or not chain["lacks_quorum"] or not had_cluster or chain["state"] == "single" or is_leader:
         return False
-    has_started = (values.get("revival") or {}).get("start") or (chain.get("changes") and chain.get("starting"))
+    has_started = (values.get("revival") or {}).get("start") or (chain["changes"] and chain["starting"])
     has_rolled_back = (values.get("way_back") or {}).get("verdict") == "healthy"
     return bool(has_started or has_rolled_back) and not _is_read_only(inventory)
 
@@ -121,7 +121,8 @@ def _handover_note(inventory: Inventory) -> str:
 
 
 def _new_peers_note(inventory: Inventory, peers: str) -> list[str]:
-    if inventory.chain.get("state") not in ("replace", "regroup") or not peers or _is_read_only(inventory):
+    chain = inventory.find_chain()
+    if not chain or chain["state"] not in ("replace", "regroup") or not peers or _is_read_only(inventory):
         return []
     if "rebuild" in inventory.run_tags:  # the member keeps its node key
         return []

@@ -56,14 +56,14 @@ def override_errors(inventory: Inventory) -> list[str]:
     # A new binary may have settings that the installed one lacks.
     readings = [] if inventory.setting("evnode_program") else sources.readings_of(inventory).values()
     types = {key: kind for on_disk in readings for key, kind in (on_disk["setting_types"] or {}).items()}
-    profile = inventory.chain.get("sequencer") or {}
+    profile = inventory.find_sequencer_profile()
     verdicts = check_inputs(
         by_member(inventory, "evnode_config_overrides"),
         by_member(inventory, "evnode_environment"),
         types,
         settings,
-        (profile.get("namespaces") or {}).get("header"),
-        profile.get("round_trip_ms"),
+        profile["namespaces"]["header"] if profile else None,
+        profile["round_trip_ms"] if profile else None,
     )
     messages = [
         f"{'' if verdict.member == 'all' else f'{verdict.member}: '}{verdict.message} {sentence(verdict.remedy)}"
@@ -170,7 +170,7 @@ def rollback_check(inventory: Inventory) -> ConfigCheck:
     if kept:
         lines.append(f"The single sequencer on {name} keeps these overrides: {', '.join(kept)}.")
     if changes:
-        until = ", until the new cluster starts" if inventory.chain.get("state") == "regroup" else ""
+        until = ", until the new cluster starts" if inventory.chain["state"] == "regroup" else ""
         lines.append(f"WARNING: These settings change when {name} becomes the single sequencer{until}:")
         lines += [f"  {change}" for change in changes]
     return {"invalid": bool(errors), "lines": lines, "states": {}}

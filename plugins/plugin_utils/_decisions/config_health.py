@@ -11,6 +11,7 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
 
 from .._model.health import DEGRADED, NOTICE, Reason, reason
+from .._model.running_nodes import profiles_of
 from .._settings.inventory import reason_of
 from .config import config_states, override_errors
 
@@ -26,7 +27,7 @@ RESTART_PENDING = "restart-pending"
 
 def config_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
     """Yield the reasons of the Raft members. Other runs than ``status`` have listed drift and changes themselves."""
-    members = {name: status for name, status in statuses.items() if status.get("mode") == "raft"}
+    members = {name: status for name, status in statuses.items() if status["mode"] == "raft"}
     if not members:
         return
     errors = override_errors(inventory)
@@ -57,13 +58,14 @@ def config_reasons(inventory: Inventory, statuses: Mapping[str, Status], _produc
 
 
 def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Reason]:
-    why = state["restart_reason"] if state else (status.get("profile") or {}).get("restart")
-    if why and status.get("unit_active"):
+    profile = status.get("profile")
+    why = state["restart_reason"] if state else profile["restart"] if profile else None
+    if why and status["unit_active"]:
         optional = " This is not urgent." if state and state["restart_optional"] else ""
         yield reason(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy)
 
 
 def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:
     """Return each member's IP address. ``status`` runs no discovery, so the inventory may only know its host name."""
-    memberships = {name: (status.get("profile") or {}).get("membership") for name, status in members.items()}
+    memberships = {name: profile["membership"] for name, profile in profiles_of(members).items()}
     return {name: host_of(next(iter(membership.values()))) for name, membership in memberships.items() if membership}

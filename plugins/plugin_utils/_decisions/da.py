@@ -31,9 +31,9 @@ class DaError(HaError):
     """A member cannot publish, or publishing has stopped."""
 
 
-def node_settings(inventory: Inventory, profile: Profile) -> dict[str, object]:
+def node_settings(inventory: Inventory, profile: Profile | None) -> dict[str, object]:
     """Return the members' settings, from which the checks take their thresholds."""
-    settings = {key: entry["value"] for key, entry in (profile.get("effective") or {}).items()}
+    settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
     return {**settings, **_overrides(inventory, inventory.sequencer)}
 
 
@@ -57,12 +57,12 @@ def health_reasons(inventory: Inventory, statuses: Mapping[str, Status], produce
     """Yield a reason for each DA problem of a running node."""
     caught_up = []
     for name, status in statuses.items():
-        settings = node_settings(inventory, status.get("profile") or {})
+        settings = node_settings(inventory, status.get("profile"))
         for verdict in da_health.check_node(name, status, settings, is_producer=name == producer):
             if verdict.severity == WARN:
                 yield reason(verdict.id, DEGRADED, name, verdict.message, sentence(verdict.remedy))
-        da = status.get("da")
-        if status.get("raft") and da and da["included"] and not da_health.is_inclusion_behind(da, settings):
+        da = status["da"]
+        if status["raft"] and da and da["included"] and not da_health.is_inclusion_behind(da, settings):
             caught_up.append(name)
     if pinned := [name for name in caught_up if _overrides(inventory, name).get("da.start_height")]:
         message = (
@@ -82,8 +82,9 @@ def require_access(inventory: Inventory) -> None:
     problems = [
         problem
         for name, reading in readings(inventory).items()
-        if reading.get("access", {}).get("result") in refusals
-        and reading.get("current_access", {}).get("result") not in refusals
+        if "access" in reading
+        and reading["access"]["result"] in refusals
+        and not ("current_access" in reading and reading["current_access"]["result"] in refusals)
         and (problem := access_problem(name, reading["access"], BLOCK))
     ]
     if problems:
@@ -94,7 +95,7 @@ def rollback_warnings(inventory: Inventory) -> DaWarnings:
     """Return warnings about the DA access of the single sequencer that a rollback will start. Never raises."""
     name = inventory.sequencer
     reading = readings(inventory).get(name, {})
-    access, progress = reading.get("access", {}), reading.get("progress")
+    access, progress = reading.get("access"), reading.get("progress")
     problem = access_problem(
         name,
         access,
@@ -107,7 +108,9 @@ def rollback_warnings(inventory: Inventory) -> DaWarnings:
         lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {sentence(problem.remedy)}")
     elif reading.get("msg"):
         lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
-    if progress and da_health.is_inclusion_behind(progress, node_settings(inventory, inventory.chain["sequencer"])):
+    if progress and da_health.is_inclusion_behind(
+        progress, node_settings(inventory, inventory.find_sequencer_profile())
+    ):
         lines.append(
             f"WARNING: {name}: [{da_health.DA_INCLUDED_BEHIND.id}] Its {da_health.describe_inclusion_lag(progress)}. A "
             "single sequencer does not catch up, so it will neither prune nor finalize later blocks. See "
@@ -121,7 +124,7 @@ def before_drill(inventory: Inventory) -> DaDrill:
 
     Raises DaError if a member could not publish, because the drill may make it the leader.
     """
-    statuses, settings = inventory.statuses("status"), node_settings(inventory, inventory.chain["sequencer"])
+    statuses, settings = inventory.statuses("status"), node_settings(inventory, inventory.find_sequencer_profile())
     problems = [
         verdict._replace(severity=BLOCK)
         for verdict in da_health.check_da_health(statuses, settings)

@@ -17,13 +17,14 @@ from .._checks.da_health import check_da_health
 from .._checks.preflight import Evidence, judge
 from .._checks.verify import Chain, producing, standstill, verify
 from .._model import members as _members
+from .._model.hosts import only_readable
 from .._model.rtt import max_rtt_ms
-from .._model.running_nodes import MAX_LAG, block_times
+from .._model.running_nodes import MAX_LAG, block_times, height_of
 from .._model.verdicts import is_blocked, table, worst_first
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import timings
 from .._settings import request as _request
-from .._settings.inventory import cluster_suffix, host_receipts, unreadable
+from .._settings.inventory import cluster_suffix, host_facts_of, unreadable
 from .._settings.rules import RULES
 from .._settings.specs import specs
 from . import chain as _chain
@@ -47,7 +48,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
     from .._model.chain import StatusRow
-    from .._model.host_facts import PortAnswer, RoundTrips
+    from .._model.host_facts import ClientData, HostFacts, PortAnswer, RoundTrips
     from .._model.results import (
         HandoverEnd,
         PauseFacts,
@@ -58,7 +59,7 @@ if t.TYPE_CHECKING:
         Verified,
         WayBack,
     )
-    from .._model.status import LastBlock, Status
+    from .._model.status import LastBlock, Receipt
     from .._settings.inventory import Inventory, Registered
 
 
@@ -70,10 +71,10 @@ def preflight(inventory: Inventory) -> Preflight:
     """Return the ``verdicts`` of preflight, the same as a ``table``, and whether the run is ``blocked``."""
     chain = inventory.chain
     read = {name: result or inventory.readings[name] for name, result in inventory.results("host_facts").items()}
-    hosts, new_clients = host_receipts(read), clients(inventory)
+    hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(inventory)
     verdicts = judge(
         Evidence(
-            sequencer=chain["sequencer"],
+            sequencer=inventory.find_sequencer_profile(),
             hosts=hosts,
             members=chain["cluster"]["members"],
             sequencers=inventory.sequencers,
@@ -102,7 +103,7 @@ def preflight(inventory: Inventory) -> Preflight:
                 "overrides": inventory.setting("evnode_config_overrides"),
                 "member_overrides": _config.by_member(inventory, "evnode_config_overrides"),
                 "environments": _config.by_member(inventory, "evnode_environment"),
-                "starts_members": bool(chain.get("starting")),
+                "starts_members": bool(chain["starting"]),
                 "settings": (inventory.registered("host", inventory.sequencer) or {}).get("settings"),
                 "numbers": {name: inventory.setting(name) for name, rules in RULES.items() if rules.limits},
                 "intake_ports": inventory.setting("evnode_intake_ports"),
@@ -126,25 +127,26 @@ def plan(inventory: Inventory) -> Planned:
     """Return ``steps``, ``failures``, ``pauses`` and ``fingerprint``. Raises DecisionError if another was approved."""
     _refuse_without_node(inventory)
     chain = inventory.chain
-    sequencer, members = chain["sequencer"], chain["cluster"]["members"]
+    sequencer, members = inventory.sequencer_profile, chain["cluster"]["members"]
     round_trip_ms = max_rtt_ms(peer for peers in _round_trips(inventory).values() for peer in peers)
-    host = (inventory.registered("host_facts", inventory.sequencer) or {}).get("host") or {}
-    source = (inventory.registered("host_facts", chain["seed_from"]) or {}).get("host") or {}
+    facts = _host_facts(inventory)
+    host, source = facts.get(inventory.sequencer), facts.get(chain["seed_from"])
     overrides = inventory.setting("evnode_config_overrides")
-    client = (host.get("client") or {}) if client_unit(inventory) else {}
-    copied = [source, source.get("client") or {}] if client else [source]
+    client = host["client"] if host and client_unit(inventory) else None
+    copied: list[HostFacts | ClientData] = [source] if source else []
+    if client and source and source["client"]:
+        copied.append(source["client"])
+    free_disk, free_memory = _free_room(inventory) or (None, None)
     options: _plan.Options = {
         "state": chain["state"],
         "joining": chain["joining"],
         "lost": chain["lost"],
-        "waiting": [
-            name for name, profile in inventory.profiles.items() if profile.get("mode") not in (None, "raft", "lost")
-        ],
+        "waiting": [name for name, profile in inventory.profiles.items() if profile["mode"] not in ("raft", "lost")],
         "apart": chain["apart"],
         "following": [
             name
             for name, profile in inventory.profiles.items()
-            if profile.get("mode") == "follower" and profile.get("active_state") == "active"
+            if profile["mode"] == "follower" and profile["active_state"] == "active"
         ],
         "new_clients": clients(inventory).step,
         "wiped": inventory.setting("evnode_wiped"),
@@ -154,13 +156,15 @@ def plan(inventory: Inventory) -> Planned:
         "timings": timings(round_trip_ms, overrides),
         "rtt_max_ms": round_trip_ms,
         "raft_log": estimate_raft_log(sequencer, overrides),
-        "store_bytes": host.get("store_bytes"),
-        "client_bytes": client.get("bytes"),
+        "store_bytes": host["store_bytes"] if host else None,
+        "client_bytes": client.get("bytes") if client else None,
         "seed_from": chain["seed_from"],
         "checkpoint_bytes": sum(int(part.get("checkpoint_bytes") or 0) for part in copied),
         "changing_bytes": sum(int(part.get("changing_bytes") or 0) for part in copied),
         "bandwidth": inventory.setting("evnode_copy_bandwidth"),
-        "node_memory": (host.get("memory") or {}).get("node"),
+        "free_disk": free_disk,
+        "free_memory": free_memory,
+        "node_memory": host["memory"]["node"] if host else None,
         # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from it by guessing.
         "choices": inventory.hide(
             {
@@ -171,8 +175,6 @@ def plan(inventory: Inventory) -> Planned:
             }
         ),
     }
-    if room := _free_room(inventory):
-        options["free_disk"], options["free_memory"] = room
     migration_plan = _plan.plan(sequencer, members, options)
     approved = _plan.expand(str(inventory.setting("evnode_approved_plan") or ""), migration_plan.fingerprint)
     changed_parts = _plan.moved(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
@@ -257,7 +259,8 @@ def start(inventory: Inventory) -> None:
 
 def _refuse_without_node(inventory: Inventory) -> None:
     """Raise if the sequencer's unit runs another program, whose command line members would get."""
-    for problem in inventory.chain["sequencer"].get("problems") or []:
+    profile = inventory.find_sequencer_profile()
+    for problem in profile["problems"] if profile else []:
         # Without the unit, what the host runs is unknown.
         if problem["id"] in ("unit_missing", "not_evnode") and inventory.chain["state"] in ("single", "unknown"):
             raise DecisionError(
@@ -271,8 +274,7 @@ def cutover(inventory: Inventory) -> HandoverEnd:
     results = inventory.results("handover")
     quorum = inventory.chain["cluster"]["quorum"]
     outcome = _with_names(inventory, _outcome.handover_outcome(results, inventory.sequencer, quorum))
-    ended = _ended(inventory, outcome)
-    ended["sentence"] = _outcome.cutover_sentence(outcome, ended["receipt"])
+    ended = _ended(inventory, outcome, _outcome.cutover_sentence)
     # Other members are another cluster, so this run has first left the one that ran.
     way_back = inventory.values.get("way_back") or {}
     if way_back.get("pause_s") is not None:
@@ -285,23 +287,19 @@ def back(inventory: Inventory) -> HandoverEnd:
     """Return the outcome of the handover to the single sequencer, with the same keys."""
     results = inventory.results("handover", inventory.chain["acting"])
     outcome = _with_names(inventory, _outcome.handover_outcome(results, inventory.sequencer, 1))
-    ended = _ended(inventory, outcome)
-    ended["sentence"] = _outcome.rollback_sentence(outcome, ended["receipt"])
+    ended = _ended(inventory, outcome, _outcome.rollback_sentence)
     if outcome.verdict == "healthy":
         ended["producing"] = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['short']}"
         # A change of members rolls back too, but then builds a new cluster.
-        if inventory.chain.get("state") != "regroup":
+        if inventory.chain["state"] != "regroup":
             ended["note"] = f"{ended['short']} {_leftover_keys_note(inventory)}".rstrip()
             summary = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['note']}"
             ended["stats"] = {**ended["stats"], "evnode_summary": summary}
         receipts = inventory.receipts("handover")
-        statuses: dict[str, Status] = {
-            name: {"mode": "single" if name == inventory.sequencer else "follower"} for name in results
-        }
-        for name, status in statuses.items():
-            if (height := receipts[name].get("height")) is not None:
-                status["height"] = height
-        ended["members"] = _status_table.members(statuses)
+        ended["members"] = _status_table.rows_from_modes(
+            {name: "single" if name == inventory.sequencer else "follower" for name in results},
+            {name: receipts[name].get("height") for name in results},
+        )
     return ended
 
 
@@ -317,13 +315,15 @@ def _leftover_keys_note(inventory: Inventory) -> str:
 def _with_names(inventory: Inventory, outcome: _outcome.Outcome) -> _outcome.Outcome:
     """Return the outcome with the names of the inventory in place of the node ids that the hosts know."""
     reason = outcome.reason
-    for cluster in filter(None, (inventory.chain["cluster"], inventory.chain.get("old"))):
-        for member in cluster.get("members") or []:
+    for cluster in filter(None, (inventory.chain["cluster"], inventory.chain["old"])):
+        for member in cluster["members"]:
             reason = re.sub(rf"(?<![\w.-]){re.escape(str(member['node_id']))}(?![\w-])", str(member["name"]), reason)
     return outcome._replace(reason=reason)
 
 
-def _ended(inventory: Inventory, outcome: _outcome.Outcome) -> HandoverEnd:
+def _ended(
+    inventory: Inventory, outcome: _outcome.Outcome, describe: Callable[[_outcome.Outcome, Receipt], str]
+) -> HandoverEnd:
     """Return the outcome of a handover together with the receipt of the sequencer's host."""
     receipt = inventory.receipts("handover").get(inventory.sequencer) or {}
     summary, pause = _outcome.handover_summary(receipt), _outcome.pause_s(receipt)
@@ -336,6 +336,7 @@ def _ended(inventory: Inventory, outcome: _outcome.Outcome) -> HandoverEnd:
         "healthy": outcome.healthy,
         "stragglers": outcome.stragglers,
         "reason": outcome.reason,
+        "sentence": describe(outcome, receipt),
         "summary": summary,
         "short": short,
         "pause_s": pause,
@@ -346,20 +347,20 @@ def _ended(inventory: Inventory, outcome: _outcome.Outcome) -> HandoverEnd:
 
 def verified(inventory: Inventory) -> Verified:
     """Return the ``verdicts`` on the cluster, their ``table``, whether it ``passed``, and who is ``producing``."""
-    statuses = inventory.statuses("status")
-    earlier = inventory.statuses("status", earlier=True)
+    results = inventory.status_results("status")
+    statuses, earlier = only_readable(results), inventory.earlier_statuses("status")
     last_block = _last_block(inventory, "status")
     chain = Chain(
-        statuses=statuses,
+        statuses=results,
         last_height=last_block.get("n"),
         last_hash=last_block.get("hash"),
         window=_outcome.heights_to_compare(statuses, last_block),
         quorum=_members.quorum(len(inventory.names)),
     )
     verdicts = worst_first([*verify(chain), *standstill(chain, earlier, _longest_interval_s(inventory))])
-    da_settings = _da.node_settings(inventory, inventory.chain.get("sequencer") or {})
+    da_settings = _da.node_settings(inventory, inventory.find_sequencer_profile())
     verdicts = worst_first([*without_members_down(inventory, verdicts), *check_da_health(statuses, da_settings)])
-    members = _status_table.members(statuses)
+    members = _status_table.members(results)
     producer_sentence = producing(chain, earlier)
     return {
         "verdicts": [verdict.as_dict() for verdict in verdicts],
@@ -383,7 +384,8 @@ def _cluster_stats(inventory: Inventory, members: Sequence[StatusRow], sentence:
 
 def _longest_interval_s(inventory: Inventory) -> float:
     """Return the longest time between two blocks of the chain while it goes on."""
-    return float((inventory.chain.get("sequencer") or {}).get("longest_interval_s") or 1.0)
+    profile = inventory.find_sequencer_profile()
+    return float((profile["longest_interval_s"] if profile else None) or 1.0)
 
 
 def rollback(inventory: Inventory) -> WayBack:
@@ -415,20 +417,20 @@ def rollback(inventory: Inventory) -> WayBack:
     if hanging and not trust:
         raise DecisionError(hanging)
     others = [status for name, status in statuses.items() if name != inventory.sequencer]
-    goes_on = any(status.get("leader") for status in others)
-    lag = floor - int(statuses[inventory.sequencer].get("height") or 0)
+    goes_on = any(status["leader"] for status in others)
+    lag = floor - (height_of(statuses[inventory.sequencer]) if inventory.sequencer in statuses else 0)
     return {"floor": floor, "behind": goes_on and lag > MAX_LAG}
 
 
 def outage(inventory: Inventory) -> Revived:
     """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
     profiles = inventory.profiles
-    newest = max((int(profile.get("cluster") or 0) for profile in profiles.values()), default=0)
+    newest = max((int(profile["cluster"]) for profile in profiles.values()), default=0)
     membership: Mapping[str, str] = next(
         (
             profile["membership"]
             for profile in profiles.values()
-            if profile.get("cluster") == newest and profile.get("membership")
+            if profile["cluster"] == newest and profile["membership"]
         ),
         {},
     )
@@ -450,9 +452,7 @@ def outage(inventory: Inventory) -> Revived:
     # Every member had lost its configuration, and has one again that was made from the inventory.
     members = [names.get(node_id, node_id) for node_id in membership] or inventory.names
     decision = revival(reports, members)
-    reason = (
-        "another host is unreachable" if inventory.chain.get("unread") else "too few members were running for a quorum"
-    )
+    reason = "another host is unreachable" if inventory.chain["unread"] else "too few members were running for a quorum"
     sentences = [f"Started {', '.join(decision.start)}, because {reason}."] if decision.start else []
     if decision.reason:
         awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""
@@ -462,20 +462,27 @@ def outage(inventory: Inventory) -> Revived:
 
 def client_unit(inventory: Inventory) -> str:
     """Return the unit of the execution clients if their data are copied, else an empty string."""
-    copied = inventory.chain["seed"] == "copy" and inventory.chain["sequencer"].get("execution")
+    profile = inventory.find_sequencer_profile()
+    copied = inventory.chain["seed"] == "copy" and profile and profile["execution"]
     return str(inventory.setting("evnode_execution_service") or "") if copied else ""
+
+
+def _host_facts(inventory: Inventory) -> dict[str, HostFacts]:
+    """Return the facts of the hosts that preflight has read; none in a run without preflight."""
+    return only_readable({name: host_facts_of(result) for name, result in inventory.results("host_facts").items()})
 
 
 def _free_room(inventory: Inventory) -> tuple[int, int] | None:
     """Return the least disk space and memory that the joiners have for a node, with what theirs uses already."""
     joining = inventory.chain["joining"]
-    hosts = [(inventory.registered("host_facts", name) or {}).get("host") or {} for name in joining]
-    if not hosts or not all(hosts):
+    facts = _host_facts(inventory)
+    hosts = [facts[name] for name in joining if name in facts]
+    if not hosts or len(hosts) < len(joining):
         return None
-    memory = [host.get("memory") or {} for host in hosts]
+    memory = [host["memory"] for host in hosts]
     return (
-        min(int(host.get("free_bytes") or 0) + int(host.get("store_bytes") or 0) for host in hosts),
-        min(int(facts.get("available") or 0) + int(facts.get("node") or 0) for facts in memory),
+        min(int(host["free_bytes"] or 0) + int(host["store_bytes"] or 0) for host in hosts),
+        min((ram["available"] or 0) + (ram["node"] or 0) for ram in memory),
     )
 
 
@@ -490,11 +497,11 @@ def _round_trips(inventory: Inventory) -> dict[str, list[RoundTrips]]:
 
 def _reached_ports(inventory: Inventory) -> dict[str, list[PortAnswer]]:
     """Return the results of each member's port checks, and whether the probe had opened the port itself."""
-    opened = {name: host.get("opened") or [] for name, host in inventory.parts("host_facts", "host").items()}
+    opened = {name: host["opened"] for name, host in _host_facts(inventory).items()}
     return {
         name: [
             {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}
-            for answer in (result or {}).get("ports") or []
+            for answer in t.cast("list[PortAnswer]", (result or {}).get("ports") or [])
         ]
         for name, result in inventory.results("connections").items()
     }

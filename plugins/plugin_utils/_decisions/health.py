@@ -10,8 +10,9 @@ import typing as t
 from datetime import datetime, timezone
 
 from .._model.health import DEGRADED, DOWN, HEALTHY, NOTICE, Health, Reason, reason
-from .._model.running_nodes import block_age_s
-from .._settings.inventory import reason_of
+from .._model.hosts import UnreadableHost
+from .._model.running_nodes import block_age_s, height_of, profiles_of
+from .._settings.inventory import failure_of
 from . import da, status_table
 from .config_health import RESTART_PENDING, config_reasons
 from .member_health import NOT_RESPONDING, member_problem, other_hosts
@@ -32,7 +33,7 @@ _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
 def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
     for name, status in statuses.items():
-        if forks := (status.get("history") or {}).get("forks"):
+        if status["history"] and (forks := status["history"]["forks"]):
             message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
             remedy = f"For details, run {inventory.values['commands']['verify']}"
             yield reason("second-history", DEGRADED, name, message, remedy)
@@ -40,8 +41,9 @@ def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _produ
 
 def backup_jobs(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
     """Remind the operator of the changed paths, in the run that has migrated the chain."""
-    if inventory.chain.get("state") == "single" and any(status.get("mode") == "raft" for status in statuses.values()):
-        path = inventory.chain["sequencer"].get("db_path")
+    chain = inventory.find_chain()
+    if chain and chain["state"] == "single" and any(status["mode"] == "raft" for status in statuses.values()):
+        path = inventory.sequencer_profile["db_path"]
         message = f"{path} is now a symlink, so a backup of it contains no blocks."
         yield reason("backup-jobs", NOTICE, None, message, f"Add {path}.store to your backup jobs.")
 
@@ -64,14 +66,15 @@ def read_hosts(inventory: Inventory) -> Hosts:
         if (result or {}).get("status"):
             statuses[name] = result["status"]
         elif not result:
-            unread[name] = "an earlier task failed on it"
+            unread[name] = UnreadableHost("an earlier task failed on it")
         else:
             # A host that discovery could not reach is skipped, to save another timeout.
-            unread[name] = reason_of(inventory.readings[name] if result.get("skipped") else result) or "no answer"
-    members = raft_members(inventory, {name: status.get("profile") or {} for name, status in statuses.items()})
-    if not members and any(status.get("mode") in ("raft", "lost") for status in statuses.values()):
+            failure = failure_of(inventory.readings[name] if result.get("skipped") else result)
+            unread[name] = failure if failure and failure.reason else UnreadableHost("no answer")
+    members = raft_members(inventory, profiles_of(statuses))
+    if not members and any(status["mode"] in ("raft", "lost") for status in statuses.values()):
         members = inventory.names  # no host has its Raft configuration any more
-    return Hosts(statuses, inventory.statuses("status", earlier=True), unread, inventory.sequencer, members)
+    return Hosts(statuses, inventory.earlier_statuses("status"), unread, inventory.sequencer, members)
 
 
 def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Health:
@@ -87,7 +90,7 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
         *(
             problem
             for name, problem in problems.items()
-            if problem and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name) or {}))
+            if problem and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
         *other_hosts(hosts, blocks.members, blocks.producer, migrate),
         *(entry for source in SOURCES for entry in source(inventory, hosts.statuses, blocks.producer)),
@@ -95,15 +98,12 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
     reasons.sort(key=lambda entry: list(_LABELS).index(entry["severity"]))
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
     tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
-    nothing: Status = {}
-    newest = hosts.statuses.get(blocks.producer or "") or max(
-        hosts.statuses.values(), key=lambda status: status.get("height") or 0, default=nothing
-    )
+    newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
     sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
     if blocks.is_running and blocks.members:
         margin = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
         sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are in sync, and {margin}.")
-    rows = status_table.members({name: hosts.statuses.get(name) or {} for name in inventory.names})
+    rows = status_table.members({name: hosts.statuses.get(name) or hosts.unread[name] for name in inventory.names})
     for row in rows:
         own = [entry for entry in reasons if entry["member"] == row["member"]]
         row["trouble"] = [entry["message"] for entry in own]
@@ -113,8 +113,8 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
         "summary": " ".join(sentences),
         "checked_at": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
         "producer": blocks.producer,
-        "height": newest.get("height"),
-        "block_age_s": status_table.rounded_age_s(newest),
+        "height": newest["height"] if newest else None,
+        "block_age_s": status_table.rounded_age_s(newest) if newest else None,
         "raft_members": list(blocks.members),
         "in_sync": in_sync,
         "fault_tolerance": tolerance,
@@ -123,20 +123,20 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
     }
 
 
-def _waits_for_leader(problem: Reason, status: Status) -> bool:
-    return problem["id"] == NOT_RESPONDING and status.get("raft_index") is not None
+def _waits_for_leader(problem: Reason, status: Status | None) -> bool:
+    return problem["id"] == NOT_RESPONDING and status is not None and status["raft_index"] is not None
 
 
-def _describe_production(blocks: Production, newest: Status, *, was_down: bool) -> str:
+def _describe_production(blocks: Production, newest: Status | None, *, was_down: bool) -> str:
     causes = {entry["id"] for entry in blocks.reasons}
     if SPLIT_BRAIN in causes:
         return "More than one node produces blocks (split brain)."
     if UNKNOWN in causes:
         return "It is unknown whether blocks are being produced."
-    age_s = block_age_s(newest)
-    block = f"height {newest.get('height')}" + ("" if age_s is None else f", {max(age_s, 0):.0f} s old")
+    height, age_s = (newest["height"], block_age_s(newest)) if newest else (None, None)
+    block = f"height {height}" + ("" if age_s is None else f", {max(age_s, 0):.0f} s old")
     if not blocks.is_running:
-        return "Block production has stopped" + ("." if newest.get("height") is None else f" (newest block: {block}).")
+        return "Block production has stopped" + ("." if height is None else f" (newest block: {block}).")
     resumed = "Block production has resumed. " if was_down else ""
     if blocks.producer is None:
         return f"{resumed}Blocks are being produced ({block})."

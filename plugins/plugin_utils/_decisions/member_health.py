@@ -9,11 +9,12 @@ from __future__ import annotations
 import typing as t
 
 from .._model.health import DEGRADED, NOTICE, Reason, reason
-from .._model.running_nodes import MAX_LAG, block_age_s
+from .._model.running_nodes import MAX_LAG, block_age_s, height_of, profiles_of
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
+    from .._model.hosts import UnreadableHost
     from .._model.status import Status
     from .production import Hosts
 
@@ -34,23 +35,23 @@ def member_problem(hosts: Hosts, name: str, migrate: str) -> Reason | None:
         message = "is a member of the Raft cluster, but is not in the inventory. It still counts towards the quorum."
         return degraded("not-in-inventory", message, f"Add it to the inventory again. {_REPLACE}")
     status = hosts.statuses[name]
-    errors = status.get("reasons") or {}
-    if status.get("mode") == "absent":
+    errors = status["reasons"]
+    if status["mode"] == "absent":
         return degraded("not-joined", "is a member of the Raft cluster, but its host has no node.", _REPLACE)
-    if status.get("mode") not in ("raft", None) or _is_in_older_cluster(hosts, status):
+    if status["mode"] not in ("raft", None) or _is_in_older_cluster(hosts, name):
         message = "is a member of the Raft cluster, but is not configured to run in it."
         return degraded("not-joined", message, f"Run {migrate}")
     if "start" in errors:
         remedy = "See docs/operate/members.md#rebuild-a-member"
         return degraded("cannot-start", f"cannot start: {errors['start'].rstrip('.')}.", remedy)
-    if status.get("unit_active") is False:
+    if status["unit_active"] is False:
         return degraded("member-stopped", "is stopped.", f"{_JOURNAL} To start it, run {migrate}")
-    if status.get("height") is None and status.get("raft_index") is not None:
+    if status["height"] is None and status["raft_index"] is not None:
         remedy = f"Check that the other members reach its Raft port. {_JOURNAL}"
         return degraded(NOT_RESPONDING, "is running, but has not found a leader yet.", remedy)
-    if status.get("height") is None:
+    if status["height"] is None:
         return degraded(NOT_RESPONDING, f"does not respond: {errors.get('height', 'no answer')}.", _JOURNAL)
-    if status.get("raft_index") is None:
+    if status["raft_index"] is None:
         cause = f": {errors['raft_index']}" if "raft_index" in errors else ""
         message = f"does not respond on its Raft port, so it does not count towards the quorum{cause}."
         return degraded("raft-silent", message, _JOURNAL)
@@ -61,12 +62,12 @@ def member_problem(hosts: Hosts, name: str, migrate: str) -> Reason | None:
 
 def client_problem(name: str, status: Status, severity: str) -> Reason | None:
     """Return why the execution client of a responding node could not build the next block; None if it can."""
-    client, errors = status.get("execution") or {}, status.get("reasons") or {}
-    if status.get("height") is None:
+    client, errors = status["execution"], status["reasons"]
+    if status["height"] is None:
         return None
     if "execution" in errors:
         identity, finding = "execution-silent", f"does not respond: {errors['execution']}"
-    elif client.get("syncing"):
+    elif client and client["syncing"]:
         identity, finding = "execution-behind", "is syncing from peers instead of from its node"
     elif client and status["height"] - client["height"] > MAX_LAG:
         identity, finding = "execution-behind", f"is {status['height'] - client['height']} blocks behind its node"
@@ -77,31 +78,31 @@ def client_problem(name: str, status: Status, severity: str) -> Reason | None:
 
 def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migrate: str) -> Iterator[Reason]:
     """Report the hosts that are not Raft members. Only the single sequencer among them affects the health."""
-    for name, why in hosts.unread.items():
+    for name, host in hosts.unread.items():
         if name not in members:
             severity = DEGRADED if name == hosts.sequencer and not members else NOTICE
-            yield _unread(name, why, severity, "Check the host and the network.")
+            yield _unread(name, host, severity, "Check the host and the network.")
     for name, status in hosts.statuses.items():
         if name in members:
             continue
-        if status.get("mode") == "raft":
+        if status["mode"] == "raft":
             message = f"{name} is still configured as a member of a cluster that no longer runs."
             remedy = "Run --tags rollback again" if not members else f"Run {migrate}"
             yield reason("old-member", NOTICE, name, message, f"{remedy} to clean it up.")
-        elif status.get("mode") == "follower" and status.get("height") is None:
+        elif status["mode"] == "follower" and status["height"] is None:
             yield reason("full-node-silent", NOTICE, name, f"{name} is a full node, and does not respond.", _JOURNAL)
         elif problem := client_problem(name, status, DEGRADED if name == producer else NOTICE):
             yield problem
 
 
-def _unread(name: str, why: str, severity: str, remedy: str) -> Reason:
-    why = why.removeprefix("was unreachable: ").rstrip(". ")
+def _unread(name: str, host: UnreadableHost, severity: str, remedy: str) -> Reason:
+    why = host.error.rstrip(". ")
     return reason("unreachable", severity, name, f"{name} could not be queried: {why}.", remedy)
 
 
-def _is_in_older_cluster(hosts: Hosts, status: Status) -> bool:
-    numbers = [(other.get("profile") or {}).get("cluster") or 0 for other in hosts.statuses.values()]
-    return 0 < ((status.get("profile") or {}).get("cluster") or 0) < max(numbers)
+def _is_in_older_cluster(hosts: Hosts, name: str) -> bool:
+    numbers = {host: profile["cluster"] for host, profile in profiles_of(hosts.statuses).items()}
+    return name in numbers and 0 < numbers[name] < max(numbers.values())
 
 
 def _lag(hosts: Hosts, status: Status) -> int | None:
@@ -109,6 +110,7 @@ def _lag(hosts: Hosts, status: Status) -> int | None:
 
     Members are not read at the same moment. One that was merely read first has a recent block.
     """
-    lag = max(other.get("height") or 0 for other in hosts.statuses.values()) - status["height"]
-    age_s, block_time_s = block_age_s(status), (status.get("profile") or {}).get("block_time_s") or 1.0
+    lag = max(map(height_of, hosts.statuses.values())) - height_of(status)
+    profile = status.get("profile")
+    age_s, block_time_s = block_age_s(status), (profile["block_time_s"] if profile else None) or 1.0
     return lag if lag > MAX_LAG and (age_s is None or age_s > MAX_LAG * block_time_s + 1) else None

@@ -23,17 +23,17 @@ def raft_members(inventory: Inventory, profiles: Mapping[str, Profile]) -> list[
 
     Each is given by its inventory name, or by its node id if it is not in the inventory.
     """
-    configured = {name: profile for name, profile in profiles.items() if profile.get("membership")}
+    configured = {name: profile for name, profile in profiles.items() if profile["membership"]}
     if not configured:
         return []
-    newest = max(configured.values(), key=lambda profile: profile.get("cluster") or 1)
-    number = int(newest.get("cluster") or 1)
+    newest = max(configured.values(), key=lambda profile: profile["cluster"] or 1)
+    number = int(newest["cluster"] or 1)
     names = {f"{node_id}{cluster_suffix(number)}": name for name, node_id in inventory.ids.items()}
     # A member lists itself first, whatever evnode_node_id is by now.
     names |= {
         next(iter(profile["membership"])): name
         for name, profile in configured.items()
-        if (profile.get("cluster") or 1) == number
+        if (profile["cluster"] or 1) == number
     }
     members = [names.get(node_id, node_id) for node_id in newest["membership"]]
     return [name for name in inventory.names if name in members] + sorted(set(members) - set(inventory.names))

@@ -142,7 +142,7 @@ def rollback_obstacle(
 def _other_histories(statuses: Mapping[str, Status | None], last_block: LastBlock) -> list[str]:
     """Describe each block that was read and differs between members, or from the last block before the handover."""
     differences = []
-    member_hashes = {name: _hashes(status or {}) for name, status in statuses.items()}
+    member_hashes = {name: _hashes(status) for name, status in statuses.items() if status}
     for height in sorted({height for hashes in member_hashes.values() for height in hashes}):
         hashes_at_height = {name: hashes[height] for name, hashes in member_hashes.items() if height in hashes}
         expected_hash = str(last_block.get("hash") or "") if height == last_block.get("n") else ""
@@ -160,25 +160,21 @@ def _other_histories(statuses: Mapping[str, Status | None], last_block: LastBloc
 
 def _hashes(store: Status) -> dict[int, str]:
     """Return the hashes of the blocks that were read from a store, by height."""
-    hashes = {
-        int(height): str(header["hash"])
-        for height, header in (store.get("headers") or {}).items()
-        if header.get("hash")
-    }
-    if store.get("height") and store.get("head_hash"):
+    hashes = {int(height): str(header["hash"]) for height, header in store["headers"].items() if header["hash"]}
+    if store["height"] and store["head_hash"]:
         hashes[store["height"]] = store["head_hash"]
     return hashes
 
 
 def highest(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
     """Return the greatest height that a member reports, or that of the last handover if it is greater."""
-    heights = [height for status in statuses.values() if isinstance(height := (status or {}).get("height"), int)]
+    heights = [status["height"] for status in statuses.values() if status["height"] is not None]
     return max([*heights, int(last_block.get("n") or 0)])
 
 
 def heights_to_compare(statuses: Mapping[str, Status], last_block: LastBlock, count: int = 5) -> list[int]:
     """Return the heights at which members are compared: N, N+1 and the last ``count`` that every member has."""
-    member_heights = [height for status in statuses.values() if isinstance(height := (status or {}).get("height"), int)]
+    member_heights = [status["height"] for status in statuses.values() if status["height"] is not None]
     if not member_heights:
         return []
     common_height = min(member_heights)

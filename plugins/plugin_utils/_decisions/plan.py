@@ -35,7 +35,7 @@ class Choices(t.TypedDict, total=False):
     overrides: Mapping[str, str]
 
 
-class Options(t.TypedDict, total=False):
+class Options(t.TypedDict):
     """What the run has found out, see ``ChainFacts``, and what the inventory says.
 
     ``following``: the joiners that follow the chain already. ``new_clients``: the step that installs execution clients.
@@ -65,8 +65,8 @@ class Options(t.TypedDict, total=False):
     checkpoint_bytes: int
     changing_bytes: int
     bandwidth: float | None
-    free_disk: int
-    free_memory: int
+    free_disk: int | None
+    free_memory: int | None
     node_memory: int | None
     choices: Choices
 
@@ -143,18 +143,18 @@ def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> 
     """Return the plan of a run."""
     steps = migration_steps(profile, members, options)
     pauses = {}
-    if options.get("state") == "regroup":
+    if options["state"] == "regroup":
         pauses["to the single sequencer"] = expected_pause(profile, TO_SINGLE)
-    source = next((member["name"] for member in members if member.get("sequencer")), None)
-    stops = options.get("seed") == "copy" and options.get("seed_from", source) == source
-    if stops and options.get("state") in ("regroup", "single") and not _is_prepared(members, options):
+    source = next((member["name"] for member in members if member["sequencer"]), None)
+    stops = options["seed"] == "copy" and options["seed_from"] == source
+    if stops and options["state"] in ("regroup", "single") and not _is_prepared(options):
         low, high = _CHECKPOINT
-        slowest = high + float(options.get("changing_bytes") or 0) / _SLOW_DISK
+        slowest = high + float(options["changing_bytes"]) / _SLOW_DISK
         pauses["to a checkpoint of the store"] = expected_pause(profile, (low, slowest))
-    if options.get("state") in ("regroup", "single"):
-        takes, starts = (_TO_CLUSTER, 1) if profile.get("logs_blocks", True) else (_TO_CLUSTER_UNLOGGED, 2)
-        pauses["to the cluster"] = expected_pause(profile, takes, float(options.get("rtt_max_ms") or 0), starts)
-    idle_s = float(profile.get("longest_interval_s") or 0) if is_lazy(profile) else 0
+    if options["state"] in ("regroup", "single"):
+        takes, starts = (_TO_CLUSTER, 1) if profile["logs_blocks"] else (_TO_CLUSTER_UNLOGGED, 2)
+        pauses["to the cluster"] = expected_pause(profile, takes, float(options["rtt_max_ms"]), starts)
+    idle_s = float(profile["longest_interval_s"]) if is_lazy(profile) else 0
     return Plan(
         headline=_headline(members, options, pauses) + _lazy_note(pauses, idle_s),
         rows=_table_rows(profile, members, options),
@@ -166,12 +166,12 @@ def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> 
     )
 
 
-def pruned_height(profile: Profile) -> int:
+def pruned_height(profile: Profile | None) -> int:
     """Return the last block that the node has pruned, 0 if it has all blocks."""
-    return (profile.get("node") or {}).get("pruned_height") or 0
+    return (profile["node"]["pruned_height"] if profile else None) or 0
 
 
-def chosen_seed(setting: str, profile: Profile, client_unit: str) -> str:
+def chosen_seed(setting: str, profile: Profile | None, client_unit: str) -> str:
     """Return ``follow`` or ``copy``, for ``auto`` the quicker one.
 
     A short chain is fetched as quickly as it is copied, and without a stop. A joiner whose execution client is not
@@ -179,23 +179,25 @@ def chosen_seed(setting: str, profile: Profile, client_unit: str) -> str:
     """
     if setting != "auto":
         return setting
+    if profile is None:
+        return "follow"
     if pruned_height(profile):
         return "copy"
-    executes_all = bool(profile.get("execution")) and not client_unit
+    executes_all = bool(profile["execution"]) and not client_unit
     return "copy" if _following_s(profile) >= _LONG_S and not executes_all else "follow"
 
 
 def _following_s(profile: Profile) -> float:
     """Return how long it takes at least to fetch all blocks, and to execute them as the sequencer does."""
-    node = profile.get("node") or {}
-    return float(node.get("height") or 0) * max(1 / _FETCHED, float(node.get("work_s") or 0))
+    node = profile["node"]
+    return float(node["height"] or 0) * max(1 / _FETCHED, float(node["work_s"] or 0))
 
 
 def _copying_s(profile: Profile, options: Options, joiners: int) -> float:
     """Return how long a copy to all joiners takes, which share the source's network connection."""
-    size_each = float(options.get("store_bytes") or 0) + float(options.get("client_bytes") or 0)
-    rate = min(_CARRIED / max(joiners, 1), float(options.get("bandwidth") or _CARRIED))
-    executes_all = profile.get("execution") and options.get("client_bytes") is None
+    size_each = float(options["store_bytes"] or 0) + float(options["client_bytes"] or 0)
+    rate = min(_CARRIED / max(joiners, 1), float(options["bandwidth"] or _CARRIED))
+    executes_all = profile["execution"] and options["client_bytes"] is None
     return size_each / rate + (_following_s(profile) if executes_all else 0)
 
 
@@ -217,9 +219,9 @@ def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: Optio
     parts: dict[str, object] = {name: {key: profile.get(key) for key in keys} for name, keys in _PARTS.items()}
     parts["members"] = [{key: member.get(key) for key in _MEMBER} for member in members]
     # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from its digest by guessing.
-    choices = mask_settings(options.get("choices") or {})
+    choices = mask_settings(options["choices"])
     flags = {name: mask_arguments(arguments) for name, arguments in (choices.get("application_flags") or {}).items()}
-    parts["choices"] = {"state": options.get("state"), **choices, "application_flags": flags}
+    parts["choices"] = {"state": options["state"], **choices, "application_flags": flags}
     return _SEPARATOR.join(f"{name}-{_digest(value)}" for name, value in sorted(parts.items()))
 
 
@@ -257,10 +259,10 @@ def expected_pause(profile: Profile, takes: tuple[float, float], rtt_max_ms: flo
     ev-node waits until the last block is one block time old, and then for another block time.
     """
     # A sequencer that exceeds its block time will do so with the next block too.
-    late = 0.0 if is_lazy(profile) else float((profile.get("node") or {}).get("interval_s") or 0)
-    block = max(float(profile.get("block_time_s") or 1.0), late)
+    late = 0.0 if is_lazy(profile) else float(profile["node"]["interval_s"] or 0)
+    block = max(float(profile["block_time_s"] or 1.0), late)
     # Duration of the commands that the unit ran before the node at its last start.
-    start = starts * float(profile.get("start_s") or 0)
+    start = starts * float(profile["start_s"])
     # Members exchange a few messages between the stop and the first block.
     low, high = takes[0] + 0.9 * start + 4 * rtt_max_ms / 1000, takes[1] + start + 12 * rtt_max_ms / 1000
     return Pause(round(max(low, block) + block, 1), round(max(high, block) + block, 1))
@@ -273,13 +275,13 @@ def _duration(seconds: float) -> str:
 
 def accepted_transactions(profile: Profile, source: str, intake_ports: Sequence[int]) -> str:
     """Return what happens to transactions that the sequencer has accepted but not yet put into a block."""
-    closed = ", ".join(map(str, intake_ports or profile.get("client_ports") or []))
+    closed = ", ".join(map(str, intake_ports or profile["client_ports"]))
     if closed:
         return (
             f"Refused on TCP port {closed} of all members from a few blocks before the cutover, so that every "
             f"transaction that {source} has accepted gets into a block."
         )
-    if profile.get("execution"):
+    if profile["execution"]:
         return f"Pending transactions stay in the execution client on {source}, until {source} produces blocks again."
     return (
         f"Pending transactions on {source} are lost when it stops. To drain them first, list the client ports in "
@@ -288,32 +290,28 @@ def accepted_transactions(profile: Profile, source: str, intake_ports: Sequence[
 
 
 def _sequencer_name(members: Sequence[MemberFacts]) -> str:
-    return next((member["name"] for member in members if member.get("sequencer")), "the sequencer")
+    return next((member["name"] for member in members if member["sequencer"]), "the sequencer")
 
 
-def _joining(members: Sequence[MemberFacts], options: Options) -> Sequence[str]:
-    return options.get("joining", [member["name"] for member in members if not member.get("sequencer")])
-
-
-def _is_prepared(members: Sequence[MemberFacts], options: Options) -> bool:
+def _is_prepared(options: Options) -> bool:
     """Tell whether all new members already follow the chain."""
-    return {*_joining(members, options)} <= {*(options.get("following") or [])}
+    return {*options["joining"]} <= {*(options["following"])}
 
 
 def _headline(members: Sequence[MemberFacts], options: Options, pauses: Mapping[str, Pause]) -> list[str]:
-    state, source = options.get("state"), _sequencer_name(members)
+    state, source = options["state"], _sequencer_name(members)
     if state == "cluster":
         return _cluster_steps(options)
     if state == "committed":
         return ["The cutover is already committed. Start the members that are not running in Raft mode."]
     if state == "replace":
         downtime = "No downtime is expected."
-        if options.get("seed") == "copy":
+        if options["seed"] == "copy":
             downtime = (
-                f"Expect a short downtime only if {options.get('seed_from') or source}, which stops briefly for the "
+                f"Expect a short downtime only if {options['seed_from'] or source}, which stops briefly for the "
                 "copy, is the leader or is needed for a quorum."
             )
-        return [f"Replace the lost host of {', '.join(_joining(members, options))}.", downtime]
+        return [f"Replace the lost host of {', '.join(options['joining'])}.", downtime]
     action = f"Migrate {source} to a {len(members)}-member Raft cluster."
     if state == "regroup":
         action = f"Replace the running cluster with a new {len(members)}-member Raft cluster."
@@ -325,10 +323,10 @@ def _headline(members: Sequence[MemberFacts], options: Options, pauses: Mapping[
 
 
 def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Options) -> list[list[str]]:
-    state, source, joining = options.get("state"), _sequencer_name(members), _joining(members, options)
+    state, source, joining = options["state"], _sequencer_name(members), options["joining"]
     if state in ("cluster", "committed"):
         return []
-    hosts = {member["name"]: f"{member['name']} ({member.get('address')})" for member in members}
+    hosts = {member["name"]: f"{member['name']} ({member['address']})" for member in members}
     rows = {
         "Sequencer" if state == "single" else "Members": ", ".join(
             host for name, host in hosts.items() if name not in joining
@@ -337,31 +335,30 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
     }
     if state == "regroup":
         rows["Changes"] = " ".join(options["apart"])
-    if overrides := (options.get("choices") or {}).get("overrides"):
+    if overrides := options["choices"].get("overrides"):
         rows["Confirmed"] = ", ".join(f"{key} {value}" for key, value in overrides.items()) + " (evnode_overrides)"
-    if not _is_prepared(members, options):
-        root_owns = " (environment files: root)" if profile.get("environment_files") else ""
+    if not _is_prepared(options):
+        root_owns = " (environment files: root)" if profile["environment_files"] else ""
         files = ", ".join(entry["path"] for entry in secret_files(profile))
         rows["Service"] = (
-            f"{profile.get('unit')}.service, account {profile.get('user')}, binary {profile.get('binary')} as on "
-            f"{source}"
+            f"{profile['unit']}.service, account {profile['user']}, binary {profile['binary']} as on {source}"
         )
-        rows["Files"] = f"{files}; mode 0600, owner {profile.get('user')}{root_owns}"
+        rows["Files"] = f"{files}; mode 0600, owner {profile['user']}{root_owns}"
         rows |= _sync_rows(profile, source, len(joining), options)
-    if raft_log := options.get("raft_log"):
+    if raft_log := options["raft_log"]:
         rows["Raft log"] = (
             f"keeps up to {raft_log.blocks} blocks: about {size(raft_log.size_bytes)} of disk on each member at the "
             "current block size"
         )
     if state != "replace":
-        timings = "".join(f", {key} {value}" for key, value in (options.get("timings") or {}).items())
-        rows["Raft"] = f"port {options.get('raft_port')}{timings} (timeouts apply once a member has restarted)"
-        rows["Directories"] = f"{CONFIG_DIR}/{profile.get('unit')}/raft, {options.get('raft_dir')}"
-        intake_ports = (options.get("choices") or {}).get("intake_ports") or []
+        timings = "".join(f", {key} {value}" for key, value in options["timings"].items())
+        rows["Raft"] = f"port {options['raft_port']}{timings} (timeouts apply once a member has restarted)"
+        rows["Directories"] = f"{CONFIG_DIR}/{profile['unit']}/raft, {options['raft_dir']}"
+        intake_ports = options["choices"].get("intake_ports") or []
         rows["Clients"] = accepted_transactions(profile, source, intake_ports)
         rows["Backups"] = (
-            f"on a member, {profile.get('db_path')} is a symlink, so a backup of it contains no blocks. Add "
-            f"{profile.get('db_path')}.store to your backup jobs; see docs/operate/backup.md"
+            f"on a member, {profile['db_path']} is a symlink, so a backup of it contains no blocks. Add "
+            f"{profile['db_path']}.store to your backup jobs; see docs/operate/backup.md"
         )
         rows["DA layer"] = (
             "a cutover or a failover can freeze a member's DA-included height. Blocks are still published, but that "
@@ -372,29 +369,29 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
 
 def _sync_rows(profile: Profile, source: str, joiners: int, options: Options) -> dict[str, str]:
     """Return how the new members get the chain data, how long the other method would take, and their resources."""
-    stored, clients = options.get("store_bytes"), options.get("client_bytes")
+    stored, clients = options["store_bytes"], options["client_bytes"]
     store_size = f" ({size(float(stored))} each)" if stored else ""
     following = f"at least {_duration(_following_s(profile))}"
     copying = f"about {_duration(_copying_s(profile, options, joiners))}"
-    if options.get("seed") == "copy":
+    if options["seed"] == "copy":
         client_data = f" and the execution client's data ({size(float(clients))} each)" if clients else ""
         rows = {
             "Sync": f"copy the block store{store_size}{client_data}, {copying}",
-            "Checkpoint": f"{size(float(options.get('checkpoint_bytes') or 0))} of disk on "
-            f"{options.get('seed_from') or source}, until all new members have the data",
+            "Checkpoint": f"{size(float(options['checkpoint_bytes']))} of disk on "
+            f"{options['seed_from'] or source}, until all new members have the data",
             "Alternative": f"fetch all blocks, {following} (evnode_seed: follow)",
         }
         if pruned_height(profile):
             rows["Alternative"] = f"none, because {source} has pruned its blocks up to {pruned_height(profile)}"
     else:
         setting = "evnode_seed: copy"
-        if options.get("state") == "replace":
+        if options["state"] == "replace":
             setting = "-e evnode_seed=copy -e evnode_seed_from=FOLLOWER; causes downtime in a 3-member cluster"
         rows = {
             "Sync": f"fetch all blocks{store_size}, {following}, no downtime",
             "Alternative": f"copy the block store, {copying} ({setting})",
         }
-    disk, memory, used = options.get("free_disk"), options.get("free_memory"), options.get("node_memory")
+    disk, memory, used = options["free_disk"], options["free_memory"], options["node_memory"]
     if disk and memory and used:
         rows["Resources"] = (
             f"{size(disk)} of disk and {size(memory)} of memory free on each new member; the node on {source} uses "
@@ -405,7 +402,7 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: Options) ->
 
 def _cluster_steps(options: Options) -> list[str]:
     steps = ["Already migrated: all members run in Raft mode. Only changed settings are applied."]
-    if options.get("wiped"):
+    if options["wiped"]:
         steps.append(
             f"{options['wiped']} is a member again. Stop passing evnode_wiped, or it will also apply to the next host "
             "with that name."
@@ -414,20 +411,20 @@ def _cluster_steps(options: Options) -> list[str]:
 
 
 def _preparation_steps(members: Sequence[MemberFacts], options: Options) -> list[str]:
-    if not _joining(members, options):
+    if not options["joining"]:
         return []
-    if _is_prepared(members, options):
+    if _is_prepared(options):
         return ["Update the new members. They are already prepared and follow the chain."]
     sync = "Sync the new members as full nodes. Block production continues."
-    if options.get("seed") == "copy":
+    if options["seed"] == "copy":
         sync = (
             "Copy the block store to the new members while block production continues. Stop "
-            f"{options.get('seed_from') or _sequencer_name(members)} once for a checkpoint of the latest changes, then "
+            f"{options['seed_from'] or _sequencer_name(members)} once for a checkpoint of the latest changes, then "
             "start the new members as full nodes."
         )
     return [
         "Install the account, the binary and the unit on the new members (no start yet).",
-        *filter(None, [options.get("new_clients")]),
+        *filter(None, [options["new_clients"]]),
         "Copy the keys, the genesis and the other files listed above to the new members.",
         sync,
     ]
@@ -435,29 +432,29 @@ def _preparation_steps(members: Sequence[MemberFacts], options: Options) -> list
 
 def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: Options) -> list[str]:
     """Return what a run will do, in order."""
-    if options.get("state") == "cluster":
+    if options["state"] == "cluster":
         return _cluster_steps(options)
-    if options.get("state") == "committed":
+    if options["state"] == "committed":
         for_members = {
-            "restore the configuration that another tool has removed, and start the node": options.get("lost"),
-            "start as a member of the existing cluster": options.get("waiting"),
+            "restore the configuration that another tool has removed, and start the node": options["lost"],
+            "start as a member of the existing cluster": options["waiting"],
         }
         return [f"{', '.join(members)}: {step}." for step, members in for_members.items() if members]
     source, steps = _sequencer_name(members), _preparation_steps(members, options)
-    if options.get("state") == "replace":
+    if options["state"] == "replace":
         steps.append(
-            f"Rejoin {', '.join(_joining(members, options))} to the cluster, once a quorum of the other members has "
+            f"Rejoin {', '.join(options['joining'])} to the cluster, once a quorum of the other members has "
             "the complete Raft log. Block production continues."
         )
         return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]
-    if options.get("state") == "regroup":
+    if options["state"] == "regroup":
         steps.append(
             f"Roll back to {source} as the single sequencer after one last block; the other members become full "
             "nodes. The membership of a running cluster cannot be changed."
         )
     steps += [
         "Write the Raft configuration and membership on all members (not active yet).",
-        f"Add a systemd drop-in to {profile.get('unit')}.service on {source} (no restart). With it, a symlink selects "
+        f"Add a systemd drop-in to {profile['unit']}.service on {source} (no restart). With it, a symlink selects "
         "whether the node starts as the single sequencer or as a Raft member.",
         f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "
         "the symlink in one rename.",

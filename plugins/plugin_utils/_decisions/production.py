@@ -12,11 +12,12 @@ from .._checks.producer import is_aggregator, makers_of_blocks, running_as
 from .._checks.verify import nodes_beside
 from .._model.health import DEGRADED, DOWN, NOTICE, Reason, reason
 from .._model.members import quorum
-from .._model.running_nodes import block_age_s, has_recent_block
+from .._model.running_nodes import block_age_s, has_recent_block, profiles_of
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
 
+    from .._model.hosts import UnreadableHost
     from .._model.status import Status
 
 SPLIT_BRAIN, UNKNOWN = "split-brain", "production-unknown"
@@ -31,7 +32,7 @@ class Hosts(t.NamedTuple):
 
     statuses: Mapping[str, Status]
     earlier: Mapping[str, Status]
-    unread: Mapping[str, str]
+    unread: Mapping[str, UnreadableHost]
     sequencer: str
     raft_members: Sequence[str]
 
@@ -53,16 +54,16 @@ def production(hosts: Hosts, migrate: str) -> Production:
     without_unit = sequencer_without_unit(hosts.statuses)
     alone = sorted({*_single_sequencers(hosts), *filter(None, [without_unit])})
     members = [] if alone else hosts.raft_members
-    leaders = [name for name, status in hosts.statuses.items() if status.get("leader")]
+    leaders = [name for name, status in hosts.statuses.items() if status["leader"]]
     reasons = [*_split_brain(hosts, alone, leaders), *_processes_outside_units(hosts.statuses, without_unit)]
     if any(entry["id"] == SPLIT_BRAIN for entry in reasons):
         return Production(False, None, hosts.raft_members, reasons)
     if candidates := alone or leaders:
         # Members are not read at the same moment, so both sides of a leader change may report that they lead.
-        producer = max(candidates, key=lambda name: hosts.statuses[name].get("height") or 0)
+        producer = max(candidates, key=lambda name: hosts.statuses[name]["height"] or 0)
         if _is_producing(hosts, producer):
             return Production(True, producer, members, reasons)
-        if producer == without_unit and hosts.statuses[producer].get("height") is None:
+        if producer == without_unit and hosts.statuses[producer]["height"] is None:
             message = "Its node runs outside the unit and cannot be queried, as in a container without an RPC port."
             unknown = reason(UNKNOWN, DEGRADED, producer, message, "Check in the node's log that it produces blocks.")
             return Production(False, None, members, [unknown, *reasons])
@@ -78,20 +79,21 @@ def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
     """Return the only host with a node that may produce blocks, if no member's unit runs one; None otherwise."""
     for status in statuses.values():
         # A unit that only starts a container is active too, but has no node that responds.
-        is_member = status.get("unit_active") and status.get("mode") in ("raft", "lost")
-        if is_member or (_signs_alone(status) and status.get("height") is not None):
+        is_member = status["unit_active"] and status["mode"] in ("raft", "lost")
+        if is_member or (_signs_alone(status) and status["height"] is not None):
             return None
     hosts = [name for name, status in statuses.items() if makers_of_blocks(status)]
-    return hosts[0] if len(hosts) == 1 and statuses[hosts[0]].get("mode") != "raft" else None
+    return hosts[0] if len(hosts) == 1 and statuses[hosts[0]]["mode"] != "raft" else None
 
 
 def _chain_id(status: Status) -> str | None:
-    return status.get("chain_id") or (status.get("profile") or {}).get("chain_id")
+    profile = status.get("profile")
+    return status["chain_id"] or (profile["chain_id"] if profile else None)
 
 
 def _single_sequencers(hosts: Hosts) -> list[str]:
     """Return the hosts whose unit runs a node that signs blocks of this chain without Raft."""
-    chain_id = _chain_id(hosts.statuses.get(hosts.sequencer) or {})
+    chain_id = _chain_id(hosts.statuses[hosts.sequencer]) if hosts.sequencer in hosts.statuses else None
     return [
         name
         for name, status in hosts.statuses.items()
@@ -100,12 +102,12 @@ def _single_sequencers(hosts: Hosts) -> list[str]:
 
 
 def _signs_alone(status: Status) -> bool:
-    if not status.get("unit_active") or status.get("raft") or status.get("mode") == "follower":
+    if not status["unit_active"] or status["raft"] or status["mode"] == "follower":
         return False
-    if status.get("mode") in ("raft", "lost"):
-        return status.get("raft") is False
-    aggregator = is_aggregator(status.get("profile") or {})
-    return status.get("height") is not None if aggregator is None else aggregator
+    if status["mode"] in ("raft", "lost"):
+        return status["raft"] is False
+    aggregator = is_aggregator(status.get("profile"))
+    return status["height"] is not None if aggregator is None else aggregator
 
 
 def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> Iterator[Reason]:
@@ -120,12 +122,12 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
         )
         yield reason(SPLIT_BRAIN, DOWN, None, message, remedy)
     elif alone:
-        followers = [name for name, status in hosts.statuses.items() if status.get("raft")]
+        followers = [name for name, status in hosts.statuses.items() if status["raft"]]
         if leaders or (followers and _may_have_quorum(hosts, without=alone[0])):
             message = f"SPLIT BRAIN: it runs as a single sequencer next to the cluster ({', '.join(followers)})."
             remedy = "Stop its unit immediately, then run --tags preflight to see how to make it a member again."
             yield reason(SPLIT_BRAIN, DOWN, alone[0], message, remedy)
-    elif len({(hosts.statuses[name].get("profile") or {}).get("cluster") for name in leaders} - {None}) > 1:
+    elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
         message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
         remedy = "Stop the units of the older cluster immediately. See docs/operate/backup.md#restored-hosts"
         yield reason(SPLIT_BRAIN, DOWN, None, message, remedy)
@@ -136,7 +138,7 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
     chain_ids = {chain_id for status in statuses.values() if (chain_id := _chain_id(status))}
     remedy = "Find out which node produces the chain's blocks, then stop the other and disable whatever started it."
     for name, status in statuses.items():
-        strays = status.get("strays") or []
+        strays = status["strays"] or []
         if name == without_unit:
             sequencer, *_others = makers_of_blocks(status)
             strays = [stray for stray in strays if stray is not sequencer]
@@ -145,41 +147,44 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
         for stray in strays:
             if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:
                 continue
-            for process in nodes_beside({name: {"strays": [stray]}}, may_sign=True).get(name, []):
+            for process in nodes_beside({name: {"strays": [stray], "chain_id": None}}, may_sign=True).get(name, []):
                 if stray["aggregator"] and stray["chain_id"]:
                     message = f"SPLIT BRAIN: a sequencer of this chain runs outside the unit: {process}."
                     yield reason(SPLIT_BRAIN, DOWN, name, message, remedy)
                 else:
                     yield reason("second-node", DEGRADED, name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
-            for process in nodes_beside({name: {"strays": [stray]}}, may_sign=False).get(name, []):
+            for process in nodes_beside({name: {"strays": [stray], "chain_id": None}}, may_sign=False).get(name, []):
                 message = f"Another process looks like a node, but cannot read the signing key: {process}."
                 yield reason("second-node", NOTICE, name, message, "Find out who started it.")
 
 
 def _has_recent_block(hosts: Hosts, name: str) -> bool:
-    profiles = {host: status.get("profile") or {} for host, status in hosts.statuses.items()}
+    profiles = profiles_of(hosts.statuses)
     # The first sequencer reports its original settings, so the longest interval of all members counts.
     intervals = [
-        profile.get("longest_interval_s") or 0.0
+        profile["longest_interval_s"]
         for host, profile in profiles.items()
-        if profile.get("settings_known") and (host == name or profile.get("mode") == "raft")
+        if profile["settings_known"] and (host == name or profile["mode"] == "raft")
     ]
     status = hosts.statuses[name]
     # A node outside of its unit, or with a pending restart, may be in lazy mode whatever the files say. It reports that
     # it is ready as long as it keeps its own schedule.
-    is_uncertain = not any(intervals) or profiles[name].get("restart") or not status.get("unit_active")
-    return has_recent_block(status, max(intervals, default=1.0)) or bool(is_uncertain and status.get("ready"))
+    is_uncertain = not any(intervals) or (name in profiles and profiles[name]["restart"]) or not status["unit_active"]
+    return has_recent_block(status, max(intervals, default=1.0)) or bool(is_uncertain and status["ready"])
 
 
 def _is_producing(hosts: Hosts, name: str) -> bool:
-    height, before = hosts.statuses[name].get("height"), (hosts.earlier.get(name) or {}).get("height")
+    height, before = (
+        hosts.statuses[name]["height"],
+        hosts.earlier[name]["height"] if name in hosts.earlier else None,
+    )
     return height is not None and ((before is not None and height > before) or _has_recent_block(hosts, name))
 
 
 def _stalled(name: str, status: Status) -> Reason:
-    role = "the leader" if status.get("leader") else "the single sequencer"
-    if status.get("height") is None:
-        finding = f"its node does not respond: {(status.get('reasons') or {}).get('height', 'no answer')}"
+    role = "the leader" if status["leader"] else "the single sequencer"
+    if status["height"] is None:
+        finding = f"its node does not respond: {status['reasons'].get('height', 'no answer')}"
     else:
         age_s = block_age_s(status)
         age = "" if age_s is None else f", which is {age_s:.0f} s old"
@@ -189,8 +194,8 @@ def _stalled(name: str, status: Status) -> Reason:
 
 
 def _running_members(hosts: Hosts) -> list[str]:
-    statuses = {name: hosts.statuses.get(name) or {} for name in hosts.raft_members}
-    return [name for name, status in statuses.items() if status.get("unit_active") and status["mode"] != "follower"]
+    statuses = {name: hosts.statuses[name] for name in hosts.raft_members if name in hosts.statuses}
+    return [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != "follower"]
 
 
 def _unseen_members(hosts: Hosts) -> list[str]:
@@ -206,14 +211,14 @@ def _may_have_unseen_producer(hosts: Hosts) -> bool:
     """Return whether a recent block can stand for a producer. On a lazy chain it may also outlast the last one."""
     if not hosts.raft_members:
         sequencer = hosts.statuses.get(hosts.sequencer)
-        return sequencer is None or sequencer.get("height") is not None
-    has_unknown_role = any(hosts.statuses[name].get("leader") is None for name in _running_members(hosts))
+        return sequencer is None or sequencer["height"] is not None
+    has_unknown_role = any(hosts.statuses[name]["leader"] is None for name in _running_members(hosts))
     return _may_have_quorum(hosts) and (has_unknown_role or bool(_unseen_members(hosts)))
 
 
 def _why_stopped(hosts: Hosts, migrate: str) -> Reason:
     size, running = len(hosts.raft_members), len(_running_members(hosts))
-    has_node = any(status.get("unit_active") for status in hosts.statuses.values())
+    has_node = any(status["unit_active"] for status in hosts.statuses.values())
     if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
         message = "No running node could be queried, so it is unknown whether blocks are being produced."
         return reason(UNKNOWN, DOWN, None, message, "Make the hosts reachable.")

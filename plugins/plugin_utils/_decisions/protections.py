@@ -46,7 +46,7 @@ def missing_protections(inventory: Inventory, statuses: Mapping[str, Status]) ->
             "remedy": entry["remedy"] + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
         }
         for name, status in statuses.items()
-        for entry in status.get("missing_protections") or []
+        for entry in status["missing_protections"] or []
         if wants_firewall or entry["protection"] != "raft-firewall"
     ]
 
@@ -57,7 +57,7 @@ def protection_reasons(inventory: Inventory, statuses: Mapping[str, Status], _pr
         message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
         yield reason(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
     for name, status in statuses.items():
-        if why := (status.get("reasons") or {}).get("missing_protections"):
+        if why := status["reasons"].get("missing_protections"):
             message = f"Its Raft firewall and store link could not be checked: {why}."
             remedy = f"To check again, run {inventory.values['commands']['status']}"
             yield reason("protections-unknown", DEGRADED, name, message, remedy)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._model.running_nodes import height_of
 from .._model.verdicts import BLOCK
 from .running import RunningError, describe_lag, find_leader, split_by_sync
 
@@ -44,7 +45,7 @@ def rebuild(inventory: Inventory) -> RebuildPlan:
     _check_copy(inventory, member, in_sync)
     status = inventory.statuses("level")[leader]
     steps = list(_steps(inventory, member, is_quorum_kept=len(in_sync) > quorum))
-    return {"height": status["height"], "hash": status.get("head_hash") or "", "steps": steps}
+    return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps}
 
 
 def _refuse_during_fork(inventory: Inventory, member: str) -> None:
@@ -52,9 +53,9 @@ def _refuse_during_fork(inventory: Inventory, member: str) -> None:
     expected = [
         ("seam", name)
         for name, status in inventory.statuses("blocks").items()
-        if any(part.startswith("headers.") for part in status.get("reasons") or {})
+        if any(part.startswith("headers.") for part in status["reasons"])
     ]
-    if inventory.profiles[member].get("mode") == "follower":
+    if member in inventory.profiles and inventory.profiles[member]["mode"] == "follower":
         expected.append(("raft-off", member))  # an interrupted rebuild has left it running as a full node
     errors = [
         f"{check['member']} [{check['id']}] {check['message']}"
@@ -71,13 +72,14 @@ def _refuse_during_fork(inventory: Inventory, member: str) -> None:
 def _check_copy(inventory: Inventory, member: str, in_sync: list[str]) -> None:
     chain = inventory.chain
     copies, source = chain["seed"] == "copy", chain["seed_from"]
-    if chain["sequencer"].get("execution") and not (copies and inventory.setting("evnode_execution_service")):
+    if inventory.sequencer_profile["execution"] and not (copies and inventory.setting("evnode_execution_service")):
         raise RunningError(
             f"Cannot rebuild {member} without replacing the data of its execution client, which a node without blocks "
             "would roll back to genesis. Set evnode_execution_service to the client's unit, and run again with "
             "-e evnode_seed=copy. Nothing was changed."
         )
-    if copies and (source not in in_sync or (inventory.statuses("blocks")[source].get("history") or {}).get("forks")):
+    status = inventory.statuses("blocks").get(source)
+    if copies and (source not in in_sync or (status and status["history"] and status["history"]["forks"])):
         raise RunningError(
             f"Cannot copy the block store from {source}: the source must be another member that is in sync and has no "
             "orphaned block. Name such a member in evnode_seed_from. Nothing was changed."
@@ -89,7 +91,7 @@ def _steps(inventory: Inventory, member: str, *, is_quorum_kept: bool) -> Iterat
     yield f"Stop the node on {member}, and move its block store and Raft directory aside."
     if chain["seed"] == "copy":
         source = chain["seed_from"]
-        is_spare = is_quorum_kept and not inventory.statuses("level")[source].get("leader")
+        is_spare = is_quorum_kept and not inventory.statuses("level")[source]["leader"]
         downtime = "without downtime" if is_spare else "which interrupts block production"
         yield f"Copy the chain data from {source}. That member stops for a checkpoint, {downtime}."
     yield f"Sync {member} as a full node, then start it as a cluster member."

@@ -34,5 +34,5 @@ def rollback_steps(inventory: Inventory) -> list[str]:
 
 
 def _pause(inventory: Inventory, takes: Sequence[float]) -> str:
-    low, high = expected_pause(inventory.chain["sequencer"], (takes[0], takes[1]))
+    low, high = expected_pause(inventory.sequencer_profile, (takes[0], takes[1]))
     return f"Expected downtime: {low} to {high} s."

@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 from itertools import pairwise
 
-from .._model.running_nodes import block_times
+from .._model.running_nodes import block_times, find_leaders, find_raft_nodes
 from .availability import REPLACE_HINT, describe_quorum
 from .rehearsal import leader_restart_downtime
 from .running import RunningError
@@ -29,11 +29,11 @@ def restart_scope(inventory: Inventory) -> RestartScope:
 
     Raises RunningError if a restart would leave no quorum.
     """
-    chain, statuses = inventory.chain, inventory.statuses("before")
-    unreadable = list(chain.get("down") or [])
+    chain, raft_nodes = inventory.chain, find_raft_nodes(inventory.statuses("before"))
+    unreadable = list(chain["down"])
     setting = inventory.setting("evnode_restart")
     named = [] if _ALL in setting else setting
-    stopped = [name for name in inventory.names if name not in unreadable and not statuses[name].get("raft")]
+    stopped = [name for name in inventory.names if name not in unreadable and name not in raft_nodes]
     # While a host is unreadable, only a run without tags starts members: it first checks for outdated Raft logs.
     down = [*unreadable, *(name for name in stopped if unreadable or (named and name not in named))]
     selected = [name for name in inventory.names if name in (named or inventory.names) and name not in down]
@@ -73,7 +73,7 @@ def restart_order(inventory: Inventory) -> RestartOrder:
     # Stopped members come first, because the others are restarted only while these are in sync.
     order = sorted(
         (name for name in scope["selected"] if name in reasons or name in incomplete),
-        key=lambda name: (bool(statuses[name].get("raft")), bool(statuses[name].get("leader"))),
+        key=lambda name: (name in find_raft_nodes(statuses), name in find_leaders(statuses)),
     )
     restarts = [name for name in order if name in reasons]
     steps = [*_planned_steps(inventory, restarts, reasons), *_remaining_work(inventory, scope)]
@@ -90,7 +90,7 @@ def _planned_steps(inventory: Inventory, order: Sequence[str], reasons: Mapping[
         "other members are in sync."
     )
     yield from (f"{name}: {reasons[name]}." for name in order)
-    if inventory.statuses("before")[order[-1]].get("leader"):
+    if order[-1] in find_leaders(inventory.statuses("before")):
         yield f"{order[-1]} is the leader, so its restart transfers leadership. {leader_restart_downtime(inventory)}"
 
 
@@ -134,7 +134,7 @@ def _remaining_work(inventory: Inventory, scope: RestartScope) -> Iterator[str]:
     """Yield a line for each member that this run leaves out of date."""
     command = inventory.values["commands"]["restart"]
     for name, result in inventory.results("examined").items():
-        if name in (inventory.chain.get("down") or []):
+        if name in (inventory.chain["down"]):
             binary = " with the same evnode_program" if inventory.setting("evnode_program") else ""
             yield (
                 f"{name} could not be queried and was not updated. The Raft timeouts stay as they are until all "
@@ -148,7 +148,7 @@ def _remaining_work(inventory: Inventory, scope: RestartScope) -> Iterator[str]:
 
 def _longest_gap(inventory: Inventory) -> str:
     """Return a sentence about the longest time between two blocks since the run began, as far as they were read."""
-    first = max((status.get("height") or 0 for status in inventory.statuses("before").values()), default=0)
+    first = max((status["height"] or 0 for status in inventory.statuses("before").values()), default=0)
     times = {int(height): time for height, time in block_times(inventory.statuses("after")).items()}
     since = [time for height, time in times.items() if height >= first]
     if len(since) < 2:

@@ -38,7 +38,8 @@ def cluster_rtt_ms(inventory: Inventory) -> float:
         for of_member in inventory.parts(variable, "rtt").values()
         for measurement in of_member
     ]
-    return max_rtt_ms(measurements, default=float(inventory.chain["sequencer"].get("round_trip_ms") or 0))
+    profile = inventory.find_sequencer_profile()
+    return max_rtt_ms(measurements, default=float(profile["round_trip_ms"] if profile else 0))
 
 
 def has_config_inputs(inventory: Inventory) -> bool:

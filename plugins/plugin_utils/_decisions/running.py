@@ -11,7 +11,8 @@ from itertools import pairwise
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
-from .._model.running_nodes import MAX_LAG, block_times
+from .._model.hosts import UnreadableHost
+from .._model.running_nodes import MAX_LAG, block_times, find_leaders, find_raft_nodes
 from .._node_config.timings import HEARTBEAT, duration_ms, timings
 from .availability import REPLACE_HINT
 
@@ -78,8 +79,8 @@ def lead(inventory: Inventory) -> Level:
 
 
 def find_leader(inventory: Inventory) -> str:
-    leaders = [name for name, status in inventory.statuses("level").items() if status.get("leader")]
-    if not leaders and (down := inventory.chain.get("down")):
+    leaders = find_leaders(inventory.statuses("level"))
+    if not leaders and (down := inventory.chain["down"]):
         raise RunningError(
             f"No reachable member is the leader. Either an election is in progress, or the leader is among the members "
             f"that could not be queried ({', '.join(down)}). Nothing was changed. Check with --tags status, and run "
@@ -103,8 +104,8 @@ def others(inventory: Inventory) -> Level:
     in_sync, lagging = split_by_sync(inventory)
     in_sync = [name for name in in_sync if name != member]
     lagging.pop(member, None)
-    if not inventory.statuses("level")[member].get("raft"):
-        if inventory.chain.get("down"):
+    if member not in find_raft_nodes(inventory.statuses("level")):
+        if inventory.chain["down"]:
             raise RunningError(
                 f"{member} has stopped during this run, and was not started while another host is unreachable. To "
                 f"start it, run {inventory.values['commands']['migrate']}"
@@ -132,11 +133,11 @@ def split_by_sync(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
     read at the same moment, but the second reading starts when the first has ended on all of them.
     """
     earlier = inventory.statuses("reference").values()
-    raft_index = max((status.get("raft_index") or 0 for status in earlier), default=0)
-    height = max((status.get("height") or 0 for status in earlier), default=0)
+    raft_index = max((status["raft_index"] or 0 for status in earlier), default=0)
+    height = max((status["height"] or 0 for status in earlier), default=0)
     lags = {
         name: _lag(status, raft_index, height)
-        for name, status in inventory.statuses("level").items()
+        for name, status in inventory.status_results("level").items()
         if name not in inventory.chain["joining"]
     }
     return [name for name, lag in lags.items() if not lag], {name: lag for name, lag in lags.items() if lag}
@@ -146,17 +147,17 @@ def describe_lag(lagging: Mapping[str, str]) -> str:
     return ", ".join(f"{name} ({lag})" for name, lag in lagging.items())
 
 
-def _lag(status: Status, raft_index: int, height: int) -> str:
+def _lag(status: Status | UnreadableHost, raft_index: int, height: int) -> str:
     """Return what a member lacks to be level, empty if it is level."""
-    if not status.get("raft") or not status.get("raft_index"):
+    if isinstance(status, UnreadableHost) or not status["raft"] or not status["raft_index"]:
         return "does not respond as a Raft member"
     if status["raft_index"] < raft_index:
         return f"Raft index {status['raft_index']} of {raft_index}"
-    if (status.get("height") or 0) < height - MAX_LAG:
+    if (status["height"] or 0) < height - MAX_LAG:
         return f"height {status['height']} of {height}"
-    client = status.get("execution")
+    client = status["execution"]
     if client is None:
-        return "execution client does not respond" if "execution" in (status.get("reasons") or {}) else ""
+        return "execution client does not respond" if "execution" in (status["reasons"]) else ""
     return f"execution client at height {client['height']} of {height}" if client["height"] < height - MAX_LAG else ""
 
 
@@ -167,7 +168,7 @@ def drill(inventory: Inventory) -> Drilled:
 
     Raises RunningError if the blocks that were read do not reach back to the fault.
     """
-    last = max(status.get("height") or 0 for status in inventory.statuses("level").values())
+    last = max((status["height"] or 0 for status in inventory.statuses("level").values()), default=0)
     times = {int(height): time / 1e9 for height, time in block_times(inventory.statuses("after")).items()}
     if last not in times:
         raise RunningError(
@@ -175,10 +176,7 @@ def drill(inventory: Inventory) -> Drilled:
             f"{min(times, default=0)} on were read. Run the drill again."
         )
     since = [time for height, time in times.items() if height >= last]
-    leaders = {
-        variable: ", ".join(name for name, status in inventory.statuses(variable).items() if status.get("leader"))
-        for variable in ("level", "after")
-    }
+    leaders = {variable: ", ".join(find_leaders(inventory.statuses(variable))) for variable in ("level", "after")}
     fault: Fault = {
         "kind": str(inventory.values["kind"]),
         "pause_s": round(max((after - before for before, after in pairwise(since)), default=0.0), 1),
@@ -201,8 +199,8 @@ def drill(inventory: Inventory) -> Drilled:
 
 def _waits(inventory: Inventory) -> str:
     profiles = inventory.profiles
-    now_ms = max((float(profile.get("heartbeat_ms") or 0) for profile in profiles.values()), default=0.0)
-    round_trip_ms = inventory.chain["sequencer"].get("round_trip_ms") or 0
+    now_ms = max((float(profile["heartbeat_ms"]) for profile in profiles.values()), default=0.0)
+    round_trip_ms = inventory.sequencer_profile["round_trip_ms"]
     final = timings(round_trip_ms, inventory.setting("evnode_config_overrides"))
     final_ms = duration_ms(final[HEARTBEAT])
 

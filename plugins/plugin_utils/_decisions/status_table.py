@@ -10,7 +10,8 @@ import re
 import typing as t
 
 from .._checks.producer import is_aggregator
-from .._model.running_nodes import block_age_s
+from .._model.hosts import only_readable
+from .._model.running_nodes import block_age_s, height_of
 from .._settings.addresses import is_address
 from .production import sequencer_without_unit
 
@@ -18,6 +19,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
     from .._model.chain import StatusRow
+    from .._model.hosts import UnreadableHost
     from .._model.status import Status
 
 _COLUMNS = (
@@ -38,33 +40,59 @@ _ROLES = {
 }
 
 
-def members(statuses: Mapping[str, Status]) -> list[StatusRow]:
+def members(results: Mapping[str, Status | UnreadableHost]) -> list[StatusRow]:
     """Return a row for each member. The health of the chain fills in ``trouble`` and ``restart_pending``."""
-    statuses = {name: status or {} for name, status in statuses.items()}
-    tip = max((status.get("height") or 0 for status in statuses.values()), default=0)
-    without_unit = sequencer_without_unit(statuses)
+    statuses = only_readable(results)
+    tip = max(map(height_of, statuses.values()), default=0)
+    rows = {name: _row(name, statuses[name], tip) if name in statuses else _empty_row(name) for name in results}
+    if without_unit := sequencer_without_unit(statuses):
+        rows[without_unit]["role"] = _ROLES["single"]
+    return list(rows.values())
+
+
+def rows_from_modes(
+    modes: Mapping[str, str | None], heights: Mapping[str, int | None] | None = None
+) -> list[StatusRow]:
+    """Return rows for members whose nodes were not queried, so that only their modes and perhaps heights are known."""
+    known = {name: height for name, height in (heights or {}).items() if height is not None}
     return [
         {
-            "member": name,
-            "role": _ROLES["single"] if name == without_unit else _role(status),
-            "height": status.get("height"),
-            "behind": None if status.get("height") is None else tip - status["height"],
-            "block_age_s": rounded_age_s(status),
-            "raft_index": status.get("raft_index"),
-            "client": (status.get("execution") or {}).get("height"),
-            "unit": _UNIT.get(status.get("unit_active")),
-            "since": _span(status["unit_since_s"]) if status.get("unit_since_s") is not None else None,
-            "version": status.get("version"),
-            "restart_pending": False,
-            "da_access": (status.get("da") or {}).get("access", {}).get("result"),
-            # Only Raft tells a follower what the leader has submitted.
-            "da_submitted": None if status.get("mode") == "follower" else (status.get("da") or {}).get("submitted"),
-            "da_included": (status.get("da") or {}).get("included"),
-            "services": status.get("services") or {},
-            "trouble": [],
+            **_empty_row(name),
+            "role": _ROLES.get(mode or ""),
+            "height": known.get(name),
+            "behind": max(known.values()) - known[name] if name in known else None,
         }
-        for name, status in statuses.items()
+        for name, mode in modes.items()
     ]
+
+
+def _empty_row(name: str) -> StatusRow:
+    return {
+        "member": name, "role": None, "height": None, "behind": None, "block_age_s": None, "raft_index": None,
+        "client": None, "unit": None, "since": None, "version": None, "restart_pending": False, "da_access": None,
+        "da_submitted": None, "da_included": None, "services": {}, "trouble": [],
+    }  # fmt: skip
+
+
+def _row(name: str, status: Status, tip: int) -> StatusRow:
+    da = status["da"]
+    return {
+        **_empty_row(name),
+        "role": _role(status),
+        "height": status["height"],
+        "behind": None if status["height"] is None else tip - status["height"],
+        "block_age_s": rounded_age_s(status),
+        "raft_index": status["raft_index"],
+        "client": status["execution"]["height"] if status["execution"] else None,
+        "unit": _UNIT[status["unit_active"]],
+        "since": None if status["unit_since_s"] is None else _span(status["unit_since_s"]),
+        "version": status["version"],
+        "da_access": da["access"]["result"] if da and "access" in da else None,
+        # A full node does not learn what the leader has submitted: only Raft replicates that.
+        "da_submitted": da["submitted"] if da and status["mode"] != "follower" else None,
+        "da_included": da["included"] if da else None,
+        "services": status["services"] or {},
+    }
 
 
 def rounded_age_s(status: Status) -> float | None:
@@ -73,11 +101,11 @@ def rounded_age_s(status: Status) -> float | None:
 
 
 def _role(status: Status) -> str | None:
-    if status.get("leader") is not None:
+    if status["leader"] is not None:
         return "leader" if status["leader"] else "follower"
-    if status.get("mode") == "unmanaged" and is_aggregator(status.get("profile") or {}) is False:
-        return _ROLES["follower" if status.get("height") is not None else "absent"]
-    return _ROLES.get(status.get("mode") or "")
+    if status["mode"] == "unmanaged" and is_aggregator(status.get("profile")) is False:
+        return _ROLES["follower" if status["height"] is not None else "absent"]
+    return _ROLES.get(status["mode"] or "")
 
 
 def _span(seconds: float) -> str:
@@ -122,15 +150,13 @@ def full_node_peers(statuses: Mapping[str, Status], addresses: Mapping[str, str]
     It names the members of the cluster, or the single sequencer, and only those that answer.
     """
     makers = {
-        name: status
-        for name, status in statuses.items()
-        if status and (status.get("raft") or status.get("mode") in ("single", "unmanaged"))
+        name: status for name, status in statuses.items() if status["raft"] or status["mode"] in ("single", "unmanaged")
     }
     peers = []
     for name, status in makers.items():
         # The node names the address of one of its interfaces.
-        transport = _LISTEN_ADDRESS.fullmatch(str(status.get("p2p_address") or ""))
-        peer_id = str(status.get("peer_id") or "")
+        transport = _LISTEN_ADDRESS.fullmatch(str(status["p2p_address"] or ""))
+        peer_id = str(status["peer_id"] or "")
         if not transport or not peer_id.isalnum():
             continue
         address = addresses[name]

@@ -2,8 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What checks and decisions have in common: verdicts, the facts of hosts as types, and the parts that members play.
+"""Types that checks and decisions share: check results, the results of modules, and the roles of members.
 
-A fact that could not be read is missing, or None. Its type has no ``None``, because the type checker expects one from
-``facts.get(name)`` anyway; ``facts[name]`` is for a fact that is certainly there.
+A key is required if the code that produces it sets it on every path. A value that could not be read is None, and its
+type says so. Keys that may be missing are in a ``total=False`` subclass. A host that could not be read at all is an
+``UnreadableHost``, not a dictionary with missing keys. ``tests/unit/plugins/test_facts.py`` compares the types with
+what the modules return.
 """

@@ -8,17 +8,20 @@ from __future__ import annotations
 
 import typing as t
 
-from .profile import Profile
+from .profile import EmptyProfile, Profile
 
 
-class MemberFacts(t.TypedDict, total=False):
-    """A member of a cluster. ``sequencer``: whether it makes blocks alone before and after the cluster."""
-
+class _MemberFactsRequired(t.TypedDict):
     name: str
     node_id: str
     address: str
     raft_address: str
     sequencer: bool
+
+
+class MemberFacts(_MemberFactsRequired, total=False):
+    """A member of a cluster. ``sequencer``: whether it makes blocks alone before and after the cluster."""
+
     peer_id: str
 
 
@@ -60,7 +63,7 @@ class StatusRow(t.TypedDict):
     trouble: t.Sequence[str]
 
 
-class ChainFacts(t.TypedDict, total=False):
+class ChainFacts(t.TypedDict):
     """``state``: ``single``, ``committed``, ``cluster``, ``regroup``, ``replace`` or ``unknown``.
 
     ``changes``: whether this run changes hosts. ``cluster``: the one that runs, or the next one. ``old``: the one that
@@ -78,7 +81,7 @@ class ChainFacts(t.TypedDict, total=False):
     state: str
     producing: str
     before: t.Sequence[StatusRow]
-    sequencer: Profile
+    sequencer: Profile | EmptyProfile
     cluster: Cluster
     old: Cluster | None
     taken_out: t.Mapping[str, str]

@@ -23,7 +23,7 @@ class ForeignYaml(t.TypedDict):
     yaml: str
 
 
-class OnDisk(t.TypedDict, total=False):
+class OnDisk(t.TypedDict):
     """The result of config_info. It contains secrets.
 
     ``process`` identifies the node's current start. ``original`` and ``applied`` are the texts of the two records.

@@ -9,16 +9,19 @@ from __future__ import annotations
 import typing as t
 
 
-class DaAccess(t.TypedDict, total=False):
+class _DaAccessRequired(t.TypedDict):
+    node: str
+    result: str
+    reason: str
+
+
+class DaAccess(_DaAccessRequired, total=False):
     """The result of probing a DA node from a member; see ``module_utils/_node/da_client.py``.
 
     ``account`` is the DA node's default account, and ``payer`` the paying account with the lowest ``balance``.
     ``start_served`` is missing if it is unknown. ``tail`` is the oldest height that the DA node serves.
     """
 
-    node: str
-    result: str
-    reason: str
     has_token: bool
     network: str
     account: str
@@ -32,7 +35,7 @@ class DaAccess(t.TypedDict, total=False):
     websocket: bool
 
 
-class DaProgress(t.TypedDict, total=False):
+class DaProgress(t.TypedDict):
     """The heights up to which a node's blocks were ``submitted`` to the DA layer, and seen ``included`` there.
 
     ``submit_lag_s`` is the time span of the blocks that are not submitted yet, and ``include_lag_s`` that of the

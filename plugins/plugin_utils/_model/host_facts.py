@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .strays import Beside
+from .strays import Stray
 
 
 class Refusal(t.TypedDict):
@@ -19,50 +19,49 @@ class Refusal(t.TypedDict):
     remedy: str
 
 
-class Clock(t.TypedDict, total=False):
+class Clock(t.TypedDict):
     """When the module began and ended, by the clocks of host and controller."""
 
-    synchronized: bool
+    synchronized: bool | None
     began: float
     ended: float
     controller_before: float
     controller_after: float
 
 
-class Memory(t.TypedDict, total=False):
+class Memory(t.TypedDict):
     """In bytes. ``node`` is what the node itself uses."""
 
-    total: int
-    available: int
-    swapped: int
-    node: int
+    total: int | None
+    available: int | None
+    swapped: int | None
+    node: int | None
 
 
-class KernelFeatures(t.TypedDict, total=False):
+class KernelFeatures(t.TypedDict):
     """Whether ``ss --kill`` works, and RENAME_EXCHANGE next to the block store. None if the probe could not tell."""
 
     socket_destroy: bool | None
     rename_exchange: bool | None
 
 
-class KmsAccess(t.TypedDict, total=False):
+class KmsAccess(t.TypedDict):
     """Whether the public key could be read from the KMS, as which user, and by which command."""
 
-    readable: bool
+    readable: bool | None
     user: str
     command: str
-    reason: str
-    msg: str
+    reason: str | None
 
 
-class ClientAnswer(t.TypedDict, total=False):
+class ClientAnswer(t.TypedDict):
     """What an execution client answers; ``reason`` says why a value is missing."""
 
-    version: str
-    genesis_hash: str
-    height: int
-    hash: str
-    reason: str
+    version: str | None
+    genesis_hash: str | None
+    height: int | None
+    hash: str | None
+    reason: str | None
 
 
 class ClientData(t.TypedDict, total=False):
@@ -74,117 +73,124 @@ class ClientData(t.TypedDict, total=False):
     bytes: int
     checkpoint_bytes: int
     changing_bytes: int
-    free_bytes: int
+    free_bytes: int | None
     half_copied: bool
-    reason: str
+    reason: str | None
 
 
-class HostFacts(Beside, total=False):
-    """``failed``, ``unreachable`` and ``msg`` are those of a host whose facts could not be read."""
-
+class _HostFactsRequired(t.TypedDict):
     addresses: t.Sequence[str]
-    has_address: bool
+    has_address: bool | None
     hostname: str
     python: str
     root: bool
     architecture: str
-    systemd_version: int
-    selinux: bool
+    systemd_version: int | None
+    selinux: bool | None
     selinux_missing_rules: t.Sequence[t.Mapping[str, str]]
     upgrades: t.Sequence[str]
     reboot_pending: bool
     tools: t.Mapping[str, str | None]
     distribution_family: str | None
     kernel: KernelFeatures
-    isolation_problem: str
     clock: Clock
     memory: Memory
     listening: t.Mapping[str, bool]
     listeners: t.Mapping[str, str]
     opened: t.Sequence[int]
     copy_ports: t.Sequence[int]
-    free_bytes: int
-    raft_free_bytes: int
-    free_inodes: int
+    free_bytes: int | None
+    raft_free_bytes: int | None
+    free_inodes: int | None
     fstypes: t.Mapping[str, str | None]
     read_only: t.Sequence[str]
-    no_exec: bool
-    sync_ms: float
-    unit_exists: bool
-    unit_ours: bool
-    unit_active: bool
-    unit_pid: int
-    handover_pid: int
-    mode: str
-    store_open: bool
-    store_bytes: int
-    checkpoint_bytes: int
-    changing_bytes: int
+    no_exec: bool | None
+    sync_ms: float | None
+    unit_exists: bool | None
+    unit_ours: bool | None
+    unit_active: bool | None
+    unit_pid: int | None
+    handover_pid: int | None
+    mode: str | None
+    store_open: bool | None
+    store_bytes: int | None
+    checkpoint_bytes: int | None
     half_copies: t.Sequence[str]
-    home_genesis_sha256: str
-    home_chain_id: str
-    home_has_blocks: bool
-    peer_id: str
+    home_genesis_sha256: str | None
+    home_chain_id: str | None
+    home_has_blocks: bool | None
+    peer_id: str | None
+    binary_sha256: str | None
+    raft_dir_entries: t.Sequence[str] | None
+    sealed: bool | None
+    environment_files: t.Mapping[str, str | None]
+    jwt_mark: str | None
+    execution: ClientAnswer | None
+    client: ClientData | None
+    strays: t.Sequence[Stray] | None
+
+
+class HostFacts(_HostFactsRequired, total=False):
+    """The result of host_info. The keys of this subclass depend on the host's role and on the task's options."""
+
+    isolation_problem: str
+    changing_bytes: int | None
     running_peer_id: str
-    binary_sha256: str
-    raft_dir_entries: t.Sequence[str]
-    sealed: bool
     refused_directories: t.Sequence[Refusal]
     refused_files: t.Sequence[Refusal]
-    environment_files: t.Mapping[str, str | None]
-    jwt_mark: str
-    signer_address: str
-    signer_problem: str
+    signer_address: str | None
+    signer_problem: str | None
     kms: KmsAccess
-    execution: ClientAnswer
-    client: ClientData
-    failed: bool
-    unreachable: bool
-    msg: str
 
 
-class PortAnswer(t.TypedDict, total=False):
-    """What happened when a port of another host was tried; see ``module_utils/_facts/port.py``."""
-
+class _PortAnswerRequired(t.TypedDict):
     peer: str
     address: str
     port: int
     state: str
-    ms: float
-    reason: str
-    source: str
-    unit: str
+    ms: float | None
+    reason: str | None
+    source: str | None
+
+
+class PortAnswer(_PortAnswerRequired, total=False):
+    """What happened when a port of another host was tried; see ``module_utils/_facts/port.py``."""
+
+    unit: str | None
     rehearsal: bool
     opened: bool
 
 
-class RoundTrips(t.TypedDict, total=False):
-    """The connections from one member to another, see ``module_utils/_facts/rtt.py``."""
-
+class _RoundTripsRequired(t.TypedDict):
     peer: str
     address: str
     sent: int
     received: int
     loss: float
-    min_ms: float
-    avg_ms: float
-    max_ms: float
-    jitter_ms: float
-    mtu: int
-    full_size: bool
+    min_ms: float | None
+    avg_ms: float | None
+    max_ms: float | None
+    jitter_ms: float | None
+    mtu: int | None
+    full_size: bool | None
+
+
+class RoundTrips(_RoundTripsRequired, total=False):
+    """The connections from one member to another, see ``module_utils/_facts/rtt.py``."""
+
     reason: str
 
 
-class NewClient(t.TypedDict, total=False):
+class NewClient(t.TypedDict):
     """What a new machine says of the sequencer's execution client: whether it gets one, and why it cannot."""
 
     needed: bool
     lacking: t.Sequence[str]
     refused: t.Sequence[Refusal]
-    free_bytes: int
+    free_bytes: int | None
 
 
-class ClientSource(t.TypedDict, total=False):
+class ClientSource(t.TypedDict):
     """The sequencer's execution client without its secrets; ``files`` are paths."""
 
     unit: str

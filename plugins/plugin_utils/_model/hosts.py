@@ -17,6 +17,29 @@ if t.TYPE_CHECKING:
     from .profile import Profile
 
 
+_T = t.TypeVar("_T")
+
+
+class UnreadableHost(t.NamedTuple):
+    """Stands for the result of a module that has failed on a host, or has not run there.
+
+    ``is_unreachable``: Ansible could not connect to the host.
+    """
+
+    error: str
+    is_unreachable: bool = False
+
+    @property
+    def reason(self) -> str:
+        """The error in a form that can follow the name of the host."""
+        return f"was unreachable: {self.error}" if self.is_unreachable else self.error
+
+
+def only_readable(results: Mapping[str, _T | UnreadableHost]) -> dict[str, _T]:
+    """Return the results of the hosts that were read."""
+    return {name: result for name, result in results.items() if not isinstance(result, UnreadableHost)}
+
+
 class ProfileError(HaError):
     """A host returned a profile without a value that decisions need."""
 

@@ -26,7 +26,7 @@ class SettingFacts(t.TypedDict):
     origin: str
 
 
-class SignerFacts(t.TypedDict, total=False):
+class SignerFacts(t.TypedDict):
     """``kms`` identifies a key that is not in a file."""
 
     type: str
@@ -35,7 +35,7 @@ class SignerFacts(t.TypedDict, total=False):
     kms: t.Mapping[str, str] | None
 
 
-class NodeFacts(t.TypedDict, total=False):
+class NodeFacts(t.TypedDict):
     """What the running node answered; ``reason`` says why a value is missing."""
 
     height: int | None
@@ -49,8 +49,8 @@ class NodeFacts(t.TypedDict, total=False):
     reason: str | None
 
 
-class Profile(t.TypedDict, total=False):
-    """Built by ``_node_config/profile.py``; empty for a host that could not be read."""
+class Profile(t.TypedDict):
+    """The profile of a host that was read, built by ``_node_config/profile.py``."""
 
     unit: str
     active_state: str
@@ -109,3 +109,7 @@ class Profile(t.TypedDict, total=False):
     restart: str
     settings_known: bool
     problems: t.Sequence[Problem]
+
+
+class EmptyProfile(t.TypedDict):
+    """What roles get in place of the sequencer's profile if its host could not be read."""

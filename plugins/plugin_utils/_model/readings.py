@@ -18,7 +18,7 @@ UnitUser = t.NewType("UnitUser", str)
 """The user that a unit or the inventory names. The node's binary is never run as a user that a process reports."""
 
 
-class AccountFacts(t.TypedDict, total=False):
+class AccountFacts(t.TypedDict):
     """The account of a unit; the numbers are None where it does not exist."""
 
     user: UnitUser
@@ -56,7 +56,7 @@ class ExposedFile(t.TypedDict, total=False):
     commands: t.Sequence[str]
 
 
-class UnitSettings(t.TypedDict, total=False):
+class UnitSettings(t.TypedDict):
     """What the unit's files say; ``db_path_by_root`` is the value without files that the service account can write."""
 
     environment: t.Sequence[str]
@@ -73,7 +73,7 @@ class UnitSettings(t.TypedDict, total=False):
     exposed_unit_files: t.Sequence[str]
 
 
-class Wrapper(t.TypedDict, total=False):
+class Wrapper(t.TypedDict):
     """The script or supervisor that starts the node. ``problem``: why it cannot be left out, and the remedy."""
 
     command: str
@@ -84,7 +84,7 @@ class Wrapper(t.TypedDict, total=False):
     problem: tuple[str, str] | None
 
 
-class ProcessFacts(t.TypedDict, total=False):
+class ProcessFacts(t.TypedDict):
     pid: int
     open_ports: t.Sequence[int]
     argv: t.Sequence[str]
@@ -96,36 +96,39 @@ class ProcessFacts(t.TypedDict, total=False):
     started: float | None
 
 
-class YamlFile(t.TypedDict, total=False):
-    """The node's evnode.yaml. ``content`` is Base64. ``by_root``: whether only root can write it."""
-
+class _YamlFileRequired(t.TypedDict):
     path: str
     content_path: str
     present: bool
+
+
+class YamlFile(_YamlFileRequired, total=False):
+    """The node's evnode.yaml. ``content`` is Base64. ``by_root``: whether only root can write it."""
+
     content: str
     changed: float
     readable: bool
     by_root: bool
 
 
-class Genesis(t.TypedDict, total=False):
+class Genesis(t.TypedDict):
     sha256: str
     chain_id: str | None
     proposer_address: str | None
     da_start_height: int | None
 
 
-class NodeFiles(t.TypedDict, total=False):
+class NodeFiles(t.TypedDict):
     """Program, genesis and node key."""
 
-    binary_sha256: str
-    running_sha256: str
-    binary_executable: bool
-    genesis: Genesis
-    peer_id: str
+    binary_sha256: str | None
+    running_sha256: str | None
+    binary_executable: bool | None
+    genesis: Genesis | None
+    peer_id: str | None
 
 
-class Raw(t.TypedDict, total=False):
+class Raw(t.TypedDict):
     """The result of the first run. ``home_error``: why the default home of a node without ``--home`` is unknown."""
 
     unit: str
@@ -173,7 +176,7 @@ class ProbeRequest(t.TypedDict):
     groups: t.Sequence[int]
 
 
-class Access(t.TypedDict, total=False):
+class Access(t.TypedDict):
     """``readable``: for the service account. ``open``: for every account."""
 
     present: bool
@@ -181,22 +184,33 @@ class Access(t.TypedDict, total=False):
     open: bool
 
 
-class SignerFile(t.TypedDict, total=False):
+class SignerFile(t.TypedDict):
     present: bool
     address: str | None
 
 
-class NodeAnswer(NodeFacts, total=False):
-    next_proposer: str
-    chain_id: str
-    namespaces: Namespaces
+class NodeAnswer(NodeFacts):
+    next_proposer: str | None
+    chain_id: str | None
+    namespaces: Namespaces | None
 
 
-class Probed(NodeFiles, total=False):
-    """The result of the second run, with the files of the first one."""
+NO_ANSWER: NodeAnswer = {
+    "height": None, "hash": None, "age_s": None, "interval_s": None, "work_s": None, "block_bytes": None,
+    "pruned_height": None, "leads": None, "reason": None, "next_proposer": None, "chain_id": None, "namespaces": None,
+}  # fmt: skip
+"""The answer of a node that was not queried."""
+
+
+class ProbeResult(t.TypedDict, total=False):
+    """The result of the second run. Empty if the unit has neither a home nor a binary, so that nothing was probed."""
 
     binary_settings: t.Mapping[str, str] | None
     binary_version: str | None
-    signer: SignerFile
+    signer: SignerFile | None
     paths: t.Mapping[str, Access]
     node: NodeAnswer
+
+
+class Probed(NodeFiles, ProbeResult):
+    """The result of the second run, with the files of the first one."""

@@ -17,14 +17,14 @@ Statistics = t.Mapping[str, object]
 """Values for ``set_stats``; AWX hands them to later jobs."""
 
 
-class Judged(t.TypedDict, total=False):
+class Judged(t.TypedDict):
     """Verdicts, and the same as a table."""
 
     verdicts: t.Sequence[t.Mapping[str, str]]
     table: str
 
 
-class Preflight(Judged, total=False):
+class Preflight(Judged):
     blocked: bool
     round_trips: t.Mapping[str, t.Sequence[RoundTrips]]
 
@@ -34,7 +34,7 @@ class PauseFacts(t.TypedDict):
     high: float
 
 
-class Planned(t.TypedDict, total=False):
+class Planned(t.TypedDict):
     """``expected`` has the pauses in sentences, ``settings`` those of the inventory that are not at their defaults.
 
     ``text``: the whole plan as lines. ``shown``: the lines that this run prints.
@@ -53,9 +53,7 @@ class Planned(t.TypedDict, total=False):
     stats: Statistics
 
 
-class HandoverEnd(t.TypedDict, total=False):
-    """The outcome of a handover with the receipt of the sequencer's host, as ``summary`` and ``short``er."""
-
+class _HandoverEndRequired(t.TypedDict):
     verdict: str
     height: int | None
     hash: str | None
@@ -65,15 +63,20 @@ class HandoverEnd(t.TypedDict, total=False):
     sentence: str
     summary: str
     short: str
-    note: str
     pause_s: float | None
     receipt: Receipt
-    producing: str
-    members: t.Sequence[StatusRow]
     stats: Statistics
 
 
-class Verified(Judged, total=False):
+class HandoverEnd(_HandoverEndRequired, total=False):
+    """The outcome of a handover with the receipt of the sequencer's host, as ``summary`` and ``short``er."""
+
+    note: str
+    producing: str
+    members: t.Sequence[StatusRow]
+
+
+class Verified(Judged):
     """``peers``: value of ``p2p.peers`` for other full nodes. ``blocks``: time of each block that was read, in ns."""
 
     passed: bool
@@ -91,7 +94,12 @@ class MissingProtection(ProtectionProblem):
     risk: str
 
 
-class Closing(t.TypedDict, total=False):
+class _ClosingRequired(t.TypedDict):
+    lines: t.Sequence[str]
+    failure: str
+
+
+class Closing(_ClosingRequired, total=False):
     """The health of the chain at the end of a run. ``lines`` are printed last, and ``failure`` is empty for success.
 
     ``resumed``: whether this run has ended an outage. Only ``status`` has ``status_table`` and ``status_file``.
@@ -99,8 +107,6 @@ class Closing(t.TypedDict, total=False):
 
     health: Health
     resumed: bool
-    lines: t.Sequence[str]
-    failure: str
     producing: str
     members: t.Sequence[StatusRow]
     missing_protections: t.Sequence[MissingProtection]
@@ -148,7 +154,7 @@ class Fault(t.TypedDict):
     leads: str
 
 
-class Drilled(t.TypedDict, total=False):
+class Drilled(t.TypedDict):
     faults: t.Sequence[Fault]
     longest_s: float
     lines: t.Sequence[str]

@@ -16,5 +16,5 @@ if t.TYPE_CHECKING:
 
 def max_rtt_ms(measurements: Iterable[RoundTrips], default: float = 0.0) -> float:
     """Return the largest RTT that ``rtt_info`` measured, or ``default`` if no peer answered."""
-    samples = (measurement.get("max_ms") for measurement in measurements)
+    samples = (measurement["max_ms"] for measurement in measurements)
     return max((float(sample) for sample in samples if sample is not None), default=default)

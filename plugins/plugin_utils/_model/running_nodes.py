@@ -8,19 +8,48 @@ from __future__ import annotations
 
 import typing as t
 
+from .hosts import only_readable
+
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from .hosts import UnreadableHost
+    from .profile import Profile
     from .status import Status
 
 MAX_LAG = 5
 """How many blocks a node or its execution client may be behind and still counts as level."""
 
 
+def responding(results: Mapping[str, Status | UnreadableHost]) -> dict[str, Status]:
+    """Return the statuses of the hosts that were read and whose node has reported its height."""
+    return {name: status for name, status in only_readable(results).items() if status["height"] is not None}
+
+
+def find_leaders(statuses: Mapping[str, Status]) -> list[str]:
+    """Return the hosts whose node reports that it is the leader."""
+    return [name for name, status in statuses.items() if status["leader"]]
+
+
+def find_raft_nodes(statuses: Mapping[str, Status]) -> list[str]:
+    """Return the hosts whose node responds as a Raft member."""
+    return [name for name, status in statuses.items() if status["raft"]]
+
+
+def profiles_of(statuses: Mapping[str, Status]) -> dict[str, Profile]:
+    """Return the profile of each host whose unit a health check could read."""
+    return {name: profile for name, status in statuses.items() if (profile := status.get("profile"))}
+
+
+def height_of(status: Status) -> int:
+    """Return the height of a node, 0 if it does not respond."""
+    return status["height"] or 0
+
+
 def block_age_s(status: Status) -> float | None:
-    """Return the age of a node's newest block when it was read, None if the block's time is unknown."""
-    time_ns = ((status.get("headers") or {}).get(str(status.get("height"))) or {}).get("time_ns")
-    return None if time_ns is None else float(status["read_at"] - time_ns / 1e9)
+    """Return the age of a node's latest block when it was read, None if the block's time is unknown."""
+    header = status["headers"].get(str(status["height"]))
+    return None if header is None else float(status["read_at"] - header["time_ns"] / 1e9)
 
 
 def has_recent_block(status: Status, interval_s: float) -> bool:
@@ -31,7 +60,5 @@ def has_recent_block(status: Status, interval_s: float) -> bool:
 
 def block_times(statuses: Mapping[str, Status]) -> dict[str, int]:
     """Return the times of the blocks that were read, by height, in nanoseconds since 1970."""
-    headers = {
-        height: header for status in statuses.values() for height, header in (status.get("headers") or {}).items()
-    }
+    headers = {height: header for status in statuses.values() for height, header in status["headers"].items()}
     return {height: header["time_ns"] for height, header in sorted(headers.items(), key=lambda item: int(item[0]))}

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import typing as t
 
-from .strays import Beside
+from .strays import Stray
 
 if t.TYPE_CHECKING:
     from .da import DaStatus
     from .profile import Profile
 
 
-class Header(t.TypedDict, total=False):
+class Header(t.TypedDict):
     """A block of the chain. ``hash`` is missing while there is no block on top of it."""
 
-    hash: str
+    hash: str | None
     parent: str
     time_ns: int
     header_digest: str
@@ -30,7 +30,7 @@ class Fork(t.TypedDict):
     parent_hash: str
 
 
-class History(t.TypedDict, total=False):
+class History(t.TypedDict):
     """The blocks that were compared with the parent hash in the next one, and those that differ from it."""
 
     lowest: int
@@ -38,16 +38,16 @@ class History(t.TypedDict, total=False):
     forks: t.Sequence[Fork]
 
 
-class ClientStatus(t.TypedDict, total=False):
+class ClientStatus(t.TypedDict):
     """The newest block of an execution client, and its hashes by height."""
 
     height: int
     hash: str
     syncing: bool
-    hashes: t.Mapping[str, str]
+    hashes: t.Mapping[str, str | None]
 
 
-class Namespaces(t.TypedDict, total=False):
+class Namespaces(t.TypedDict):
     header: str | None
     data: str | None
 
@@ -60,38 +60,44 @@ class ProtectionProblem(t.TypedDict):
     remedy: str
 
 
-class Status(Beside, total=False):
-    """A member's node, client and unit. ``reasons`` says, by key, why a value is missing, and with ``start``, why the
-    node can never start again."""
-
+class _StatusRequired(t.TypedDict):
     read_at: float
-    height: int
-    next_proposer: str
-    head_hash: str
+    chain_id: str | None
+    strays: t.Sequence[Stray] | None
+    height: int | None
+    next_proposer: str | None
+    head_hash: str | None
     headers: t.Mapping[str, Header]
-    namespaces: Namespaces
-    leader: bool
-    node_id: str
-    raft: bool
-    raft_index: int
-    p2p_head: t.Mapping[str, object]
-    peer_id: str
-    p2p_address: str
-    mode: str
-    unit_active: bool
-    unit_since_s: float
-    execution: ClientStatus
-    history: History
-    da: DaStatus
-    version: str
-    services: t.Mapping[str, str]
-    ready: bool
-    profile: Profile
-    missing_protections: t.Sequence[ProtectionProblem]
+    namespaces: Namespaces | None
+    leader: bool | None
+    node_id: str | None
+    raft: bool | None
+    raft_index: int | None
+    p2p_head: t.Mapping[str, object] | None
+    peer_id: str | None
+    p2p_address: str | None
+    mode: str | None
+    unit_active: bool | None
+    unit_since_s: float | None
+    execution: ClientStatus | None
+    history: History | None
+    da: DaStatus | None
+    version: str | None
+    services: t.Mapping[str, str] | None
+    ready: bool | None
+    missing_protections: t.Sequence[ProtectionProblem] | None
     reasons: t.Mapping[str, str]
-    unreachable: bool
-    failed: bool
-    msg: str
+
+
+class Status(_StatusRequired, total=False):
+    """A member's node, execution client and unit, as node_status_info has read them.
+
+    A value is None if it was not requested or could not be read. In the second case ``reasons`` has the error under the
+    same key. ``reasons["start"]`` says why the node can never start again. The action plugin adds ``profile`` for a
+    health check.
+    """
+
+    profile: Profile | None
 
 
 class LastBlock(t.TypedDict, total=False):
@@ -102,7 +108,10 @@ class LastBlock(t.TypedDict, total=False):
 
 
 class Receipt(LastBlock, total=False):
-    """What a handover has left on a host; see ``module_utils/_handover/program.py``."""
+    """The result of a handover as recorded on a host; see ``module_utils/_handover/program.py``.
+
+    No key is required: the file may be missing, incomplete, or written by an earlier release.
+    """
 
     run: str
     outcome: str

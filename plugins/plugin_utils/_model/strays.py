@@ -92,8 +92,8 @@ class Stray(t.TypedDict):
     origin: Origin | None
 
 
-class Beside(t.TypedDict, total=False):
-    """The part that the facts of a host and the status of a member have in common."""
+class Beside(t.TypedDict):
+    """The node processes outside of a member's unit, and the chain that the member belongs to."""
 
-    strays: t.Sequence[Stray]
-    chain_id: str
+    strays: t.Sequence[Stray] | None
+    chain_id: str | None

@@ -111,12 +111,12 @@ def single_arguments(original: Original, inputs: Inputs, unit_arguments: Sequenc
     return list(unit_arguments if agrees else original.arguments)
 
 
-def last_applied(original: Original, on_disk: OnDisk, inventory: Inputs) -> Inputs:
+def last_applied(original: Original, on_disk: OnDisk | None, inventory: Inputs) -> Inputs:
     """Return the inputs that keep a member's settings as they are, for a run whose ``inventory`` is invalid."""
-    if applied := Applied.of(on_disk):
+    if on_disk and (applied := Applied.of(on_disk)):
         return applied.inputs
     refused = override_problems(inventory.overrides)
-    if not (texts := on_disk.get("raft")):
+    if not on_disk or not (texts := on_disk["raft"]):
         overrides = {key: value for key, value in inventory.overrides.items() if key not in refused}
         return inventory._replace(overrides=overrides, environment={})
     # An earlier version wrote these files, and did not record its inputs.

@@ -15,6 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
 
+from .._model.readings import NO_ANSWER
 from .._model.verdicts import BLOCK, RULES, WARN, rule
 from .member_files import RAFT_SETTINGS
 from .unfit import BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
@@ -68,11 +69,11 @@ def find_problems(reading: Reading, probed: Probed, proposer: str | None) -> Non
     else:
         reading.yaml_known = False
     _check_settings(reading, probed)
-    _check_chain(reading, probed.get("node") or {})
+    _check_chain(reading, probed.get("node", NO_ANSWER))
     # A full node needs no signer, and ``not-aggregator`` is reported for it.
     is_full_node = reading.is_alone and reading.knows("node.aggregator") and not reading.is_on("node.aggregator")
     if has_home and not is_full_node:
-        _check_signer(reading, probed.get("signer") or {}, proposer, probed)
+        _check_signer(reading, probed.get("signer") or {"present": False, "address": None}, proposer, probed)
     _check_secret_permissions(reading, paths)
 
 
@@ -194,7 +195,7 @@ def _check_running_binary(reading: Reading, probed: Probed) -> bool:
     """Return whether the running binary differs from the one in the unit."""
     if not reading.runs_node:
         return False
-    running, named = (reading.raw.get("process") or {}).get("exe") or "", reading.raw["binary"] or ""
+    running, named = reading.raw["process"]["exe"] if reading.raw["process"] else "", reading.raw["binary"] or ""
     alike = os.path.basename(running) == os.path.basename(named)
     if not running or alike or probed.get("running_sha256") == probed.get("binary_sha256"):
         return False
@@ -246,7 +247,7 @@ EV_ABCI = rule("ev-abci", BLOCK)("""
 def _check_framework(reading: Reading, probed: Probed) -> bool:
     """Return whether this is an ev-abci chain. It has none of the files that the other checks expect."""
     paths = probed.get("paths") or {}
-    if not (paths.get("cometbft_key") or {}).get("present") or (probed.get("signer") or {}).get("present"):
+    if not ("cometbft_key" in paths and paths["cometbft_key"]["present"]) or _has_signer_file(probed):
         return False
     reading.add_problem(
         EV_ABCI, f"This is an ev-abci chain (it signs with {reading.cometbft_key}), which cannot run as a cluster"
@@ -288,8 +289,7 @@ def _lacks_variables(reading: Reading, probed: Probed) -> bool:
     """Return whether the command line is unknown, because it needs a missing or unreadable environment file."""
     paths = probed.get("paths") or {}
     is_unread = any(file["unread"] for file in reading.raw["unit_settings"]["exposed_files"]) or any(
-        not optional and (paths.get(path) or {}).get("present") is False
-        for optional, path in reading.environment_files()
+        not optional and path in paths and not paths[path]["present"] for optional, path in reading.environment_files()
     )
     return is_unread and (not reading.raw.get("process") or _arguments_differ(reading))
 
@@ -436,7 +436,7 @@ def _check_files(reading: Reading, probed: Probed) -> None:
         and reading.settings["signer.signer_path"].origin == "default"
         and "signer_path" not in reading.overrides
         and reading.value("signer.signer_type") == "file"
-        and not (probed.get("signer") or {}).get("present")
+        and not _has_signer_file(probed)
     )
     if not source["present"] and needs_yaml:
         reading.add_problem(
@@ -504,7 +504,7 @@ def _check_environment_files(reading: Reading, paths: Mapping[str, Access]) -> N
                 ENVIRONMENT_FILE_PATTERN,
                 f"EnvironmentFile= of {unit}.service is {path}, which is not the absolute path of a single file",
             )
-        elif not optional and (paths.get(path) or {}).get("present") is False:
+        elif not optional and path in paths and not paths[path]["present"]:
             reading.add_problem(
                 ENVIRONMENT_FILE_MISSING,
                 f"EnvironmentFile= of {unit}.service is {path}, which does not exist, so the node could not be "
@@ -557,7 +557,8 @@ def _check_settings(reading: Reading, probed: Probed) -> None:
             if flags.node_flag_key(flag[2:])
             else "use the variant of this flag that reads the secret from a file, if there is one",
         )
-    node_namespace = ((probed.get("node") or {}).get("namespaces") or {}).get("header")
+    namespaces = probed.get("node", NO_ANSWER)["namespaces"]
+    node_namespace = namespaces["header"] if namespaces else None
     required = {DA_ADDRESS_MISSING: "da.address", NAMESPACE_MISSING: "da.namespace"}
     for unfit_setting in unfit(reading.settings, node_namespace):
         if unfit_setting.rule not in required or reading.knows(required[unfit_setting.rule]):
@@ -637,6 +638,11 @@ JWT_FILE_UNREADABLE = rule("jwt-file-unreadable", BLOCK)("""
     Remedy: make the file readable by the service account""")
 
 
+def _has_signer_file(probed: Probed) -> bool:
+    signer = probed.get("signer")
+    return signer is not None and signer["present"]
+
+
 def _check_signer(reading: Reading, signer: SignerFile, proposer: str | None, probed: Probed) -> None:
     kind = reading.value("signer.signer_type")
     if kind != "file" or not reading.knows("signer.signer_path"):
@@ -679,5 +685,5 @@ SECRET_FILE_OPEN = rule("secret-file-open", WARN)("""
 def _check_secret_permissions(reading: Reading, paths: Mapping[str, Access]) -> None:
     secrets = {"signer": reading.signer_file, "passphrase_file": reading.passphrase_file, "jwt_file": reading.jwt_file}
     for secret, path in secrets.items():
-        if (paths.get(secret) or {}).get("open"):
+        if secret in paths and paths[secret]["open"]:
             reading.add_problem(SECRET_FILE_OPEN, f"Every account on the host can read {path}")

@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
     CONFIG_DIR,
 )
 
+from .._model.readings import NO_ANSWER
 from . import effective as _effective
 from . import node_yaml as _node_yaml
 from .problems import BAD_FLAG, YAML_BROKEN, find_problems
@@ -32,7 +33,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
     from .._model.profile import Problem, Profile, SettingFacts
-    from .._model.readings import Probed, ProbeRequest, Raw
+    from .._model.readings import Probed, ProbeRequest, ProbeResult, Raw
     from .._model.verdicts import Rule
 
 # Time that a node gets to answer and to produce a block, because preflight may run right after its start.
@@ -128,7 +129,7 @@ class Reading:
         return os.path.join(directory.removesuffix("/signer.json"), "signer.json") if directory else None
 
     def request(self) -> ProbeRequest:
-        process, account = self.raw.get("process") or {}, self.raw["account"]
+        process, account = self.raw["process"], self.raw["account"]
         return {
             "binary": self.raw["binary"],
             "signer_file": self.signer_file,
@@ -148,24 +149,22 @@ class Reading:
             # A joiner does the same work for each block, which takes long with an execution client.
             "unit": self.raw["unit"] if self.is_alone and self.execution and self.logs_blocks() else "",
             # If the node runs as another account, that one may have replaced the binary, so the unit's must not run it.
-            "settings": bool(process) and process["uid"] == account["uid"] and self.is_alone and self.is_node,
+            "settings": process is not None and process["uid"] == account["uid"] and self.is_alone and self.is_node,
             "user": account["user"],
             "uid": account["uid"],
             "gid": account["gid"],
             "groups": account["groups"],
         }
 
-    def profile(self, probed: Probed | None) -> Profile:
-        """Return the profile with secrets masked. ``probed`` is the result of the probe, None if there was none."""
+    def profile(self, result: ProbeResult | None) -> Profile:
+        """Return the profile with secrets masked. ``result`` is the result of the probe, None if there was none."""
         raw, properties, account = self.raw, self.raw["properties"], self.raw["account"]
         home, unit_settings, stop_us = raw["home"], raw["unit_settings"], properties["TimeoutStopUSec"]
-        was_probed, probed = probed is not None, {**raw["files"], **(probed or {})}
-        genesis = probed.get("genesis") or {}
-        node = probed.get("node") or {}
-        proposer = node.get("next_proposer") or genesis.get("proposer_address")
-        signer = probed.get("signer") or {}
+        probed = t.cast("Probed", {**raw["files"], **(result or {})})
+        genesis, node, signer = probed["genesis"], probed.get("node", NO_ANSWER), probed.get("signer")
+        proposer = node["next_proposer"] or (genesis["proposer_address"] if genesis else None)
         state = read_state(raw.get("raft_state"), self._raft_yaml)
-        if was_probed:
+        if result is not None:
             find_problems(self, probed, proposer)
         return {
             "unit": raw["unit"],
@@ -174,8 +173,8 @@ class Reading:
             "user": account["user"],
             "group": account["group"],
             "working_directory": raw["working_directory"],
-            "wrapper": (raw["wrapper"] or {}).get("command"),
-            "wrapper_variables": (raw["wrapper"] or {}).get("variables") or [],
+            "wrapper": raw["wrapper"]["command"] if raw["wrapper"] else None,
+            "wrapper_variables": raw["wrapper"]["variables"] if raw["wrapper"] else [],
             "environment": flags.mask_environment(unit_settings["environment"]),
             "environment_files": unit_settings["environment_files"],
             "member_environment_files": self._member_environment_files(),
@@ -187,15 +186,15 @@ class Reading:
             "home": home,
             "yaml_path": raw["yaml"]["path"],
             "genesis_path": os.path.join(home, "config", "genesis.json"),
-            "genesis_sha256": genesis.get("sha256"),
+            "genesis_sha256": genesis["sha256"] if genesis else None,
             "db_path": self._db_path(),
-            "chain_id": genesis.get("chain_id") or node.get("chain_id"),
+            "chain_id": (genesis["chain_id"] if genesis else None) or node["chain_id"],
             "proposer_address": proposer,
-            "da_start_height": genesis.get("da_start_height"),
+            "da_start_height": genesis["da_start_height"] if genesis else None,
             "signer": {
                 "type": str(self.value("signer.signer_type")),
                 "path": self.signer_file,
-                "address": signer.get("address"),
+                "address": signer["address"] if signer else None,
                 "kms": self._kms(),
             },
             "passphrase_file": self.passphrase_file,
@@ -213,17 +212,17 @@ class Reading:
             "logs_blocks": self.logs_blocks(),
             "da_block_time_s": self.seconds("da.block_time"),
             "scrape_interval_s": self.seconds("node.scrape_interval"),
-            "namespaces": node.get("namespaces") or {"header": None, "data": None},
+            "namespaces": node["namespaces"] or {"header": None, "data": None},
             "node": {
-                "height": node.get("height"),
-                "hash": node.get("hash"),
-                "age_s": node.get("age_s"),
-                "interval_s": node.get("interval_s"),
-                "work_s": node.get("work_s"),
-                "block_bytes": node.get("block_bytes"),
-                "pruned_height": node.get("pruned_height"),
-                "leads": node.get("leads"),
-                "reason": node.get("reason"),
+                "height": node["height"],
+                "hash": node["hash"],
+                "age_s": node["age_s"],
+                "interval_s": node["interval_s"],
+                "work_s": node["work_s"],
+                "block_bytes": node["block_bytes"],
+                "pruned_height": node["pruned_height"],
+                "leads": node["leads"],
+                "reason": node["reason"],
             },
             "mode": raw["mode"],
             "provisioned": raw["provisioned"],
@@ -476,7 +475,8 @@ class Reading:
                 int("0" + re.sub(r"[^0-9]", "", split_address(str(setting.value if setting else default))[1]))
             )
         node_ports |= {port_number(address) for address in self._membership().values()}
-        return [port for port in (self.raw.get("process") or {}).get("open_ports") or [] if port not in node_ports]
+        process = self.raw["process"]
+        return [port for port in process["open_ports"] if port not in node_ports] if process else []
 
     def _db_path(self) -> str:
         home = self.raw["home"]

@@ -26,7 +26,7 @@ class RaftLogEstimate(t.NamedTuple):
     size_bytes: int
 
 
-def estimate_raft_log(profile: Profile, overrides: Mapping[str, object] | None) -> RaftLogEstimate:
+def estimate_raft_log(profile: Profile | None, overrides: Mapping[str, object] | None) -> RaftLogEstimate:
     """Return the largest Raft log for blocks of the sequencer's recent size. The file never shrinks."""
     entries = 0
     for key in ("raft.trailing_logs", "raft.snapshot_threshold"):
@@ -34,5 +34,5 @@ def estimate_raft_log(profile: Profile, overrides: Mapping[str, object] | None) 
         override = str((overrides or {}).get(key, ""))
         entries += int(override) if override.isdecimal() else RETENTION[key]
     blocks = entries // _ENTRIES_PER_BLOCK
-    block_bytes = (profile.get("node") or {}).get("block_bytes") or 0
+    block_bytes = (profile["node"]["block_bytes"] if profile else None) or 0
     return RaftLogEstimate(blocks, blocks * (block_bytes + _OVERHEAD_BYTES_PER_BLOCK))

@@ -60,7 +60,7 @@ def running_sequencer(inventory: Inventory) -> Original:
         raise OriginalError(f"The configuration of {name} could not be read: {reason_of(on_disk) or 'no result'}")
     # The unit gets the directory from discovery, and later runs trust the relative paths that are resolved against it.
     directory = material.get("working_directory")
-    if directory and directory != inventory.chain["sequencer"]["working_directory"]:
+    if directory and directory != inventory.sequencer_profile["working_directory"]:
         raise OriginalError(
             f"The working directory of the node on {name} has changed during this run, to {directory}. Find out why, "
             "then run the playbook again."
@@ -123,7 +123,7 @@ def inputs_of(inventory: Inventory, name: str, original: Original, *, is_invalid
         return inputs
     readings = cluster_readings(inventory)
     # A host that is not a member yet gets the settings of one that is.
-    return last_applied(original, readings.get(name) or readings.get(inventory.sequencer) or {}, inputs)
+    return last_applied(original, readings.get(name) or readings.get(inventory.sequencer), inputs)
 
 
 def desired_settings(inventory: Inventory, name: str) -> dict[str, object]:

@@ -23,6 +23,7 @@ if t.TYPE_CHECKING:
 
     from .._model.chain import ChainFacts
     from .._model.health import Health
+    from .._model.profile import Profile
     from .._model.results import Closing, Decisions, Fault, HandoverEnd, MissingProtection
     from .stages import Stages
 
@@ -141,20 +142,23 @@ def report(
     handovers = [_handover(way, end) for way, end in ends.items() if end]
     # Other members are another cluster: the run then leaves the old one first.
     handovers.sort(key=lambda handover: handover["height"] or math.inf)
-    for handover in handovers[-1:]:
+    if handovers and "verify" in decisions:
         # The receipt ends within a second of the handover. Verification has read later blocks.
-        handover["blocks"] = {**handover["blocks"], **((decisions.get("verify") or {}).get("blocks") or {})}
-    verified, preflight = decisions.get("verify") or {}, decisions.get("preflight") or {}
+        handovers[-1]["blocks"] = {**handovers[-1]["blocks"], **decisions["verify"]["blocks"]}
+    verified, preflight, drill = decisions.get("verify"), decisions.get("preflight"), decisions.get("drill")
+    checked = [results for results in (preflight, verified) if results]
     # The table of preflight and verify is shown with its reasons below.
-    tables = [str(judged["table"]) for judged in (preflight, verified) if judged.get("table")]
+    tables = [results["table"] for results in checked]
     failures = [text for stage in stages.all for text in stage.failures if text not in tables]
     has_failed = any(stage.failed for stage in stages.all)
-    closing = decisions.get("health") or {}
-    asked_last = closing.get("members") or verified.get("members") or (decisions.get("back") or {}).get("members") or []
+    closing: Closing = decisions.get("health") or {"lines": [], "failure": ""}
+    readings = (closing, verified, decisions.get("back"))
+    asked_last = next((reading["members"] for reading in readings if reading and reading.get("members")), [])
+    profile = t.cast("Profile | None", chain["sequencer"] or None)
     has_changed = any(stage.changed for stage in stages.all)
     data: Report = {
         "run": chain["run"],
-        "chain": chain["sequencer"].get("chain_id"),
+        "chain": profile["chain_id"] if profile else None,
         "ended": ended,
         "seconds": round(stages.all[-1].ended - stages.began, 1),
         "headline": _headline(handovers, closing, failed=has_failed, changed=has_changed, check_mode=check_mode),
@@ -162,8 +166,8 @@ def report(
         "producing": stages.producing,
         "commands": (commands or Commands())._asdict(),
         "program": {
-            "binary": chain["sequencer"].get("binary"),
-            "binary_sha256": chain["sequencer"].get("binary_sha256"),
+            "binary": profile["binary"] if profile else None,
+            "binary_sha256": profile["binary_sha256"] if profile else None,
         },
         "well": not has_failed,
         "failures": failures,
@@ -171,15 +175,15 @@ def report(
         "handovers": handovers,
         "members": _members(chain, asked_last),
         "asked_last": bool(asked_last),
-        "full_node_peers": verified.get("peers") or "",
+        "full_node_peers": verified["peers"] if verified else "",
         "round_trips": {
-            name: {peer["peer"]: peer.get("max_ms") for peer in peers}
-            for name, peers in (preflight.get("round_trips") or {}).items()
+            name: {peer["peer"]: peer["max_ms"] for peer in peers}
+            for name, peers in (preflight["round_trips"] if preflight else {}).items()
         },
-        "drill": (decisions.get("drill") or {}).get("faults") or [],
-        "drill_waits": (decisions.get("drill") or {}).get("waits") or "",
+        "drill": drill["faults"] if drill else [],
+        "drill_waits": drill["waits"] if drill else "",
         "plan": {key: value for key, value in (decisions.get("plan") or {}).items() if key not in ("changed", "about")},
-        "verdicts": [*(preflight.get("verdicts") or []), *(verified.get("verdicts") or [])],
+        "verdicts": [result for results in checked for result in results["verdicts"]],
         "stages": [
             {
                 "name": stage.name,

@@ -13,8 +13,10 @@ from types import MappingProxyType
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
 
+from .._model.hosts import UnreadableHost, only_readable
 from .addresses import found_on_hosts, is_address
 from .connection_errors import readable
 from .specs import MOVED, PASSED_ON, SettingError, misspelt, moved_overrides, outdated, specs, typed
@@ -75,9 +77,27 @@ class Inventory:
 
     @property
     def chain(self) -> ChainFacts:
-        """What the first stage of the run has found out about the chain; empty before."""
-        nothing: ChainFacts = {}
-        return self._variables.get(self._named["chain"]) or nothing
+        """The result of discovery. Empty before it, so code that also runs without discovery uses ``find_chain``."""
+        return t.cast("ChainFacts", self._variables.get(self._named["chain"]) or {})
+
+    def find_chain(self) -> ChainFacts | None:
+        """Return the result of discovery, None if it has not run or has failed."""
+        return self.chain if "state" in self.chain else None
+
+    def find_sequencer_profile(self) -> Profile | None:
+        """Return the sequencer's profile, None if discovery has not read its host."""
+        return t.cast("Profile | None", self.chain.get("sequencer") or None)
+
+    @property
+    def sequencer_profile(self) -> Profile:
+        """The sequencer's profile. Raises HaError if discovery has not read its host."""
+        profile = self.find_sequencer_profile()
+        if profile is None:
+            raise HaError(
+                f"This task needs the configuration of the host in evnode_sequencer ({self.sequencer or 'none'}), "
+                "which could not be read. Run --tags preflight to see why."
+            )
+        return profile
 
     @property
     def given_tags(self) -> set[str]:
@@ -203,20 +223,20 @@ class Inventory:
 
     @property
     def profiles(self) -> dict[str, Profile]:
-        """The profile of each member's host, empty where it could not be read."""
-        return self.parts("host", "sequencer")
+        """The profile of each member that discovery has read. ``chain["unread"]`` has the others."""
+        return {name: profile for name, profile in self.parts("host", "sequencer").items() if profile}
 
-    def statuses(self, variable: str, *, earlier: bool = False) -> dict[str, Status]:
-        """Return the status that a task has read of each member, or the ``earlier`` one of its two readings.
+    def status_results(self, variable: str) -> dict[str, Status | UnreadableHost]:
+        """Return the status that a task has read of each member, or why there is none."""
+        return {name: _status_of(result) for name, result in self.results(variable).items()}
 
-        Where it could not be read, the result of the task says why.
-        """
-        if earlier:
-            return self.parts(variable, "earlier")
-        nothing: Status = {}
-        return {
-            name: (result or {}).get("status") or result or nothing for name, result in self.results(variable).items()
-        }
+    def statuses(self, variable: str) -> dict[str, Status]:
+        """Return the status of each member that a task could read. The other members are left out."""
+        return only_readable(self.status_results(variable))
+
+    def earlier_statuses(self, variable: str) -> dict[str, Status]:
+        """Like ``statuses``, for the first of the task's two readings."""
+        return {name: status for name, status in self.parts(variable, "earlier").items() if status}
 
     def receipts(self, variable: str) -> dict[str, Receipt]:
         """Return the receipt of the last handover on each member."""
@@ -258,17 +278,33 @@ def cluster_suffix(number: int) -> str:
     return "" if number == 1 else f"-{number}"
 
 
-def reason_of(result: Registered | None) -> str | None:
+def _status_of(result: Registered | None) -> Status | UnreadableHost:
+    if not result:
+        return UnreadableHost("the host was skipped because an earlier task failed on it")
+    if result.get("status"):
+        return t.cast("Status", result["status"])
+    if result.get("unreachable") or result.get("failed"):
+        return UnreadableHost(str(result.get("msg") or "the host returned no status"), bool(result.get("unreachable")))
+    return UnreadableHost("the node did not report its height")
+
+
+def failure_of(result: Registered | None) -> UnreadableHost | None:
     """Return why a registered result is missing or failed, None if it is usable."""
     if not result:
-        return "returned no result"
+        return UnreadableHost("returned no result")
     if result.get("unreachable"):
         # Remove the texts that Ansible puts around the message of ssh.
         message = re.split("(?:via|over) ssh: ", str(result.get("msg", "no message")))[-1]
-        return f"was unreachable: {' '.join(readable(message).split())}"
+        return UnreadableHost(" ".join(readable(message).split()), is_unreachable=True)
     if result.get("failed") or result.get("exception"):
-        return readable(str(result.get("msg", "failed without a message")))
+        return UnreadableHost(readable(str(result.get("msg", "failed without a message"))))
     return None
+
+
+def reason_of(result: Registered | None) -> str | None:
+    """Like ``failure_of``, as text that can follow the name of the host."""
+    failure = failure_of(result)
+    return failure.reason if failure else None
 
 
 def unreadable(results: Mapping[str, Registered | None], key: str) -> dict[str, str]:
@@ -282,13 +318,9 @@ def unreadable(results: Mapping[str, Registered | None], key: str) -> dict[str, 
     return reasons
 
 
-def host_receipts(results: Mapping[str, Registered | None]) -> dict[str, HostFacts]:
-    """Return the facts of each host, or the reason why they are missing."""
-    receipts: dict[str, HostFacts] = {}
-    for name, result in results.items():
-        if result and "host" in result:
-            receipts[name] = result["host"]
-        else:
-            receipts[name] = {"failed": True, "msg": reason_of(result) or str((result or {}).get("msg", "no answer"))}
-            receipts[name]["unreachable"] = bool((result or {}).get("unreachable"))
-    return receipts
+def host_facts_of(result: Registered | None) -> HostFacts | UnreadableHost:
+    """Return the facts in a result of host_info, or why there are none."""
+    if result and "host" in result:
+        return t.cast("HostFacts", result["host"])
+    failure = failure_of(result) or UnreadableHost(str((result or {}).get("msg", "no answer")))
+    return failure if failure.reason else UnreadableHost("no error message")

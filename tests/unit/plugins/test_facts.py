@@ -1,111 +1,132 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The facts that hosts return have the names that ``plugin_utils/_model`` declares.
+"""The results of the real modules match the types in ``plugin_utils/_model``.
 
-The type checker sees only the controller's side, because modules return JSON.
+The type checker sees only the controller, because modules return JSON. The controller indexes required keys, so one
+that is missing on a failure path would be a KeyError in the middle of a run.
 """
 
 from __future__ import annotations
 
+import collections.abc
 import socket
 import typing as t
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import host as _host
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import port, rtt, status
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import DaStatus
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, da, discovery
+from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, node_status_info, rtt_info
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.config import OnDisk
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import DaAccess
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import (
     HostFacts,
     PortAnswer,
     RoundTrips,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import Raw
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import ProbeResult, Raw
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
 from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
-
-# The modules host_info and node_status_info add these, and Ansible the last three.
-ADDED = {
-    "isolation_problem", "running_peer_id", "signer_address", "signer_problem", "kms", "opened", "chain_id",
-    "copy_ports", "failed", "unreachable", "msg",
-}  # fmt: skip
+from tests.unit.plugins.typed_facts import alternatives, fields
 
 
-def field_types(kind: t.Any) -> dict[str, t.Any]:
-    return t.get_type_hints(kind, localns={"DaStatus": DaStatus, "Profile": Profile})
-
-
-def nested_typed_dict(kind: t.Any) -> t.Any:
-    """Return the TypedDict inside an optional, a list or a mapping, or None if there is none."""
+def mismatches(value: t.Any, kind: t.Any, path: str = "") -> Iterator[str]:
+    """Yield each required key that is missing, each unknown key, and each None that the type does not allow."""
+    if value is None:
+        if kind is not object and type(None) not in alternatives(kind):
+            yield f"{path} is None"
+        return
+    kind = alternatives(kind)[0]
     if t.is_typeddict(kind):
-        return kind
-    return next((found for inner in t.get_args(kind) if (found := nested_typed_dict(inner))), None)
+        yield from (f"{path}.{key} is missing" for key in sorted(kind.__required_keys__ - value.keys()))
+        for key, inner in value.items():
+            if key in fields(kind):
+                yield from mismatches(inner, fields(kind)[key], f"{path}.{key}")
+            else:
+                yield f"{path}.{key} is unknown"
+    elif t.get_origin(kind) in (collections.abc.Mapping, collections.abc.Sequence):
+        for key, inner in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from mismatches(inner, t.get_args(kind)[-1], f"{path}[{key}]")
 
 
-def unknown_keys(data: Mapping[str, t.Any], kind: t.Any, where: str = "") -> Iterator[str]:
-    """Yield the keys in ``data`` that the type does not declare, recursively."""
-    for name, value in data.items():
-        path = f"{where}{name}"
-        if name not in field_types(kind):
-            yield path
-        elif inner := nested_typed_dict(field_types(kind)[name]):
-            values = value if isinstance(value, list) else [value]
-            if (
-                isinstance(value, dict)
-                and t.get_origin(field_types(kind)[name]) is not None
-                and not set(value) <= set(field_types(inner))
-            ):
-                values = list(value.values())
-            for one in values:
-                if isinstance(one, dict):
-                    yield from unknown_keys(one, inner, f"{path}.")
+@pytest.fixture
+def closed_port() -> Iterator[int]:
+    """A loopback port that refuses connections."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield reserved.getsockname()[1]
 
 
-def test_renamed_fact_is_detected() -> None:
-    data = {"clock": {"synchronised": True}, "pyton": "3.11", "strays": [{"pid": 1, "runs": "unit"}]}
-    assert list(unknown_keys(data, HostFacts)) == ["clock.synchronised", "pyton", "strays.runs"]
+def test_every_kind_of_mismatch_is_noticed() -> None:
+    answer = {"peer": None, "address": "a", "port": 1, "stat": "open", "ms": None, "reason": None, "source": None}
+    assert list(mismatches([answer], t.Sequence[PortAnswer])) == [
+        "[0].state is missing",
+        "[0].peer is None",
+        "[0].stat is unknown",
+    ]
 
 
-def test_facts_of_a_host(tmp_path: Path) -> None:
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("has_profile", [False, True], ids=["sequencer unreadable", "with a profile"])
+def test_host_info(run_module: t.Any, tmp_path: Path, closed_port: int, has_profile: bool, check_mode: bool) -> None:
     home = tmp_path / "home"
     home.mkdir()
-    wanted = _host.HostQuery(address="127.0.0.1", home=str(home), db_path=str(home / "data"), ports=(1,))
-    found = _host.collect(wanted)
-    assert list(unknown_keys(found, HostFacts)) == []
-    assert field_types(HostFacts).keys() - found.keys() - ADDED == {"refused_directories", "refused_files"}
+    profile = {
+        "home": str(home),
+        "db_path": str(home / "data"),
+        "execution": {"eth_url": f"http://127.0.0.1:{closed_port}"},
+    }
+    arguments = {"address": "127.0.0.1", "ports": [closed_port], "profile": profile if has_profile else {}}
+    host = run_module(host_info, arguments, check=check_mode)["host"]
+    # The action plugin adds these two.
+    assert list(mismatches(host, HostFacts)) == [
+        ".clock.controller_after is missing",
+        ".clock.controller_before is missing",
+    ]
 
 
-@pytest.mark.parametrize("recorded", ["single", "raft"])
-def test_status_of_a_member(recorded_node: t.Any, recorded: str) -> None:
-    node = recorded_node(recorded)
-    found = status.collect(status.StatusQuery(node.address, newest=2), sleep=lambda _seconds: None)
-    assert found["headers"]
-    assert list(unknown_keys(found, Status)) == []
-    # The action plugin adds the profile.
-    assert field_types(Status).keys() - found.keys() == {"failed", "unreachable", "msg", "profile"}
+@pytest.mark.parametrize("recorded", ["single", "follower", "raft", None], ids=lambda name: name or "stopped")
+def test_node_status_info(run_module: t.Any, recorded_node: t.Any, closed_port: int, recorded: str | None) -> None:
+    address = recorded_node(recorded).address if recorded else f"127.0.0.1:{closed_port}"
+    result = run_module(node_status_info, {"rpc_address": address, "newest": 2, "da": True})
+    assert bool(result["status"]["headers"]) is bool(recorded)
+    assert list(mismatches(result["status"], Status)) == []
+    assert list(mismatches(result["earlier"], Status)) == []
 
 
-def test_measurements_between_members() -> None:
+def test_rtt_info(run_module: t.Any, closed_port: int) -> None:
+    peers = [{"name": "node-2", "address": "127.0.0.1"}]
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        target = port.Target("node-2", "127.0.0.1", listener.getsockname()[1])
-        (answer,) = port.connect([target], timeout=1.0)
-        (trips,) = rtt.measure([target], count=1, interval=0)
-    assert list(unknown_keys(answer, PortAnswer)) == []
-    assert list(unknown_keys(trips, RoundTrips)) == []
+        port = listener.getsockname()[1]
+        result = run_module(rtt_info, {"peers": peers, "count": 1, "port": port, "ports": [port, closed_port]})
+    assert {answer["state"] for answer in result["ports"]} == {"open", "refused", "taken"}
+    assert list(mismatches(result["ports"], t.Sequence[PortAnswer])) == []
+    assert list(mismatches(result["rtt"], t.Sequence[RoundTrips])) == []
 
 
-def test_profile_of_a_sequencer(tmp_path: Path) -> None:
+def test_da_access_of_a_member_without_a_configuration() -> None:
+    assert list(mismatches(da.probe_member("no-such-unit"), DaAccess)) == []
+
+
+@pytest.mark.parametrize("state", ["running", "stopped", "no unit"])
+def test_sequencer_info_and_config_info(tmp_path: Path, state: str) -> None:
     fake = FakeHost(tmp_path)
-    fake.unit("/opt/node", "start", "--home", str(fake.home))
-    fake.process("/opt/node", "start", "--home", str(fake.home))
+    if state != "no unit":
+        fake.unit("/opt/node", "start", "--home", str(fake.home))
+    if state == "running":
+        fake.process("/opt/node", "start", "--home", str(fake.home))
     raw = fake.read()
-    assert list(unknown_keys(raw, Raw)) == []
-    assert field_types(Raw).keys() == raw.keys()
-    profile = Reading(t.cast("Raw", raw), {}).profile({})
-    assert list(unknown_keys(profile, Profile)) == []
-    assert field_types(Profile).keys() == profile.keys()
+    assert list(mismatches(raw, Raw)) == []
+    reading = Reading(t.cast("Raw", raw), {})
+    probed: t.Any = discovery.probe({**reading.request(), "rpc_address": "", "settings": False})
+    assert list(mismatches(probed, ProbeResult)) == []
+    for result in (None, {}, probed):
+        assert list(mismatches(Reading(t.cast("Raw", raw), {}).profile(result), Profile)) == []
+    on_disk = config.read(
+        raw["unit"], config_dir=str(tmp_path / "etc"), state_dir=str(tmp_path / "state"), host=fake.host
+    )
+    assert list(mismatches(on_disk, OnDisk)) == []

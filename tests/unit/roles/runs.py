@@ -12,8 +12,10 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import ChainFacts
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
+from tests.unit.plugins.typed_facts import complete
 
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
 
@@ -63,10 +65,10 @@ def synced_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str,
     names = ["node-1", "node-2", "node-3"]
     sequencer = {"unit": "chain", "provisioned": False, "client_ports": [9090]}
     cluster = {"members": [{"name": name} for name in names], "quorum": 2, "port": 5001}
-    chain = {
+    chain = complete(ChainFacts, {
         "state": "cluster", "sequencer": sequencer, "cluster": cluster, "joining": [], "endpoints": [], "run": "a-run",
         "execution_rpc": {}, "peer_ids": dict.fromkeys(names, "12D3"),
-    }  # fmt: skip
+    })  # fmt: skip
     in_sync = {"raft": True, "raft_index": 13, "height": 4}
     readings = {name: {"status": {**in_sync, "leader": name == leader, "read_at": 9}, "hanging": ""} for name in names}
     return {name: {"discovery_chain": chain, **settings} for name in names}, {

@@ -13,6 +13,8 @@ import json
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from tests.unit.plugins.typed_facts import complete_answer
+
 from .runs import CHECKOUT, play
 
 _ACTION = """
@@ -73,7 +75,7 @@ def run_with_stubs(
         action = collection / "plugins" / "action" / f"{module}.py"
         action.unlink(missing_ok=True)
         action.write_text(_ACTION.format(folder=str(folder)))
-    (folder / "answers").write_text(json.dumps(answers))
+    (folder / "answers").write_text(json.dumps({module: complete_answer(answer) for module, answer in answers.items()}))
     (folder / "calls").write_text("")
     shown = play(folder, tasks, hosts, *arguments, code=code, collections=folder / "collections")
     calls = [Call(*json.loads(line)) for line in (folder / "calls").read_text().splitlines()]

@@ -8,6 +8,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
+from tests.unit.plugins.typed_facts import complete
+
 from .runs import role, synced_members
 from .stub_modules import run_with_stubs
 
@@ -25,7 +28,7 @@ def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_writte
     hosts, _answers = synced_members(leader="node-1", rollback_check={"behind": False, "floor": 4})
     modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
     for name, variables in hosts.items():
-        variables["discovery_self"] = {"sequencer": {"mode": modes[name], "final": False}}
+        variables["discovery_self"] = {"sequencer": complete(Profile, {"mode": modes[name], "final": False})}
         variables["discovery_chain"].update(acting=["node-1", "node-2"], waiting=[], old=None, away=1)
         variables["discovery_chain"]["cluster"].update(number=1, handover_port=5002, raft_dir="/srv/raft")
         variables["discovery_handover_key"] = "key"

@@ -10,6 +10,9 @@ from pathlib import Path
 
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import ChainFacts
+from tests.unit.plugins.typed_facts import complete
+
 from .runs import CHECKOUT, play
 from .stub_modules import run_with_stubs
 from .test_time_limits import tasks_in
@@ -27,7 +30,7 @@ def test_included_files_have_constant_names() -> None:
 
 def test_failed_stage_checks_block_production(tmp_path: Path) -> None:
     """No node runs here, so the run must not report the chain as healthy and unaffected."""
-    chain = {"state": "single", "sequencer": {}, "joining": [], "cluster": {"members": []}}
+    chain = complete(ChainFacts, {"state": "single", "sequencer": {}, "joining": [], "cluster": {"members": []}})
     stage = {"file": str(CHECKOUT / "playbooks" / "tasks" / "stage.yml")}
     tasks = [{"include_tasks": stage, "vars": {"stage_role": "there_is_none", "discovery_chain": chain}}]
     stopped = {"node_status_info": {"status": {"mode": "unmanaged", "unit_active": False}}}

@@ -17,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.action import member_config
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import decide
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import Snapshot
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from tests.unit.plugins.typed_facts import complete_variables
 
 YAML = b"""\
 # tuned by hand
@@ -167,7 +168,7 @@ class Cluster:
             for name, host in self.hosts.items()
         }
         groups = {"evnode_members": list(self.hosts), "evnode_sequencer": [self.sequencer]}
-        return {"hostvars": hostvars, "groups": groups, **self.shared}
+        return complete_variables({"hostvars": hostvars, "groups": groups, **self.shared})
 
     def inventory(self, *, strict: bool = True) -> Inventory:
         return Inventory(self.variables(), values={"strict": strict, "commands": {"restart": "RESTART"}})

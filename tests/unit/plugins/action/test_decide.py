@@ -25,6 +25,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.dec
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.rules import RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
+from tests.unit.plugins.typed_facts import complete_variables
 
 ROOT = Path(__file__).parents[4]
 
@@ -52,20 +53,6 @@ def action(plugin: t.Any, arguments: dict[str, t.Any]) -> ActionBase:
     return instance
 
 
-def with_profile_defaults(variables: dict[str, t.Any]) -> dict[str, t.Any]:
-    """Fill in the fields of a host's profile that a test has left out."""
-    profile = (variables.get("discovery_self") or {}).get("sequencer")
-    if not profile:
-        return variables
-    unit = {"active_state": "inactive", "enabled": True, "handed_over": False}
-    blank = {"mode": None, "cluster": 0, "membership": {}, **unit}
-    node = {"leads": None, **(profile.get("node") or {})}
-    return {
-        **variables,
-        "discovery_self": {**variables["discovery_self"], "sequencer": {**blank, **profile, "node": node}},
-    }
-
-
 def arguments(tasks: t.Any) -> Iterator[dict[str, t.Any]]:
     """Yield what tasks pass to the module decide."""
     for task in tasks if isinstance(tasks, list) else []:
@@ -86,16 +73,14 @@ ARGUMENTS = {
 def run_decision(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.Any) -> dict[str, t.Any]:
     """Run a decision for hosts that have these variables, in addition to their addresses."""
     names = variables.get("groups", GROUPS)["evnode_members"]
-    hostvars = {
-        name: {"ansible_host": f"10.0.0.{name[-1]}", **with_profile_defaults(hosts.get(name, {}))} for name in names
-    }
+    hostvars = {name: {"ansible_host": f"10.0.0.{name[-1]}", **hosts.get(name, {})} for name in names}
     given = {"groups": GROUPS, "hostvars": hostvars, "ansible_run_tags": ["all"], "ansible_skip_tags": [], **variables}
     passed = {"about": about, **ARGUMENTS.get(about, {})}
     native = NativeEnvironment(undefined=ChainableUndefined)  # as Ansible's own templates
     passed["values"] = {
         name: native.from_string(text).render(variables) for name, text in passed.get("values", {}).items()
     }
-    result: dict[str, t.Any] = action(decide, passed).run(task_vars=given)
+    result: dict[str, t.Any] = action(decide, passed).run(task_vars=complete_variables(given))
     assert result["changed"] is False or result["failed"]
     return result
 
@@ -395,7 +380,7 @@ def drill_decision(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str,
         "verification_level": {"status": {"height": 100, "leader": True}},
         "drill_after": {"status": {"headers": headers, "leader": True}},
     }
-    return run_decision("drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": {}})
+    return run_decision("drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": RAFT})
 
 
 @pytest.mark.parametrize(("first_read", "downtime"), [(95, 1.5), (101, None)], ids=["all", "too few"])

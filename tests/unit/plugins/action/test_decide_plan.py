@@ -12,9 +12,11 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from tests.unit import playbook
 from tests.unit.plugins.action.test_decide import PROFILE, chain_of, discovered_hosts, run_decision
+from tests.unit.plugins.typed_facts import complete
 
 HEADLINE = "Migrate node-1 to a 3-member Raft cluster. Expected downtime: 2.0 to 3.5 s."
 HOSTS = discovered_hosts(node_1={**PROFILE, "unit": "chain"}, node_2={}, node_3={})
@@ -58,7 +60,7 @@ def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:
     (tmp_path / "hosts").write_text(json.dumps({"evnode_members": {"children": groups}}))
     profile = {**PROFILE, "unit": "rollup-mainnet-sequencer", "membership": {}, "node": {"leads": None}}
     profile |= {"active_state": "active", "enabled": True, "handed_over": False, "binary": "/usr/local/bin/evnode"}
-    facts = {"discovery_self": {"sequencer": profile}}
+    facts = {"discovery_self": {"sequencer": complete(Profile, profile)}}
     chain = {"about": "chain", "needs": {"host": "discovery_self"}}
     tasks = [
         {"ansible.builtin.set_fact": facts, "when": "inventory_hostname in groups.evnode_sequencer"},

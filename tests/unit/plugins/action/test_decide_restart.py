@@ -109,7 +109,7 @@ class Restart:
             status = {} if name in stopped else {"raft": True, "leader": name == "node-1", "height": 10}
             self.hosts[name]["restart_before"] = {"status": {"raft": None, **status}}
             self.hosts[name]["restart_examined"] = {"restart_reason": ""}
-        facts = {"down": list(down), "joining": [], "cluster": {"quorum": size // 2 + 1}, "sequencer": {}}
+        facts = {"down": list(down), "joining": [], "cluster": {"quorum": size // 2 + 1}, "sequencer": RAFT}
         self.variables: dict[str, t.Any] = {"discovery_chain": facts}
         self.scope = self.variables["restart_scope"] = decide("restart_scope", self.hosts, **self.variables)
 
@@ -249,7 +249,13 @@ def rebuild(
     }
     hosts["node-2"].update(node_2)
     checks = [{"id": failed[0], "member": failed[1], "severity": "block", "message": "Bad"}] if failed else []
-    known = {"joining": ["node-3"], "cluster": {"quorum": 2}, "sequencer": {}, "seed": "follow", "seed_from": "node-2"}
+    known = {
+        "joining": ["node-3"],
+        "cluster": {"quorum": 2},
+        "sequencer": RAFT,
+        "seed": "follow",
+        "seed_from": "node-2",
+    }
     return decide("rebuild", hosts, discovery_chain={**known, **facts}, rebuild_verified={"verdicts": checks})
 
 

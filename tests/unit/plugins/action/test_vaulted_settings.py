@@ -17,7 +17,10 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import HostFacts
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
 from tests.unit import playbook
+from tests.unit.plugins.typed_facts import complete
 
 NAMES = ["node-1", "node-2", "node-3"]
 PROFILE = {
@@ -73,8 +76,8 @@ def play(folder: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_node
     """Run tasks on three members simulated on this machine, and return all output, including the reports."""
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
     read = {
-        "discovery_self": {"sequencer": PROFILE},
-        "preflight_host": {"host": {"clock": {}}},
+        "discovery_self": {"sequencer": complete(Profile, PROFILE)},
+        "preflight_host": {"host": complete(HostFacts, {})},
         "preflight_rtt": {"rtt": [], "ports": []},
         "node_config_material": {"material": MATERIAL},
     }

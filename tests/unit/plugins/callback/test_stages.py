@@ -14,8 +14,10 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.callback import stages
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
+from tests.unit.plugins.typed_facts import complete
 
 RUN = """
 - name: Look at everybody
@@ -169,7 +171,7 @@ def test_narrow_terminal_does_not_split_a_value(monkeypatch: pytest.MonkeyPatch)
 
 def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> None:
     """It also prints the status command, as it has to be typed on this controller."""
-    status = {"status": {"mode": "raft", "leader": True, "height": 7, "unit_active": True, "reasons": {}}}
+    status = {"status": complete(Status, {"mode": "raft", "leader": True, "height": 7, "unit_active": True})}
     tasks = [
         {"ansible.builtin.set_fact": {"status": status}},
         {"evnode.sequencer_ha.decide": {"about": "health"}},

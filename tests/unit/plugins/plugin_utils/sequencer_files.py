@@ -18,10 +18,10 @@ from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.sequencer import sequencer as judge
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
 from tests.unit.plugins.conftest import CHAIN_USER, systemd_reply, write_process, write_script
+from tests.unit.plugins.typed_facts import make_evidence
 
 
 class Sequencer:
@@ -92,7 +92,7 @@ class Sequencer:
 
 def blocking_checks(profile: dict[str, t.Any]) -> set[str]:
     """Return the checks that block a migration, except those caused by the absent node of these tests."""
-    evidence = Evidence(profile, {}, [], ["node-1"], [], {}, {}, {})
+    evidence = make_evidence(profile, {}, [], ["node-1"], [], {}, {}, {})
     found = {verdict.id for verdict in judge(evidence) if verdict.severity == "block"}
     return found - {"rpc-silent", "genesis-missing", "node-key-missing", "signer-missing"}
 

@@ -9,15 +9,16 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import Evidence, judge
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
 from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
+from tests.unit.plugins.typed_facts import make_evidence
 
 
 def da_findings(chain: Chain, reading: t.Any) -> list[str]:
     members: t.Any = [{"name": name, "node_id": name, "address": f"10.0.0.{name[-1]}"} for name in chain.hosts]
     options: t.Any = chain.options
     hosts: t.Any = chain.hosts
-    evidence = Evidence(chain.profile(), hosts, members, ["node-1"], chain.joiners, {}, {}, options)
+    evidence = make_evidence(chain.profile(), hosts, members, ["node-1"], chain.joiners, {}, {}, options)
     verdicts = judge(evidence._replace(da={"node-2": reading}))
     return [verdict.id for verdict in verdicts if verdict.id.startswith("da-") and verdict.severity != "ok"]
 
@@ -30,7 +31,7 @@ def test_a_probe_that_failed_is_reported_only_if_nothing_else_is_wrong() -> None
 
 
 def test_a_token_in_a_file_that_cannot_be_read_is_not_rejected() -> None:
-    chain, rejected = Chain(), {"access": {"result": "token rejected", "node": "da:26658"}}
+    chain, rejected = Chain(), {"access": {"result": "token rejected", "node": "da:26658", "reason": ""}}
     assert da_findings(chain, rejected) == ["da-token-rejected"]
     chain.yaml = "da: ["
     assert da_findings(chain, rejected) == []

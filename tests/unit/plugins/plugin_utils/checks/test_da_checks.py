@@ -16,9 +16,11 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_clien
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.da_health import check_da_health, check_node
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.da_preflight import check_da
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence, host_and_port
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import host_and_port
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import OK, Verdict, joined
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml
+from tests.unit.plugins.typed_facts import complete, complete_statuses, make_evidence
 
 NAMES = ["node-1", "node-2", "node-3"]
 ACCESS = {
@@ -40,7 +42,9 @@ def preflight(changes: t.Mapping[str, t.Mapping[str, object]], ports: t.Any = No
     readings["node-1"]["progress"] = PROGRESS
     settings: t.Any = {"state": "single", "joining": NAMES[1:], "seed": "follow", **options}
     hosts: t.Any = {name: {"addresses": []} for name in NAMES}
-    evidence = Evidence({"da_start_height": 0}, hosts, [], NAMES[:1], NAMES[1:], {}, ports or {}, settings, da=readings)
+    evidence = make_evidence(
+        {"da_start_height": 0}, hosts, [], NAMES[:1], NAMES[1:], {}, ports or {}, settings, da=readings
+    )
     return [verdict for verdict in joined(check_da(evidence)) if verdict.severity != OK]
 
 
@@ -125,7 +129,9 @@ def health(changes: t.Mapping[str, t.Mapping[str, object]], settings: t.Any = No
         }
         for name in NAMES
     }
-    return [verdict for verdict in check_da_health(statuses, settings or {}) if verdict.severity != OK]
+    return [
+        verdict for verdict in check_da_health(complete_statuses(statuses), settings or {}) if verdict.severity != OK
+    ]
 
 
 STALLED = {"submitted": 700, "included": 700, "submit_lag_s": 299.0, "include_lag_s": 0.0}
@@ -175,12 +181,14 @@ def test_a_frozen_included_height_is_reported_for_that_member(lag_s: float | Non
 @pytest.mark.parametrize(("is_producer", "expected"), [(True, ["da-not-publishing"]), (False, [])])
 def test_outside_a_cluster_only_the_single_sequencer_has_to_publish(is_producer: bool, expected: list[str]) -> None:
     status: t.Any = {"height": 1000, "raft": False, "da": {**PROGRESS, **STALLED}}
-    assert [verdict.id for verdict in check_node("node-1", status, {}, is_producer=is_producer)] == expected
+    assert [
+        verdict.id for verdict in check_node("node-1", complete(Status, status), {}, is_producer=is_producer)
+    ] == expected
 
 
 def test_heights_that_cannot_be_read_are_not_a_success() -> None:
     statuses: t.Any = {"node-1": {"height": 1000, "raft": True, "da": None, "reasons": {"da": "timeout"}}}
-    assert summary(check_da_health(statuses, {})) == [("da-unread", "warn", "node-1")]
+    assert summary(check_da_health(complete_statuses(statuses), {})) == [("da-unread", "warn", "node-1")]
 
 
 @pytest.mark.parametrize("token", ["eyJ.e-_J.x", 'a "b" \\ #c: ü', "null", "123", "", None, "x" * 5000])

@@ -11,7 +11,7 @@ import re
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import preflight, verify  # noqa: F401 (they declare the rules)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence, named_pauses
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import named_pauses
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.inventory import EVEN_MEMBERS, PUBLIC_ADDRESS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import (
     BLOCK,
@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdict
     rule,
     table,
 )
+from tests.unit.plugins.typed_facts import make_evidence
 
 
 def test_a_severity_that_is_not_declared_is_refused() -> None:
@@ -50,7 +51,7 @@ def test_every_message_template_can_be_filled() -> None:
 
 def test_every_remedy_that_restarts_the_sequencer_gets_its_downtime() -> None:
     restarting = [check for check in FAILING if re.search(r"\brestart (the |its )?(single )?sequencer", check.remedy)]
-    evidence = Evidence({}, {}, [], [], [], {}, {}, {})
+    evidence = make_evidence({}, {}, [], [], [], {}, {}, {})
     results = list(named_pauses([check("node-1", "x", "y") for check in restarting], evidence))
     assert len(results) > 10
     assert [result.id for result in results if "(about 4 s of downtime)" not in result.remedy] == []

@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.verify import Chain, producing, verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import is_blocked, table
+from tests.unit.plugins.typed_facts import complete_statuses
 
 SEAM = 10
 TOP = 14
@@ -59,7 +60,7 @@ def statuses() -> Statuses:
 
 def chain(statuses: Statuses, **more: t.Any) -> Chain:
     wanted = {"last_height": SEAM, "last_hash": hash_at(SEAM), "window": [12, 13, 14], "quorum": 3}
-    return Chain(statuses=statuses, **{**wanted, **more})
+    return Chain(statuses=complete_statuses(statuses), **{**wanted, **more})
 
 
 def failed_checks(verdicts: t.Any) -> set[tuple[str, str, str]]:

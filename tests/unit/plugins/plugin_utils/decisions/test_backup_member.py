@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.backup import BackupError, backup_member
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from tests.unit.plugins.typed_facts import complete_variables
 
 
 def chosen(
@@ -26,7 +27,7 @@ def chosen(
         "state": "cluster",
         "apart": [],
         "joining": [],
-        "sequencer": {},
+        "sequencer": {"execution": None},
         "cluster": {"quorum": len(names) // 2 + 1},
     }
     variables = {
@@ -34,7 +35,7 @@ def chosen(
         "hostvars": {name: host(name) for name in names},
         "discovery_chain": {**facts, **(chain or {})},
     }
-    return backup_member(Inventory(variables))["member"]
+    return backup_member(Inventory(complete_variables(variables)))["member"]
 
 
 def test_a_follower_in_sync_is_chosen() -> None:

@@ -7,21 +7,23 @@
 from __future__ import annotations
 
 import typing as t
-from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import decide as _decisions
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from tests.unit.plugins.typed_facts import complete_variables
 
 
-def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> t.Any:
-    """Return an inventory with these preflight results, in which only the client's unit is set."""
-    results = {name: {"host": host} for name, host in (hosts or {}).items()}
-    return SimpleNamespace(
-        chain={"joining": list(results), **chain},
-        setting={"evnode_execution_service": "reth"}.get,
-        registered=lambda _register, name: results[name],
-    )
+def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> Inventory:
+    """An inventory with these results of preflight, in which only the execution client's unit is set."""
+    results = {name: {"host_facts": {"host": host} if host else None} for name, host in (hosts or {}).items()}
+    variables = {
+        "groups": {"evnode_members": ["node-1", *results]},
+        "hostvars": {"node-1": {"evnode_execution_service": "reth"}, **results},
+        "discovery_chain": {"joining": list(results), **chain},
+    }
+    return Inventory(complete_variables(variables))
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,8 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import outcome as _outcome
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
+from tests.unit.plugins.typed_facts import complete
 
 MEMBERS = ["node-1", "node-2", "node-3", "node-4", "node-5"]
 GONE = {"unreachable": True, "msg": "no route"}
@@ -22,7 +24,7 @@ FREEZE = {"n": 10, "hash": "h10"}
 def running(**hashes):
     """Return a member at height 12, with the hashes of some other blocks."""
     headers = {height.lstrip("b"): {"hash": digest} for height, digest in hashes.items()}
-    return {"status": {"height": 12, "head_hash": "h12", "headers": headers}}
+    return {"status": complete(Status, {"height": 12, "head_hash": "h12", "headers": headers})}
 
 
 def outcome(verdict, reason, healthy=()):
@@ -98,7 +100,9 @@ def test_members_missing_from_the_inventory_must_not_be_a_quorum():
 
 
 def test_highest_block_is_the_maximum_reported():
-    assert _outcome.highest({"node-1": {"height": 12}, "node-2": {"height": 14}, "node-3": {}}, FREEZE) == 14
+    assert (
+        _outcome.highest({"node-1": {"height": 12}, "node-2": {"height": 14}, "node-3": {"height": None}}, FREEZE) == 14
+    )
     assert _outcome.highest({"node-1": {"height": None}}, FREEZE) == 10
 
 

@@ -13,26 +13,31 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import plan as planning
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.raft_log import RaftLogEstimate
+from tests.unit.plugins.typed_facts import complete
 
-PROFILE: dict[str, t.Any] = {
+GIVEN_PROFILE: t.Any = {
     "unit": "chain", "user": "svc", "group": "svc", "home": "/srv/chain", "binary": "/opt/chain",
     "binary_sha256": "b1", "chain_id": "c-1", "genesis_sha256": "g1",
     "signer": {"type": "file", "path": "/srv/chain/config"},
     "effective": {"node.block_time": {"value": "1s", "origin": "yaml"}}, "block_time_s": 1.0, "active_state": "active",
 }  # fmt: skip
+PROFILE: dict[str, t.Any] = complete(Profile, GIVEN_PROFILE)
 MEMBERS: list[dict[str, t.Any]] = [
     {"name": f"node-{number}", "node_id": f"node-{number}", "address": f"10.0.0.{number}", "sequencer": number == 1}
     for number in (1, 2, 3)
 ]
-OPTIONS: dict[str, t.Any] = {
+OPTIONS: dict[str, t.Any] = complete(planning.Options, {
     "state": "single", "seed": "follow", "timings": {"heartbeat_timeout": "350ms"}, "rtt_max_ms": 0.2,
     "apart": ["node-9 is no member of the cluster."], "choices": {"seed": "follow", "extra_peers": []},
-}  # fmt: skip
+    "joining": ["node-2", "node-3"], "seed_from": "node-1", "raft_log": RaftLogEstimate(7700, 1 << 20),
+})  # fmt: skip
 
 
 def plan(profile: t.Any = None, **options: t.Any) -> planning.Plan:
     """Return the plan for a sequencer with this profile, in a run with these options."""
-    return planning.plan({**PROFILE, **(profile or {})}, MEMBERS, {**OPTIONS, **options})
+    return planning.plan(complete(Profile, {**PROFILE, **(profile or {})}), MEMBERS, {**OPTIONS, **options})
 
 
 def changed_parts(change: t.Callable[[dict[str, t.Any], list[dict[str, t.Any]], dict[str, t.Any]], None]) -> list[str]:
@@ -58,7 +63,7 @@ def test_one_step_is_the_cutover_and_its_commit() -> None:
 
 
 def test_the_fingerprint_of_a_released_version_stays_valid() -> None:
-    assert plan().fingerprint == (
+    assert planning.fingerprint(GIVEN_PROFILE, MEMBERS, OPTIONS) == (
         "binary-719c8c25c0.chain-20b748c92f.choices-d4bf3f3e58.members-0b839eafcd.service-61d83b1fd0.settings-830bca70e5"
     )
 
@@ -240,7 +245,7 @@ def test_auto_copies_if_fetching_all_blocks_takes_minutes(
     height: int | None, execution: dict[str, str] | None, client_unit: str, seed: str
 ) -> None:
     profile = {**PROFILE, "node": {"height": height}, "execution": execution}
-    assert planning.chosen_seed("auto", profile, client_unit) == seed
+    assert planning.chosen_seed("auto", complete(Profile, profile), client_unit) == seed
     assert planning.chosen_seed("follow", profile, client_unit) == "follow"
 
 
@@ -264,6 +269,6 @@ def test_fingerprint_contains_no_checksum_of_a_token() -> None:
     def choices(token: str) -> str:
         flags = {"node-1": [f"--api-token={token}"]}
         chosen = {"config": {"da.auth_token": token}, "application_flags": flags}
-        return planning.fingerprint({}, [], {"choices": json.loads(json.dumps(chosen))})
+        return planning.fingerprint(PROFILE, [], {**OPTIONS, "choices": json.loads(json.dumps(chosen))})
 
     assert choices("dragon77") == choices("another")

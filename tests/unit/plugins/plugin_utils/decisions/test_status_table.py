@@ -11,6 +11,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.sta
     members,
     table,
 )
+from tests.unit.plugins.typed_facts import complete_statuses
 
 
 def test_table_shows_node_and_client_and_missing_values():
@@ -21,7 +22,7 @@ def test_table_shows_node_and_client_and_missing_values():
     }  # fmt: skip
     lags = {"height": 20, "leader": False, "unit_active": True, "unit_since_s": 12.3}
     down = {"height": None, "reasons": {"height": "refused"}}
-    shown = table(members({"node-1": leader, "node-2": lags, "node-3": down}))
+    shown = table(members(complete_statuses({"node-1": leader, "node-2": lags, "node-3": down})))
     assert shown == [
         "member  role      height  behind  raft index  client  unit    since",
         "node-1  leader    22      0       70          21      active  2 h",
@@ -32,7 +33,9 @@ def test_table_shows_node_and_client_and_missing_values():
 
 def test_empty_columns_are_omitted():
     status = {"height": 7, "leader": None, "unit_active": False}
-    rows = members({"node-1": {**status, "mode": "single"}, "node-2": {**status, "mode": "follower"}})
+    rows = members(
+        complete_statuses({"node-1": {**status, "mode": "single"}, "node-2": {**status, "mode": "follower"}})
+    )
     assert table(rows)[:2] == [
         "member  role              height  behind  unit",
         "node-1  single sequencer  7       0       not active",
@@ -50,11 +53,11 @@ def test_full_node_peers_list_every_member_that_can_produce():
         "node-3": status("C", raft=True),
         "node-4": {"raft": None, "peer_id": None, "p2p_address": None},
     }
-    assert full_node_peers(cluster, addresses) == (
+    assert full_node_peers(complete_statuses(cluster), addresses) == (
         "/ip4/10.0.0.1/tcp/7676/p2p/A,/ip6/fd00::2/tcp/7676/p2p/B,/dns/node-3.example/tcp/7676/p2p/C"
     )
     alone = {"node-1": status("A", raft=False, mode="single"), "node-2": status("B", raft=False, mode="follower")}
-    assert full_node_peers(alone, addresses) == "/ip4/10.0.0.1/tcp/7676/p2p/A"
+    assert full_node_peers(complete_statuses(alone), addresses) == "/ip4/10.0.0.1/tcp/7676/p2p/A"
 
 
 @pytest.mark.parametrize(
@@ -67,4 +70,4 @@ def test_full_node_peers_list_every_member_that_can_produce():
 )
 def test_node_cannot_inject_text_into_the_peer_list(answer):
     own = {"mode": "single", "peer_id": "B", "p2p_address": "/ip4/127.0.0.1/tcp/7676/p2p/B"}
-    assert full_node_peers({"node-1": {**own, **answer}}, {"node-1": "10.0.0.1"}) == ""
+    assert full_node_peers(complete_statuses({"node-1": {**own, **answer}}), {"node-1": "10.0.0.1"}) == ""

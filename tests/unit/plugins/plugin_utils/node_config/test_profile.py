@@ -13,9 +13,11 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import FIRST_START
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import Probed, Raw
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import effective as _effective
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.member_files import RAFT_SETTINGS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
+from tests.unit.plugins.typed_facts import complete
 
 YAML = """\
 node: {aggregator: true, block_time: 500ms}
@@ -125,10 +127,10 @@ class Case:
         raw = copy.deepcopy(self.raw)
         by_root = self.arguments if self.arguments_by_root is None else self.arguments_by_root
         words = {"arguments": self.arguments, "arguments_by_root": by_root}
-        return Reading({**raw, **words, "yaml": source}, self.overrides)
+        return Reading(complete(Raw, {**raw, **words, "yaml": source}), self.overrides)
 
     def profile(self) -> dict[str, t.Any]:
-        return self.reading().profile(self.probed)
+        return self.reading().profile(complete(Probed, self.probed))
 
     def problems(self) -> dict[str, dict[str, str]]:
         return {problem["id"]: problem for problem in self.profile()["problems"]}
@@ -235,7 +237,7 @@ def test_url_credentials_are_only_in_the_material(case: Case) -> None:
     case.arguments += [f"--evnode.instrumentation.tracing_endpoint={url}", "--evm.eth-url", url]
     case.raw["unit_settings"]["environment"].append(f"DB_URL={url}")
     reading = case.reading()
-    profile = reading.profile(case.probed)
+    profile = reading.profile(complete(Probed, case.probed))
     assert "canary" not in json.dumps(profile)
     material = reading.material()
     assert f"DB_URL={url}" in material["environment"]
@@ -246,7 +248,7 @@ def test_url_credentials_are_only_in_the_material(case: Case) -> None:
 def test_secrets_are_only_in_the_material(case: Case) -> None:
     case.arguments.append("--evnode.da.auth_token=hush")
     reading = case.reading()
-    assert "hush" not in json.dumps(reading.profile(case.probed))
+    assert "hush" not in json.dumps(reading.profile(complete(Probed, case.probed)))
     material = reading.material()
     assert json.loads(base64.b64decode(material["arguments"])) == case.arguments
     assert base64.b64decode(material["base"]).decode() == YAML

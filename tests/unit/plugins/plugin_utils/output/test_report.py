@@ -14,8 +14,10 @@ import pytest
 from ansible import context
 
 from ansible_collections.evnode.sequencer_ha.plugins.callback.report import CallbackModule
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.results import Decisions
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import Commands, page, report
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
+from tests.unit.plugins.typed_facts import complete
 
 CHAIN = {"run": "R", "sequencer": {"chain_id": "c-1"}, "before": [{"member": "node-1", "role": "single sequencer"}]}
 SECOND = 10**9
@@ -65,7 +67,7 @@ def stages(*failures: str) -> Stages:
     ids=["a cluster", "a member is left", "back", "called off", "taken back", "a plan"],
 )
 def test_headline_states_how_the_chain_runs(decisions: t.Any, failures: list[str], headline: str) -> None:
-    data = report({"chain": CHAIN, **decisions}, stages(*failures), "now")
+    data = report(complete(Decisions, {"chain": CHAIN, **decisions}), stages(*failures), "now")
     assert data["headline"].startswith(headline)
     shown = page(data)
     assert data["headline"] in shown
@@ -81,7 +83,7 @@ def test_the_headline_claims_no_change_in_check_mode(
     monkeypatch.setattr(context, "CLIARGS", {"check": check})
     callback = CallbackModule()
     monkeypatch.setattr(callback, "get_option", lambda _name: str(tmp_path))
-    callback._stages, callback._decisions = stages(), {"chain": CHAIN}
+    callback._stages, callback._decisions = stages(), complete(Decisions, {"chain": CHAIN})
     callback._stages.all[0].changed.append("node-1")
     callback.v2_playbook_on_stats(None)
     assert json.loads((tmp_path / "R.json").read_text())["headline"] == headline
@@ -95,13 +97,13 @@ def test_the_headline_claims_no_change_in_check_mode(
 def test_handovers_are_in_the_order_in_which_they_happened(cutover: int, order: list[str]) -> None:
     decisions: t.Any = {"chain": CHAIN, "cutover": {**HANDOVER, "height": cutover}, "back": HANDOVER}
     decisions["verify"] = {"blocks": {"99": 99 * SECOND}}
-    handovers = report(decisions, stages(), "now")["handovers"]
+    handovers = report(complete(Decisions, decisions), stages(), "now")["handovers"]
     assert [handover["to"] for handover in handovers] == order
     assert ["99" in handover["blocks"] for handover in handovers] == [False, True], "they were read after the last one"
 
 
 def test_downtime_is_drawn_between_its_blocks() -> None:
-    shown = page(report({"chain": CHAIN, "cutover": HANDOVER}, stages(), "now"))
+    shown = page(report(complete(Decisions, {"chain": CHAIN, "cutover": HANDOVER}), stages(), "now"))
     # The last two of the three seconds shown. The line is slightly narrower than the page.
     assert 'class="gap" style="left: 33.67%; width: 65.33%"' in shown
 
@@ -110,29 +112,33 @@ def test_downtime_is_drawn_between_its_blocks() -> None:
 def test_the_breakdown_adds_up_to_the_downtime(downtime: float, expected: list[float]) -> None:
     parts = {"wait_block_s": 1.0, "stop_s": 0.4476, "agree_s": 0.5974, "commit_s": 0.1669, "first_block_s": 4.6}
     cutover = {**HANDOVER, "pause_s": downtime, "receipt": {**HANDOVER["receipt"], "parts": parts}}
-    data = report({"chain": CHAIN, "cutover": cutover}, stages(), "now")
+    data = report(complete(Decisions, {"chain": CHAIN, "cutover": cutover}), stages(), "now")
     assert list(data["handovers"][0]["downtime_parts"].values()) == expected
     assert f"first block {expected[-1]:.2f} s" in page(data)
     assert data["handovers"][0]["parts"]["waited for a block"] == 1.0, "a released key of the JSON report"
 
 
 def test_initial_state_is_not_shown_as_the_final_state() -> None:
-    failed = page(report({"chain": CHAIN}, stages("node-3 is off"), "now"))
+    failed = page(report(complete(Decisions, {"chain": CHAIN}), stages("node-3 is off"), "now"))
     assert "At the end" not in failed and "single sequencer" in failed
     status = {"members": [{"member": "node-1", "role": "leader", "height": 7, "behind": 0}]}
-    assert "At the end" in page(report({"chain": CHAIN, "verify": {**status, "table": ""}}, stages(), "now"))
+    assert "At the end" in page(
+        report(complete(Decisions, {"chain": CHAIN, "verify": {**status, "table": ""}}), stages(), "now")
+    )
 
 
 def test_commands_are_those_of_this_run() -> None:
     commands = Commands(
         own="ansible-playbook x.yml -i prod --tags cutover", status="ansible-playbook x.yml -i prod -t status"
     )
-    shown = page(report({"chain": CHAIN}, stages(), "now", commands))
+    shown = page(report(complete(Decisions, {"chain": CHAIN}), stages(), "now", commands))
     assert commands.own in shown and commands.status in shown
 
 
 def test_host_output_is_escaped() -> None:
-    shown = page(report({"chain": CHAIN, "cutover": HANDOVER}, stages("<script>alert(1)</script>"), "now"))
+    shown = page(
+        report(complete(Decisions, {"chain": CHAIN, "cutover": HANDOVER}), stages("<script>alert(1)</script>"), "now")
+    )
     assert "<script" not in shown and "&lt;script&gt;" in shown
 
 
@@ -144,14 +150,16 @@ def test_no_field_of_a_host_adds_markup_or_control_characters() -> None:
         "cutover": {**HANDOVER, "verdict": "unhealthy", "summary": text, "hash": text},
         "plan": {"steps": [text], "text": [text], "fingerprint": text},
     }
-    shown = page(report(decisions, stages(text), "now"))
+    shown = page(report(complete(Decisions, decisions), stages(text), "now"))
     assert "&lt;script&gt;" in shown
     assert "<script" not in shown and "\x1b" not in shown
 
 
 def test_invalid_utf8_does_not_break_the_report() -> None:
     name = b"chain-\xe9\x1b[2J".decode("utf-8", "surrogateescape") + "\u202e"
-    data = report({"chain": {**CHAIN, "sequencer": {"chain_id": name}}}, stages(f"{name} failed"), "now")
+    data = report(
+        complete(Decisions, {"chain": {**CHAIN, "sequencer": {"chain_id": name}}}), stages(f"{name} failed"), "now"
+    )
     assert data["chain"] == r"chain-\xe9\x1b[2J\u202e"
     assert rb"chain-\xe9\x1b[2J\u202e failed" in page(data).encode()
     assert json.loads(json.dumps(data, ensure_ascii=False).encode()) == data
