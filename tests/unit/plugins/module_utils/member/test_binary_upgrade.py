@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whose rights replace the node's program, and what an account that can change its directory gets of it."""
+"""Which account replaces the node's binary, and what an account that can write to its directory can gain."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ SHA256 = hashlib.sha256(NEW.encode()).hexdigest()
 
 
 class Host:
-    """A directory with the node's program, and root's copy of a new one."""
+    """A directory with the node's binary, and root's copy of a new binary."""
 
     def __init__(self, base: Path) -> None:
         self.folder, self.copy = base / "bin", base / "copy"
@@ -54,7 +54,7 @@ def host(public_dir: Path) -> Host:
 
 
 @pytest.mark.parametrize("owner", ["root", CHAIN_USER, "nobody"])
-def test_a_program_is_replaced_by_whoever_owns_its_directory(host: Host, owner: str) -> None:
+def test_a_binary_is_replaced_by_the_owner_of_its_directory(host: Host, owner: str) -> None:
     shutil.chown(host.folder, owner)
     upgrade = host.upgrade()
     upgrade.put_beside()
@@ -67,7 +67,7 @@ def test_a_program_is_replaced_by_whoever_owns_its_directory(host: Host, owner: 
     assert {path.name: path.read_text() for path in host.folder.iterdir()} == {"evnode": "the old program"}
 
 
-def test_a_directory_of_root_that_others_can_change_is_refused(host: Host) -> None:
+def test_a_root_owned_directory_that_others_can_change_is_refused(host: Host) -> None:
     shutil.chown(host.folder, "root", pwd.getpwnam("nobody").pw_gid)
     host.folder.chmod(0o775)
     with pytest.raises(
@@ -78,28 +78,30 @@ def test_a_directory_of_root_that_others_can_change_is_refused(host: Host) -> No
 
 
 @pytest.mark.parametrize("moment", ["before the run", "before the swap"])
-def test_the_account_gets_no_file_of_root_written(public_dir: Path, host: Host, as_chain: AsChain, moment: str) -> None:
+def test_the_account_cannot_redirect_the_write_to_a_root_owned_file(
+    public_dir: Path, host: Host, as_chain: AsChain, moment: str
+) -> None:
     victim = public_dir / "passwd"
     victim.write_text("root:x:0:0")
     shutil.chown(host.folder, CHAIN_USER)
 
-    def lead_away() -> None:
+    def redirect() -> None:
         as_chain(["mv", host.program, host.folder / "real"])
         as_chain(["ln", "-s", victim, host.program])
 
     if moment == "before the run":
-        lead_away()
+        redirect()
         with pytest.raises(HaError, match="Permission denied"):
             host.upgrade().put_beside()
     else:
         upgrade = host.upgrade()
         upgrade.put_beside()
-        lead_away()
+        redirect()
         upgrade.swap()
     assert (victim.read_text(), os.stat(victim).st_uid) == ("root:x:0:0", 0)
 
 
-def test_only_the_program_that_was_sent_is_put_in_place(host: Host, as_chain: AsChain) -> None:
+def test_only_the_uploaded_binary_is_installed(host: Host, as_chain: AsChain) -> None:
     shutil.chown(host.folder, CHAIN_USER)
     upgrade = host.upgrade()
     upgrade.put_beside()
@@ -109,7 +111,7 @@ def test_only_the_program_that_was_sent_is_put_in_place(host: Host, as_chain: As
     assert host.program.read_text() == "the old program"
 
 
-def test_a_new_program_is_on_the_disk_before_it_has_its_name(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_new_binary_is_synced_before_it_is_renamed(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     done: list[tuple[str, int]] = []
     sync, rename = os.fsync, os.rename
 

@@ -67,7 +67,7 @@ class Tree:
         (folder / "args.env").write_text(unit_writer.arguments_file(["start"]))
         (folder / "evnode.yaml").write_bytes(text)
 
-    def picture(self) -> dict[str, t.Any]:
+    def snapshot(self) -> dict[str, t.Any]:
         """Return the type, mode, owner and content of everything under the home and systemd directories."""
         found = {}
         for top in (self.home, self.root / "systemd"):
@@ -147,18 +147,18 @@ def test_the_drop_in_resets_the_command_and_takes_it_from_the_mode(sequencer: Tr
 
 def test_a_drop_in_is_predicted_in_check_mode_installed_once_and_removed_cleanly(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
-    before = sequencer.picture()
+    before = sequencer.snapshot()
     predicted = member_unit.install(plan, check=True)
-    assert sequencer.picture() == before and not os.path.exists(plan.saved_dir)
+    assert sequencer.snapshot() == before and not os.path.exists(plan.saved_dir)
     done = member_unit.install(plan)
     assert (predicted.changed, predicted.reload, predicted.diffs) == (done.changed, done.reload, done.diffs)
     assert os.readlink(sequencer.yaml) == plan.yaml_target
     assert sequencer.yaml.read_bytes() == LIVE
-    installed = sequencer.picture()
+    installed = sequencer.snapshot()
     again = member_unit.install(plan)
-    assert (again.changed, again.reload, sequencer.picture()) == (False, False, installed)
+    assert (again.changed, again.reload, sequencer.snapshot()) == (False, False, installed)
     removed = member_unit.remove(plan, active=True)
-    assert (removed.changed, removed.reload, sequencer.picture()) == (True, True, before)
+    assert (removed.changed, removed.reload, sequencer.snapshot()) == (True, True, before)
     assert member_unit.remove(plan, active=True).changed is False
 
 
@@ -195,7 +195,7 @@ def test_the_drop_in_of_a_released_version_is_replaced_in_a_running_cluster(sequ
     member_unit.install(plan)
     sequencer.stage("raft")
     _mode.switch(plan.config_dir, "chain", "raft")
-    current = sequencer.picture()
+    current = sequencer.snapshot()
     places = {"etc": plan.config_dir, "state": plan.state_dir}
     with open(plan.unit_path, "w", encoding="utf-8") as handle:
         handle.write(RELEASED.format(delay=delay.format(**places), **places))
@@ -206,7 +206,7 @@ def test_the_drop_in_of_a_released_version_is_replaced_in_a_running_cluster(sequ
         == (done.changed, done.reload, done.diffs)
         == (True, True, predicted.diffs)
     )
-    assert sequencer.picture() == current
+    assert sequencer.snapshot() == current
     assert member_unit.install(plan).changed is False
 
 
@@ -263,12 +263,12 @@ def test_arming_is_refused_when_the_live_file_was_changed_since(sequencer: Tree)
 def test_arming_without_a_mode_is_refused_but_predicted_in_check_mode(tree: Tree) -> None:
     tree.yaml.write_bytes(LIVE)
     plan = tree.plan("sequencer")
-    before = tree.picture()
+    before = tree.snapshot()
     predicted = member_unit.install(plan, check=True)
     assert [diff["after_header"] for diff in predicted.diffs] == [plan.unit_path, str(tree.yaml)]
     with pytest.raises(member_unit.MemberUnitError, match="set mode single first"):
         member_unit.install(plan)
-    assert tree.picture() == before
+    assert tree.snapshot() == before
 
 
 def test_a_raft_member_keeps_its_unit_running_or_not(sequencer: Tree) -> None:
@@ -336,11 +336,11 @@ def test_an_existing_unit_is_restored_and_not_shown_in_diffs(tree: Tree) -> None
     path = tree.root / "systemd" / "chain.service"
     path.write_text("[Service]\nExecStart=/bin/true --token=canary\nEnvironment=TOKEN=canary\n")
     tree.yaml.write_bytes(b"log:\n  level: info\n")
-    before, plan = tree.picture(), tree.plan("joiner")
+    before, plan = tree.snapshot(), tree.plan("joiner")
     shown = [*member_unit.install(plan, check=True).diffs, *member_unit.install(plan).diffs]
     assert path.read_text().startswith(member_unit.MARK)
     shown += member_unit.remove(plan, active=False).diffs
-    assert tree.picture() == before
+    assert tree.snapshot() == before
     stranger, ours = "(a unit that is not the collection's)\n", member_unit.unit_text(plan)
     predicted = [(diff["before"], diff["after"]) for diff in shown if diff["after_header"] == plan.unit_path]
     assert predicted == [(stranger, ours), (stranger, ours), (ours, stranger)]

@@ -66,7 +66,7 @@ class Sequencer:
             self.machine.run("install", "-d", "-m", "0700", f"/run/evnode-ha/{self.service.removesuffix('.service')}")
         self.machine.run("systemctl", "start", "--no-block", self.service)
 
-    def awaits(self, process: tuple[int, str]) -> None:
+    def wait_for(self, process: tuple[int, str]) -> None:
         account, command = process
 
         def runs() -> bool:
@@ -106,7 +106,7 @@ def test_no_command_of_the_drop_in_runs_as_root(private_systemd: PrivateSystemd)
     private_systemd.boot()
     for unit in (plain, older):
         unit.start(after_a_handover=False)
-        unit.awaits(DELAYED)
+        unit.wait_for(DELAYED)
     assert not (private_systemd.root / "home/chain/proof").exists()
     # The operator's root commands still run as root.
     assert (private_systemd.root / "root/id").read_text() == "0\n"
@@ -137,7 +137,7 @@ def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_le
     finished.start(after_a_handover=False)
     unreadable.start(after_a_handover=False)
     for unit in (first, leased, settled, healed, restricted, finished):
-        unit.awaits(STARTED)
+        unit.wait_for(STARTED)
         assert unit.delays == [], unit.service
     for unit in (booted, unreadable):
         unit.awaits_delays([MAX_FIRST_ELECTION_S])
@@ -152,12 +152,12 @@ def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_le
     ):
         private_systemd.wait(lambda unit=unit: private_systemd.show(unit.service, "NRestarts") == "1", "restarted")
         if MAX_FIRST_ELECTION_S not in delays:
-            unit.awaits(STARTED)
+            unit.wait_for(STARTED)
         unit.awaits_delays(delays)
     # A handover does this once the Raft log shows that no member can have a block from that leader.
     private_systemd.run("systemctl", "reset-failed", first.service)
     private_systemd.run("systemctl", "restart", "--no-block", first.service)
-    first.awaits(STARTED)
+    first.wait_for(STARTED)
     assert first.delays == [MAX_FIRST_ELECTION_S]
 
 
@@ -175,9 +175,9 @@ def test_the_first_leader_stops_waiting_once_another_member_leads(private_system
         private_systemd.wait(
             lambda path=directory: private_systemd.run("ls", path).strip() == START_REQUESTED, "it asks"
         )
-        unit.awaits(DELAYED)
+        unit.wait_for(DELAYED)
         private_systemd.run("touch", f"{directory}/{START_ALLOWED}")
-        unit.awaits(STARTED)
+        unit.wait_for(STARTED)
         assert private_systemd.run("ls", directory) == ""
     # If it cannot ask, it waits for the maximum election time.
     Sequencer(private_systemd, "mute", "InaccessiblePaths=/usr/bin/timeout", delay="601").start(after_a_handover=False)
@@ -187,7 +187,7 @@ def test_the_first_leader_stops_waiting_once_another_member_leads(private_system
     directory = guard_directory("patient")
     private_systemd.run("install", "-d", "-o", str(CHAIN), directory)
     patient.start(after_a_handover=False)
-    patient.awaits(STARTED)
+    patient.wait_for(STARTED)
     assert private_systemd.run("ls", directory) == ""
 
 
@@ -215,7 +215,7 @@ def test_a_hardened_unit_may_write_the_new_raft_directory_and_nothing_more(
     node = Sequencer(private_systemd, "node", restrictions, yaml="")
     private_systemd.boot()
     node.start()
-    node.awaits(STARTED)
+    node.wait_for(STARTED)
     home = f"/proc/{private_systemd.show(node.service, 'MainPID')}/root/home/chain"
     write = "for place in data node/raft node .; do touch $0/$place/x 2>/dev/null && echo $place; done"
     assert private_systemd.run("sh", "-c", write, home).split() == ["data", "node/raft"]

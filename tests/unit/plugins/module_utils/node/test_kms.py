@@ -76,7 +76,7 @@ def test_without_the_tool_or_with_an_unknown_provider_it_is_not_tried(tmp_path):
 
 
 @pytest.mark.parametrize("user", ["no-such-account", "root"])
-def test_nobody_asks_where_the_account_does_not_exist_yet_or_is_root(tmp_path, user):
+def test_the_user_nobody_is_used_if_the_account_is_missing_or_root(tmp_path, user):
     asked = []
 
     def run(argv, user, *, home, keep_output=True, timeout=60):

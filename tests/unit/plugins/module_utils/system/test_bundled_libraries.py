@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A program runs where none of its libraries are installed."""
+"""A binary runs on a host that has none of its libraries installed."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from tests.unit.plugins.conftest import CHAIN_USER
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 @pytest.mark.parametrize("name", ["bash", "python3"])
-def test_a_program_brings_its_loader_and_libraries(public_dir: Path, name: str) -> None:
+def test_a_binary_is_installed_with_its_loader_and_libraries(public_dir: Path, name: str) -> None:
     original = shutil.which(name) or ""
     command = {"bash": ["-c", "echo; read"], "python3": ["-c", "import ssl; print(flush=True); input()"]}[name]
     program = str(public_dir / "lib" / "chain" / name)
@@ -33,7 +33,7 @@ def test_a_program_brings_its_loader_and_libraries(public_dir: Path, name: str) 
         content = Path(f"/proc/{process.pid}/exe").read_bytes()
         bundled_libraries.install(process.pid, Account(0, 0), content, program)
         process.kill()
-    # At the same path in a directory that has nothing else but /proc, which tells the loader where the program is.
+    # The same path in a chroot that has nothing else except /proc, which the loader needs to locate the binary.
     other = public_dir / "other"
     shutil.copytree(public_dir / "lib", Path(f"{other}{public_dir}/lib"))
     (other / "proc").mkdir()
@@ -43,7 +43,7 @@ def test_a_program_brings_its_loader_and_libraries(public_dir: Path, name: str) 
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
-def test_a_node_that_does_not_run_on_the_host_gets_what_it_needs_of_its_image(public_dir: Path) -> None:
+def test_a_node_that_cannot_run_on_the_host_gets_the_libraries_of_its_image(public_dir: Path) -> None:
     image = public_dir / "image"
     (image / "lib").mkdir(parents=True)
     shell = shutil.which("bash") or ""
@@ -61,18 +61,18 @@ def test_a_node_that_does_not_run_on_the_host_gets_what_it_needs_of_its_image(pu
         process.stdin.write(b"echo\n")
         process.stdin.flush()
         assert process.stdout.readline()
-        moving = install.Moving(
+        plan = install.ProcessPlan(
             unit="chain", pid=process.pid, started=0, user=CHAIN_USER, program=program, root="", host_names=[],
             home_before="", home="", files={}, environment_file="", variables={}, unit_text="", old_rpc_address="",
         )  # fmt: skip
-        install.copy_program(moving, "--version", run=process_runner)
-        install.refuse_program(moving, str(public_dir))
+        install.install_binary(plan, "--version", run=process_runner)
+        install.check_binary(plan, str(public_dir))
         process.kill()
     assert subprocess.run([program, "-c", "echo runs"], capture_output=True, check=False).stdout == b"runs\n"
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
-def test_a_new_machine_gets_the_libraries_and_nothing_else(public_dir: Path) -> None:
+def test_a_new_host_gets_only_the_libraries(public_dir: Path) -> None:
     program, folder = public_dir / "node", public_dir / "evnode-libs"
     with tarfile.open(f"{folder}{image_root.ARCHIVE}", "w") as archive:
         archive.add("/etc/hostname", "libc.so.6")
@@ -80,13 +80,13 @@ def test_a_new_machine_gets_the_libraries_and_nothing_else(public_dir: Path) -> 
     assert os.listdir(folder) == ["libc.so.6"]
 
 
-def test_what_is_no_program_names_no_loader() -> None:
+def test_a_non_elf_file_has_no_loader() -> None:
     assert bundled_libraries.loader_in(b"#!/bin/sh\n" * 20) == ""
     assert bundled_libraries.loader_in(b"\x7fELF\x02\x01" + b"\xff" * 80) == ""
     assert bundled_libraries.loader_in(Path(shutil.which("bash") or "").read_bytes()).startswith("/lib")
 
 
-def test_what_cannot_name_its_libraries_is_refused() -> None:
+def test_a_file_that_cannot_be_relocated_is_rejected() -> None:
     for content in (b"", b"#!/bin/sh\n" * 20, b"\x7fELF\x02\x01" + b"\xff" * 200):
         with pytest.raises(bundled_libraries.LibrariesError):
             bundled_libraries.relocate(content, "/usr/local/lib/chain/evm")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A program runs in a directory that has the files of its image and nothing else."""
+"""A binary runs in a root directory that contains only the files of its image."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ ACCOUNT = Account(12345, 12345)
 
 @pytest.fixture
 def image(public_dir: Path) -> Path:
-    """The files of a container: a shell with its libraries, links as in a distribution, and a script."""
+    """A container file system: a shell with its libraries, the usual distribution symlinks, and a script."""
     image = public_dir / "image"
     for folder in ("usr/bin", "usr/lib", "lib64", "app/data"):
         (image / folder).mkdir(parents=True)
@@ -68,7 +68,7 @@ def process(image: Path) -> Iterator[int]:
 
 
 @needs_root
-def test_a_running_program_runs_again_with_the_files_of_its_image(process: int, public_dir: Path) -> None:
+def test_a_running_binary_can_be_restarted_from_a_copy_of_its_image(process: int, public_dir: Path) -> None:
     root = public_dir / "lib" / "root"
     image_root.copy(process, ACCOUNT, ["/app/data"], str(root), 54321)
     command = ["chroot", str(root), "/bin/sh", "/app/run.sh", "again"]
@@ -82,7 +82,7 @@ def test_a_running_program_runs_again_with_the_files_of_its_image(process: int, 
 
 
 @needs_root
-def test_a_copy_is_known_by_its_identity(process: int, public_dir: Path) -> None:
+def test_the_identity_of_a_copy_depends_on_its_content(process: int, public_dir: Path) -> None:
     first, second = (str(public_dir / name) for name in ("first", "second"))
     assert image_root.fingerprint(first) == ""
     for root in (first, second):
@@ -131,7 +131,7 @@ def test_an_image_that_is_too_large_is_refused_before_it_is_copied(
         image_root.require_space(process, ACCOUNT, [], str(public_dir / "root"))
 
 
-def test_a_unit_has_the_paths_that_the_program_uses() -> None:
+def test_a_unit_binds_the_paths_that_the_binary_uses() -> None:
     written = dict(image_root.unit_settings("/usr/local/lib/x/root", ["/srv/data"], ["/srv/files"]))
     assert written["RootDirectory"] == "/usr/local/lib/x/root"
     assert written["BindPaths"].written() == "/srv/data"  # type: ignore[union-attr]
@@ -139,7 +139,7 @@ def test_a_unit_has_the_paths_that_the_program_uses() -> None:
     assert image_root.unit_settings("", ["/srv/data"], []) == []
 
 
-def test_failed_call_reports_the_output_of_the_program(commands: Commands) -> None:
+def test_a_failed_call_reports_the_binarys_output(commands: Commands) -> None:
     commands.answer(["systemctl"], "ActiveState=inactive\n")
     commands.answer(["systemd-run"], rc=1)
     commands.answer(["journalctl"], "starting\nFatal: invalid genesis file\n")

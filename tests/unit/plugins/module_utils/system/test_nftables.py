@@ -22,7 +22,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.system
 TABLE = intake_table("ev-node")
 
 
-def test_clients_are_refused_and_the_host_itself_is_not(commands):
+def test_clients_are_rejected_but_loopback_is_not(commands):
     rules = []
 
     def run(argv, *, timeout=60, stdin=None):
@@ -49,7 +49,7 @@ def test_a_node_reaches_its_client_at_the_private_address_of_its_host():
         socket.create_connection(("10.0.0.1", port), 5).close()
 
 
-def test_ports_that_cannot_be_closed_or_opened_are_an_error_with_the_remedy(commands):
+def test_failure_to_close_or_open_ports_is_an_error_with_a_remedy(commands):
     commands.answer(["nft"], rc=1, stderr="no nft")
     with pytest.raises(NftablesError, match=r"nft could not close the ports 9090: no nft"):
         close_intake([9090], TABLE, run=commands)
@@ -61,7 +61,7 @@ def test_ports_that_cannot_be_closed_or_opened_are_an_error_with_the_remedy(comm
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="needs root and nft")
-def test_each_unit_has_a_table_of_its_own_and_one_of_an_older_version_is_opened_too():
+def test_each_unit_has_its_own_table_and_the_legacy_table_is_removed_too():
     units = ["evnode-testnet-a", "evnode-testnet-b", "evnode_testnet_a", f"{'long-' * 20}a", f"{'long-' * 20}b"]
     tables = [intake_table(unit) for unit in units]
     with isolated_network("127.0.0.2"):
