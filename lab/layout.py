@@ -107,10 +107,10 @@ def merge_settings(document: dict[str, Any], settings: dict[str, Any]) -> dict[s
     merged: dict[str, Any] = {key: dict(value) if isinstance(value, dict) else value for key, value in document.items()}
     for dotted, value in settings.items():
         *sections, leaf = dotted.split(".")
-        place = merged
+        parent = merged
         for section in sections:
-            inner = place.get(section)
-            place[section] = dict(inner) if isinstance(inner, dict) else {}
-            place = place[section]
-        place[leaf] = value
+            inner = parent.get(section)
+            parent[section] = dict(inner) if isinstance(inner, dict) else {}
+            parent = parent[section]
+        parent[leaf] = value
     return merged

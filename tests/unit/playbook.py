@@ -15,28 +15,28 @@ from typing import Any
 CHECKOUT = Path(__file__).parents[2]
 
 
-def run(folder: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
+def run(directory: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
     """Run a playbook in a directory, with the inventory ``hosts`` in that directory."""
-    argv, options = _popen_arguments(folder, playbook, arguments, environment)
+    argv, options = _popen_arguments(directory, playbook, arguments, environment)
     return subprocess.run(argv, capture_output=True, timeout=600, check=False, **options)
 
 
-def start(folder: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.Popen[str]:
+def start(directory: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.Popen[str]:
     """Like ``run``, but without waiting, and with stderr merged into stdout. Use it as a context manager."""
-    argv, options = _popen_arguments(folder, playbook, arguments, environment)
+    argv, options = _popen_arguments(directory, playbook, arguments, environment)
     return subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
 
 
 def _popen_arguments(
-    folder: Path, playbook: str, arguments: Sequence[str], environment: Mapping[str, str]
+    directory: Path, playbook: str, arguments: Sequence[str], environment: Mapping[str, str]
 ) -> tuple[list[str], dict[str, Any]]:
     argv = [str(Path(sys.executable).parent / "ansible-playbook"), playbook, "-i", "hosts", *arguments]
     variables = {
         **os.environ,
         "ANSIBLE_CONFIG": str(CHECKOUT / "ansible.cfg"),
         "ANSIBLE_COLLECTIONS_PATH": str(CHECKOUT / "collections"),
-        "ANSIBLE_HOME": str(folder / "home"),
-        "EVNODE_REPORT_DIR": str(folder / "reports"),
+        "ANSIBLE_HOME": str(directory / "home"),
+        "EVNODE_REPORT_DIR": str(directory / "reports"),
         **environment,
     }
-    return argv, {"cwd": folder, "env": variables, "text": True}
+    return argv, {"cwd": directory, "env": variables, "text": True}

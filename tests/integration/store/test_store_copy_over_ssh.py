@@ -102,9 +102,9 @@ def share() -> t.Iterator[Share]:
 @pytest.fixture
 def target_dir(share: Share) -> Path:
     """The destination of the copy."""
-    folder = Path(tempfile.mkdtemp(dir=share.store.parent))
-    shutil.chown(folder, "daemon", "daemon")
-    return folder / "data"
+    directory = Path(tempfile.mkdtemp(dir=share.store.parent))
+    shutil.chown(directory, "daemon", "daemon")
+    return directory / "data"
 
 
 def test_reader_gets_the_store_and_then_its_changes(share: Share, target_dir: Path) -> None:
@@ -163,9 +163,9 @@ def test_server_with_another_host_key_is_rejected(share: Share, target_dir: Path
 
 
 def test_the_server_can_read_no_more_than_the_stores_account(share: Share, target_dir: Path) -> None:
-    folder = transfer.server_directory("test")
+    directory = transfer.server_directory("test")
     # Remove the exclusion by name, so that only the permissions protect the file.
-    script = Path(f"{folder}/send")
+    script = Path(f"{directory}/send")
     before = script.read_text()
     script.write_text(before.replace("--exclude=secret", ""))
     try:

@@ -44,8 +44,8 @@ def write_process(
     environment: Sequence[str] = (), exe: str | Path = "", cwd: str | Path = "/", root: str | Path = "/",
 ) -> Path:  # fmt: skip
     """Write the /proc entries of a fake process, and return its directory."""
-    folder, name = proc / str(pid), name or os.path.basename(command[0])
-    (folder / "fd").mkdir(parents=True)
+    directory, name = proc / str(pid), name or os.path.basename(command[0])
+    (directory / "fd").mkdir(parents=True)
     uid, gid = os.getuid() if uid is None else uid, os.getgid() if gid is None else gid
     for file, text in {
         "cmdline": "".join(f"{word}\0" for word in command),
@@ -55,10 +55,10 @@ def write_process(
         "status": f"Name:\t{name}\nUid:\t{uid}\t0\t0\t0\nGid:\t{gid}\t0\t0\t0\nGroups:\t{groups}\n",
         "stat": f"{pid} ({name}) S {parent} 1 1 {terminal} {'0 ' * 14}{started} {'0 ' * 5}\n",
     }.items():
-        (folder / file).write_text(text)
+        (directory / file).write_text(text)
     for link, target in {"exe": exe or command[0], "cwd": cwd, "root": root}.items():
-        (folder / link).symlink_to(target)
-    return folder
+        (directory / link).symlink_to(target)
+    return directory
 
 
 def journal(path: str | Path) -> list[dict[str, t.Any]]:

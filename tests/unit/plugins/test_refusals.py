@@ -35,26 +35,26 @@ from tests.unit.plugins.typed_facts import make_evidence
 ME = as_account.Account(os.geteuid(), os.getegid())
 NAMES = ["node-1", "node-2", "node-3"]
 MEMBERS: list[dict[str, t.Any]] = [
-    {"name": name, "node_id": name, "address": f"10.0.0.{place}", "peer_id": f"P{place}", "sequencer": place == 1}
-    for place, name in enumerate(NAMES, 1)
+    {"name": name, "node_id": name, "address": f"10.0.0.{number}", "peer_id": f"P{number}", "sequencer": number == 1}
+    for number, name in enumerate(NAMES, 1)
 ]
 
 
 class Host:
     """A joiner with real files below a directory. systemd and the network are faked."""
 
-    def __init__(self, folder: Path, commands: Commands) -> None:
-        self.folder, self.commands = folder, commands
-        self.home, self.raft, self.state = folder / "home", folder / "raft", folder / "lib" / "chain"
-        self.key = folder / "keys" / "passphrase"
+    def __init__(self, directory: Path, commands: Commands) -> None:
+        self.directory, self.commands = directory, commands
+        self.home, self.raft, self.state = directory / "home", directory / "raft", directory / "lib" / "chain"
+        self.key = directory / "keys" / "passphrase"
         self.node = {
             "unit": "chain", "user": USER, "group": GROUP, "home": str(self.home), "db_path": str(self.home / "data"),
-            "binary": str(folder / "node"), "signer": {}, "passphrase_file": str(self.key), "jwt_file": None,
+            "binary": str(directory / "node"), "signer": {}, "passphrase_file": str(self.key), "jwt_file": None,
         }  # fmt: skip
-        (folder / "proc" / "net").mkdir(parents=True)
-        (folder / "etc" / "chain").mkdir(parents=True)
+        (directory / "proc" / "net").mkdir(parents=True)
+        (directory / "etc" / "chain").mkdir(parents=True)
         self.key.parent.mkdir()
-        for path in (folder, self.key.parent):
+        for path in (directory, self.key.parent):
             path.chmod(0o755)
         commands.answer(["systemctl", "--version"], "systemd 252\n")
         commands.answer(["systemctl", "show"], "LoadState=not-found\nActiveState=inactive\nMainPID=0\n")
@@ -66,21 +66,21 @@ class Host:
     def member(self) -> Member:
         """The options with which later stages work on this host."""
         cluster = {"members": [{"name": "node-2"}], "raft_dir": str(self.raft)}
-        places = {"config_dir": str(self.folder / "etc"), "state_dir": str(self.folder / "lib")}
-        return Member(self.node, cluster, "node-2", **places)
+        directories = {"config_dir": str(self.directory / "etc"), "state_dir": str(self.directory / "lib")}
+        return Member(self.node, cluster, "node-2", **directories)
 
     def set_mode(self, name: str) -> None:
         """Put the host in this mode, as if an earlier run had left it so."""
-        (self.folder / "etc" / "chain" / "current").symlink_to(name)
+        (self.directory / "etc" / "chain" / "current").symlink_to(name)
 
     def reported(self) -> set[str]:
         """Return the checks that fail for this host."""
         wanted = _host.HostQuery(
             unit="chain", home=str(self.home), db_path=str(self.home / "data"), raft_dir=str(self.raft),
-            binary=str(self.folder / "node"), user=USER, group=GROUP, config_dir=str(self.folder / "etc"),
-            state_dir=str(self.folder / "lib"), role="joiner", node=self.node,
+            binary=str(self.directory / "node"), user=USER, group=GROUP, config_dir=str(self.directory / "etc"),
+            state_dir=str(self.directory / "lib"), role="joiner", node=self.node,
         )  # fmt: skip
-        facts = _host.collect(wanted, run=self.commands, proc=str(self.folder / "proc"))
+        facts = _host.collect(wanted, run=self.commands, proc=str(self.directory / "proc"))
         # The speed of a disk varies from one moment to the next.
         return reported(hosts={"node-2": {**facts, "sync_ms": None, "free_bytes": None}})
 
@@ -235,7 +235,7 @@ def truncated_node_key(host: Host) -> LaterStage:
 
 
 def handover_in_progress(host: Host) -> LaterStage:
-    run_dir = str(host.folder / "run")
+    run_dir = str(host.directory / "run")
     fence_file = Path(fence_path("chain", run_dir))
     fence_file.parent.mkdir(parents=True)
     fence_file.touch()

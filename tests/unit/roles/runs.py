@@ -21,7 +21,7 @@ LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": sys.execut
 
 
 def play(
-    folder: Path,
+    directory: Path,
     tasks: list[dict[str, Any]],
     hosts: dict[str, dict[str, Any]],
     *arguments: str,
@@ -39,17 +39,17 @@ def play(
         "evnode_joiners": {"hosts": {name: {**LOCAL, **variables} for name, variables in others}},
     }
     inventory = {"all": {"children": {"evnode_members": {"children": groups}}}}
-    (folder / "hosts").write_text(yaml.safe_dump(inventory))
+    (directory / "hosts").write_text(yaml.safe_dump(inventory))
     plays: list[dict[str, Any]] = [{"hosts": "evnode_members", "gather_facts": False, "tasks": tasks}]
     if begin:
         plays.insert(0, {"ansible.builtin.import_playbook": str(CHECKOUT / "playbooks" / "parts" / "begin.yml")})
-    (folder / "play.yml").write_text(yaml.safe_dump(plays, sort_keys=False))
+    (directory / "play.yml").write_text(yaml.safe_dump(plays, sort_keys=False))
     output = {
         "ANSIBLE_COLLECTIONS_PATH": str(collections),
         "ANSIBLE_INJECT_INVOCATION": "true",
         "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default",
     }
-    done = playbook.run(folder, "play.yml", *arguments, **output)
+    done = playbook.run(directory, "play.yml", *arguments, **output)
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout
 

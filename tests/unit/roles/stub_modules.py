@@ -54,7 +54,7 @@ class StubbedRun(NamedTuple):
 
 
 def run_with_stubs(
-    folder: Path,
+    directory: Path,
     tasks: list[dict[str, Any]],
     hosts: dict[str, dict[str, Any]],
     answers: dict[str, dict[str, Any]],
@@ -62,7 +62,7 @@ def run_with_stubs(
     code: int = 0,
 ) -> StubbedRun:
     """Run tasks. ``answers`` has the result of each stubbed module, optionally by host."""
-    collection = folder / "collections" / "ansible_collections" / "evnode" / "sequencer_ha"
+    collection = directory / "collections" / "ansible_collections" / "evnode" / "sequencer_ha"
     if not collection.exists():
         (collection / "plugins" / "action").mkdir(parents=True)
         for part in ("", "plugins", "plugins/action"):
@@ -74,9 +74,11 @@ def run_with_stubs(
     for module in answers:
         action = collection / "plugins" / "action" / f"{module}.py"
         action.unlink(missing_ok=True)
-        action.write_text(_ACTION.format(folder=str(folder)))
-    (folder / "answers").write_text(json.dumps({module: complete_answer(answer) for module, answer in answers.items()}))
-    (folder / "calls").write_text("")
-    shown = play(folder, tasks, hosts, *arguments, code=code, collections=folder / "collections")
-    calls = [Call(*json.loads(line)) for line in (folder / "calls").read_text().splitlines()]
+        action.write_text(_ACTION.format(folder=str(directory)))
+    (directory / "answers").write_text(
+        json.dumps({module: complete_answer(answer) for module, answer in answers.items()})
+    )
+    (directory / "calls").write_text("")
+    shown = play(directory, tasks, hosts, *arguments, code=code, collections=directory / "collections")
+    calls = [Call(*json.loads(line)) for line in (directory / "calls").read_text().splitlines()]
     return StubbedRun(shown, calls)

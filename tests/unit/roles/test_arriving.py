@@ -27,9 +27,9 @@ PROFILE = {
 }
 
 
-def run_tasks(folder: Path, sequencer: dict[str, Any], name: str, tasks_from: str) -> str:
+def run_tasks(directory: Path, sequencer: dict[str, Any], name: str, tasks_from: str) -> str:
     """Run tasks of a role in check mode on such a sequencer. Return the output, with module arguments and results."""
-    profile = {**PROFILE, "home": str(folder), "yaml_path": f"{folder}/config/evnode.yaml", **sequencer}
+    profile = {**PROFILE, "home": str(directory), "yaml_path": f"{directory}/config/evnode.yaml", **sequencer}
     members = [{**MEMBER, "sequencer": True}]
     known = {
         "evnode_service": "no-such-unit",
@@ -45,7 +45,7 @@ def run_tasks(folder: Path, sequencer: dict[str, Any], name: str, tasks_from: st
             "endpoints": [],
         },
     }
-    return play(folder, [role(name, tasks_from)], {"node-1": known}, "--check", "-vvv")
+    return play(directory, [role(name, tasks_from)], {"node-1": known}, "--check", "-vvv")
 
 
 def test_preflight_looks_for_blocks_in_the_configured_store(tmp_path: Path) -> None:

@@ -44,7 +44,9 @@ def test_defaults_are_the_documented_ones() -> None:
 
 
 def read_sources(*folders: str) -> str:
-    files = [path for folder in folders for path in (CHECKOUT / folder).rglob("*") if path.suffix in (".yml", ".py")]
+    files = [
+        path for directory in folders for path in (CHECKOUT / directory).rglob("*") if path.suffix in (".yml", ".py")
+    ]
     own = [
         path for path in files if path.parent.name != "defaults" and path.name not in ("argument_specs.yml", "rules.py")
     ]
@@ -109,7 +111,7 @@ BY_AN_ACTION = {
 
 def test_every_option_of_a_module_is_passed_by_a_playbook_or_a_role() -> None:
     """An option that is never passed is either a setting without effect, or dead code."""
-    files = [path for folder in ("playbooks", "roles") for path in (CHECKOUT / folder).rglob("*.yml")]
+    files = [path for directory in ("playbooks", "roles") for path in (CHECKOUT / directory).rglob("*.yml")]
     modules = (CHECKOUT / "plugins" / "modules").glob("*.py")
     options = {f"{module.stem}.{option}" for module in modules for option in documented_options(module)}
     released = [json.loads(path.read_text()) for path in (CHECKOUT / "tests" / "unit" / "released").glob("*.json")]
@@ -132,8 +134,8 @@ def test_remedies_mention_only_existing_settings() -> None:
     known = {*SETTINGS, "evnode_members", "evnode_sequencer", "evnode_joiners", "evnode_ha"}
     named = {
         (path.name, word)
-        for folder in ("plugin_utils", "module_utils")
-        for path in (CHECKOUT / "plugins" / folder).rglob("*.py")
+        for directory in ("plugin_utils", "module_utils")
+        for path in (CHECKOUT / "plugins" / directory).rglob("*.py")
         for text in sentences(path)
         for word in re.findall(r"\bevnode_[a-z_]+[a-z0-9]+", text)
     }

@@ -35,8 +35,8 @@ def test_binary_is_copied_and_no_temporary_file_is_left(
     unit = f"chain-{os.getpid()}"
     temporary, on_sequencer = tmp_path / "tmp", Path(f"/var/tmp/evnode-ha-{unit}.abcdef")
     old, in_use = temporary / "evnode-ha-program.old", temporary / "evnode-ha-program.young"
-    for folder in (old, in_use):
-        folder.mkdir(parents=True)
+    for directory in (old, in_use):
+        directory.mkdir(parents=True)
     os.utime(old, (0, 0))
     on_sequencer.touch()
     monkeypatch.setenv("TMPDIR", str(temporary))

@@ -20,7 +20,7 @@ from .test_time_limits import tasks_in
 
 def test_included_files_have_constant_names() -> None:
     """Ansible cannot import statically from a file whose name depends on facts, which happens if a stage runs alone."""
-    files = [path for folder in ("roles", "playbooks") for path in (CHECKOUT / folder).rglob("*.yml")]
+    files = [path for directory in ("roles", "playbooks") for path in (CHECKOUT / directory).rglob("*.yml")]
     tasks = [task for path in files for task in tasks_in(yaml.safe_load(path.read_text(encoding="utf-8")))]
     tasks += [task for play in tasks for task in tasks_in(play.get("tasks"))]
     included = [str(task["ansible.builtin.include_tasks"]) for task in tasks if "ansible.builtin.include_tasks" in task]
@@ -34,8 +34,8 @@ def test_failed_stage_checks_block_production(tmp_path: Path) -> None:
     stage = {"file": str(CHECKOUT / "playbooks" / "tasks" / "stage.yml")}
     tasks = [{"include_tasks": stage, "vars": {"stage_role": "there_is_none", "discovery_chain": chain}}]
     stopped = {"node_status_info": {"status": {"mode": "unmanaged", "unit_active": False}}}
-    said = run_with_stubs(tmp_path, tasks, {"node-1": {}}, stopped, code=2).shown
-    assert "Health: down. Block production has stopped." in said
+    output = run_with_stubs(tmp_path, tasks, {"node-1": {}}, stopped, code=2).shown
+    assert "Health: down. Block production has stopped." in output
 
 
 def test_run_with_a_limit_is_refused(tmp_path: Path) -> None:

@@ -14,7 +14,7 @@ import pytest
 
 from .runs import CHECKOUT, play, role
 
-TASKS = [path for folder in ("roles", "playbooks") for path in sorted((CHECKOUT / folder).rglob("*.yml"))]
+TASKS = [path for directory in ("roles", "playbooks") for path in sorted((CHECKOUT / directory).rglob("*.yml"))]
 
 
 def test_string_values_are_converted_to_the_settings_types(tmp_path: Path) -> None:

@@ -26,7 +26,7 @@ def tasks_in(value: Any) -> Iterator[dict[str, Any]]:
 
 
 def test_every_read_only_task_has_a_timeout() -> None:
-    files = [path for folder in ("roles", "playbooks") for path in (CHECKOUT / folder).glob("**/tasks/**/*.yml")]
+    files = [path for directory in ("roles", "playbooks") for path in (CHECKOUT / directory).glob("**/tasks/**/*.yml")]
     reading = {
         f"{path.relative_to(CHECKOUT)}: {task['name']}": task.get("timeout")
         for path in files

@@ -439,17 +439,17 @@ def test_chain_settings_must_be_equal_on_all_members() -> None:
     hosts["node-1"]["evnode_seed"] = "follow"  # the same as the default
     assert run_decision("chain", hosts)["state"] == "single"
     hosts["node-3"] |= {"evnode_seed": "copy", "evnode_config_overrides": {"da.auth_token": "may differ"}}
-    said = run_decision("chain", hosts)["msg"]
-    assert 'evnode_seed is "copy" on node-3 and "follow" on node-1.' in said
-    assert "evnode_config_overrides" not in said
+    message = run_decision("chain", hosts)["msg"]
+    assert 'evnode_seed is "copy" on node-3 and "follow" on node-1.' in message
+    assert "evnode_config_overrides" not in message
 
 
 def test_unreadable_members_are_reported_together() -> None:
     hosts = discovered_hosts(node_1=PROFILE)
     hosts["node-2"] = {"discovery_self": {"unreachable": True, "msg": "no route"}}
     hosts["node-3"] = {"discovery_self": {"msg": "Missing sudo password"}}
-    said = run_decision("chain", hosts, ansible_run_tags=["config"])["msg"]
-    assert "node-2: was unreachable: no route; node-3: Missing sudo password" in said
+    message = run_decision("chain", hosts, ansible_run_tags=["config"])["msg"]
+    assert "node-2: was unreachable: no route; node-3: Missing sudo password" in message
     # Preflight has a check result for each of them.
     assert run_decision("chain", hosts)["state"] == "single"
     assert "Missing sudo password" in run_decision("chain", hosts, ansible_skip_tags=["preflight"])["msg"]
@@ -557,8 +557,8 @@ def test_preflight_reports_unknown_settings(preflight_hosts: t.Any) -> None:
 
 
 def test_the_defaults_of_all_settings_pass(preflight_hosts: t.Any) -> None:
-    told = {verdict["id"] for verdict in preflight(preflight_hosts)["verdicts"]}
-    assert not told & {"setting-range", "raft-port-range", "port-used-twice", "config-override", "unknown-setting"}
+    reported = {verdict["id"] for verdict in preflight(preflight_hosts)["verdicts"]}
+    assert not reported & {"setting-range", "raft-port-range", "port-used-twice", "config-override", "unknown-setting"}
 
 
 def test_only_ports_opened_for_the_probe_must_be_reachable(preflight_hosts: t.Any) -> None:
@@ -703,8 +703,8 @@ def test_summary_for_later_jobs_includes_the_downtime() -> None:
 def test_summary_for_later_jobs_escapes_control_characters() -> None:
     receipt = {"outcome": "aborted", "reason": "no way\x1b[2K\udce9"}
     hosts = {"node-1": {"raft_bootstrap_handover": {"receipt": receipt}}}
-    told = run_decision("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"]["data"]
-    assert told["evnode_summary"] == r"Aborted before the commit: no way\x1b[2K\xe9."
+    reported = run_decision("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"]["data"]
+    assert reported["evnode_summary"] == r"Aborted before the commit: no way\x1b[2K\xe9."
 
 
 def test_membership_change_reports_both_downtimes() -> None:

@@ -122,6 +122,6 @@ def test_run_that_would_write_keys_to_disk_fails_before_it_connects(
     members = {"hosts": hosts, "children": groups, "vars": {"evnode_service": "chain", **setting}}
     (public_dir / "hosts").write_text(json.dumps({"evnode_members": members}))
     done = playbook.run(public_dir, str(CHECKOUT / "migrate.yml"), "--tags", tag)
-    said = done.stdout + done.stderr
-    assert done.returncode != 0 and "Pipelining is off" in " ".join(said.split()), said
-    assert "UNREACHABLE" not in said
+    output = done.stdout + done.stderr
+    assert done.returncode != 0 and "Pipelining is off" in " ".join(output.split()), output
+    assert "UNREACHABLE" not in output

@@ -72,7 +72,7 @@ SETTINGS: dict[str, t.Any] = {
 }
 
 
-def play(folder: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_node_3: t.Any) -> str:
+def play(directory: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_node_3: t.Any) -> str:
     """Run tasks on three members simulated on this machine, and return all output, including the reports."""
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
     read = {
@@ -85,11 +85,13 @@ def play(folder: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_node
     hosts["node-3"].update(of_node_3)
     groups = {"evnode_sequencer": {"hosts": {NAMES[0]: hosts.pop(NAMES[0])}}, "evnode_joiners": {"hosts": hosts}}
     inventory = {"all": {"children": {"evnode_members": {"children": groups, "vars": {**local, **read, **SETTINGS}}}}}
-    (folder / "hosts").write_text(yaml.dump(inventory, Dumper=Dumper))
-    (folder / "play.yml").write_text(json.dumps([{"hosts": "evnode_members", "gather_facts": False, "tasks": tasks}]))
-    (folder / "password").write_text("password")
-    done = playbook.run(folder, "play.yml", *arguments, ANSIBLE_VAULT_PASSWORD_FILE="password")
-    reports = "".join(path.read_text() for path in (folder / "reports").glob("*"))
+    (directory / "hosts").write_text(yaml.dump(inventory, Dumper=Dumper))
+    (directory / "play.yml").write_text(
+        json.dumps([{"hosts": "evnode_members", "gather_facts": False, "tasks": tasks}])
+    )
+    (directory / "password").write_text("password")
+    done = playbook.run(directory, "play.yml", *arguments, ANSIBLE_VAULT_PASSWORD_FILE="password")
+    reports = "".join(path.read_text() for path in (directory / "reports").glob("*"))
     return done.stdout + done.stderr + reports
 
 

@@ -59,12 +59,12 @@ RUN = """
 """
 
 
-def run(folder: Path, *arguments: str, **environment: str) -> list[str]:
+def run(directory: Path, *arguments: str, **environment: str) -> list[str]:
     """Run the playbook on two hosts, and return its output lines without times."""
-    (folder / "run.yml").write_text(RUN)
+    (directory / "run.yml").write_text(RUN)
     variables = f"ansible_connection=local ansible_python_interpreter={sys.executable}"
-    (folder / "hosts").write_text("".join(f"{name} {variables}\n" for name in ("node-1", "node-2")))
-    done = playbook.run(folder, "run.yml", *arguments, **environment)
+    (directory / "hosts").write_text("".join(f"{name} {variables}\n" for name in ("node-1", "node-2")))
+    done = playbook.run(directory, "run.yml", *arguments, **environment)
     assert done.returncode == (2 if "fail=true" in arguments else 0), done.stdout + done.stderr
     assert done.stderr == ""
     return re.sub(r"( \d\d:\d\d:\d\d)? +\d+ s", " T", done.stdout).splitlines()

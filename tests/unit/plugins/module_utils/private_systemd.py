@@ -143,12 +143,12 @@ class PrivateSystemd:
 
     def _has_ended(self) -> bool:
         for group in self._groups:
-            for folder, _folders, _files in os.walk(group, topdown=False):
+            for directory, _folders, _files in os.walk(group, topdown=False):
                 with contextlib.suppress(OSError):
                     # Needed if the container is stopped before its PID 1 was seen.
-                    for pid in Path(folder, "cgroup.procs").read_text().split():
+                    for pid in Path(directory, "cgroup.procs").read_text().split():
                         os.kill(int(pid), signal.SIGKILL)
-                    os.rmdir(folder)
+                    os.rmdir(directory)
         return not any(group.exists() for group in self._groups)
 
     def end(self) -> None:
@@ -171,8 +171,8 @@ def private_systemd(tmp_path: Path) -> Iterator[PrivateSystemd]:
         pytest.skip("needs root and systemd-nspawn")
     name = f"evnode-test-{uuid.uuid4().hex[:12]}"
     root = tmp_path / "host" / "root"
-    for folder in ("usr", "var/lib", "var/log", "run", "tmp", "proc", "sys", "dev", "root", "home/chain"):
-        (root / folder).mkdir(parents=True)
+    for directory in ("usr", "var/lib", "var/log", "run", "tmp", "proc", "sys", "dev", "root", "home/chain"):
+        (root / directory).mkdir(parents=True)
     for link in ("bin", "sbin", "lib", "lib64"):
         (root / link).symlink_to(f"usr/{link}")
     os.chown(root / "home/chain", CHAIN, CHAIN)

@@ -90,10 +90,10 @@ def step(state: str, profile: dict[str, t.Any], tools: Path, *, check: bool = Fa
 
 
 def test_a_full_node_is_started_once(tmp_path: Path, tools: Path, profile: dict[str, t.Any]) -> None:
-    folder = tmp_path / "etc" / "chain" / "follower"
-    folder.mkdir(parents=True)
+    directory = tmp_path / "etc" / "chain" / "follower"
+    directory.mkdir(parents=True)
     for name in ("args.env", "evnode.yaml"):
-        (folder / name).write_text("")
+        (directory / name).write_text("")
     predicted = step("following", profile, tools, check=True)
     assert predicted["changes"] == [
         "switch the mode from absent to follower",

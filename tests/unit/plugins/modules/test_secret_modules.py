@@ -38,12 +38,12 @@ def test_reading_needs_no_log(run_module, tmp_path):
 
 
 def test_reading_a_missing_or_oversized_file(run_module, tmp_path):
-    none, path, folder = tmp_path / "none", tmp_path / "big", tmp_path / "folder"
+    none, path, directory = tmp_path / "none", tmp_path / "big", tmp_path / "folder"
     absent = run_module(secret_files, {"state": "read", "paths": [str(none)]}, no_log=True)
     assert absent["files"] == [{"path": str(none), "present": False, "content": ""}]
     path.write_bytes(bytes(secret_files.MAX_FILE_BYTES + 1))
-    folder.mkdir()
-    paths = [str(none), str(path), str(folder)]
+    directory.mkdir()
+    paths = [str(none), str(path), str(directory)]
     refused = run_module(secret_files, {"state": "read", "paths": paths}, no_log=True)
     assert (
         f"the limit of {secret_files.MAX_FILE_BYTES} bytes" in refused["msg"]

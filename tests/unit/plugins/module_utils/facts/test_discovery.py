@@ -117,8 +117,8 @@ COMMANDS = ["ExecCondition", "ExecStartPre", "ExecStartPost", "ExecReload", "Exe
 class RootCommandUnit:
     """A unit of the chain's account that runs /bin/true in addition to the node."""
 
-    def __init__(self, folder: Path) -> None:
-        self.fake, self.variables, self.program = FakeHost(folder), folder / "default", folder / "prepare"
+    def __init__(self, directory: Path) -> None:
+        self.fake, self.variables, self.program = FakeHost(directory), directory / "default", directory / "prepare"
         for path in (self.variables, self.program):
             path.touch()
 
@@ -213,10 +213,10 @@ def test_an_armed_unit_is_read_from_the_saved_single_mode(fake: FakeHost) -> Non
 
 
 def test_a_former_joiner_reports_the_variables_and_files_of_the_original_sequencer(fake: FakeHost) -> None:
-    folder = fake.root / "etc" / "chain"
-    folder.mkdir(parents=True)
-    (folder / "environment.env").write_text('TOKEN="a b"\n')
-    files = ["/etc/default/chain", f"{folder}/environment.env", f"{folder}/current/args.env"]
+    directory = fake.root / "etc" / "chain"
+    directory.mkdir(parents=True)
+    (directory / "environment.env").write_text('TOKEN="a b"\n')
+    files = ["/etc/default/chain", f"{directory}/environment.env", f"{directory}/current/args.env"]
     listed = [[path, False] for path in files]
     fake.unit(
         "/opt/node", "$X", text="# Written by evnode.sequencer_ha\n", Environment=["NS=lab"], EnvironmentFiles=listed
@@ -314,8 +314,8 @@ HELP = """Flags:
 class FakeBinary:
     """A world-executable binary with canned output that records each call, its user and whether its home was empty."""
 
-    def __init__(self, folder: Path) -> None:
-        self.path = write_script(folder / "node", "")
+    def __init__(self, directory: Path) -> None:
+        self.path = write_script(directory / "node", "")
         self.answers: dict[str, as_user.Outcome] = {}
         self.asked: list[tuple[str, str, bool]] = []
 
@@ -440,6 +440,6 @@ def test_block_size_is_the_mean_of_the_recent_blocks_that_are_not_pruned(
 
 
 def test_the_name_of_a_process_cannot_choose_the_user_that_runs_its_binary(tmp_path):
-    folder = write_process(tmp_path, 100, "/opt/node", "start", name="\rUid: 0", uid=1234)
-    assert b"\rUid: 0" in (folder / "status").read_bytes()
+    directory = write_process(tmp_path, 100, "/opt/node", "start", name="\rUid: 0", uid=1234)
+    assert b"\rUid: 0" in (directory / "status").read_bytes()
     assert discovery._read_process(100, discovery.Host(proc=str(tmp_path)))["uid"] == 1234

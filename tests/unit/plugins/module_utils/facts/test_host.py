@@ -34,16 +34,16 @@ TCP = """  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retr
 
 @pytest.fixture
 def proc(tmp_path: Path) -> str:
-    folder = tmp_path / "proc"
-    (folder / "net").mkdir(parents=True)
-    (folder / "77" / "fd").mkdir(parents=True)
-    (folder / "net" / "tcp").write_text(TCP)
-    (folder / "meminfo").write_text(
+    directory = tmp_path / "proc"
+    (directory / "net").mkdir(parents=True)
+    (directory / "77" / "fd").mkdir(parents=True)
+    (directory / "net" / "tcp").write_text(TCP)
+    (directory / "meminfo").write_text(
         "MemTotal: 2048 kB\nMemAvailable: 1024 kB\nHugePages_Total:       0\nSwapTotal: 512 kB\nSwapFree: 500 kB\n"
     )
-    (folder / "77" / "comm").write_text("other\n")
-    (folder / "77" / "fd" / "3").symlink_to("socket:[4711]")
-    return str(folder)
+    (directory / "77" / "comm").write_text("other\n")
+    (directory / "77" / "fd" / "3").symlink_to("socket:[4711]")
+    return str(directory)
 
 
 @pytest.mark.parametrize(
@@ -107,8 +107,8 @@ def test_automatic_upgrade_units(commands):
 
 
 def test_systemd_version(commands):
-    for told, version in (("systemd 252 (252.39-1~deb12u2)\n+PAM", 252), ("no", None)):
-        commands.answer(["systemctl", "--version"], told)
+    for output, version in (("systemd 252 (252.39-1~deb12u2)\n+PAM", 252), ("no", None)):
+        commands.answer(["systemctl", "--version"], output)
         assert _host.systemd_version(commands) == version
 
 
@@ -117,8 +117,8 @@ def collect_facts(tmp_path: Path, commands: Commands, proc: str, **more: t.Any) 
     commands.answer(["systemctl", "is-active"], "inactive\n", rc=3)
     commands.answer(["ip"], json.dumps(ADDRESSES))
     commands.answer(["findmnt"], "ext4\n")
-    places = {"home": "home", "db_path": "home/data", "raft_dir": "raft", "binary": "node", "config_dir": "etc"}
-    wanted: dict[str, t.Any] = {name: str(tmp_path / place) for name, place in places.items()}
+    paths = {"home": "home", "db_path": "home/data", "raft_dir": "raft", "binary": "node", "config_dir": "etc"}
+    wanted: dict[str, t.Any] = {name: str(tmp_path / path) for name, path in paths.items()}
     wanted.update(address="10.0.0.2", unit="chain", state_dir=str(tmp_path / "lib"), ports=[5001, 7676])
     return _host.collect(_host.HostQuery(**{**wanted, **more}), run=commands, proc=proc)
 

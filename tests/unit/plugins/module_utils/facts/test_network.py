@@ -100,8 +100,8 @@ def test_the_kernel_reports_the_route_mtu(address):
 
 
 def test_states_of_ports(open_port):
-    places = {"one": "127.0.0.1", "named": "localhost", "two": "127.0.0.2", "unknown": "no..name"}
-    targets = [_port.Target(peer, address, open_port) for peer, address in places.items()]
+    addresses = {"one": "127.0.0.1", "named": "localhost", "two": "127.0.0.2", "unknown": "no..name"}
+    targets = [_port.Target(peer, address, open_port) for peer, address in addresses.items()]
     with full_backlog() as silent:
         answers = _port.connect(targets, timeout=60) + _port.connect([silent], timeout=0.05)
     states = {answer["peer"]: answer["state"] for answer in answers}
@@ -185,9 +185,13 @@ def test_a_chain_keeps_both_ports_of_its_clusters(tmp_path, number, directory, p
 
 def test_a_da_node_that_accepts_connections_but_never_responds_is_silent(serve):
     """Any response counts as working, and so does closing the connection, as a TLS server does."""
-    with socket.create_server(("127.0.0.1", 0)) as mute:
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
         answering, closing = serve(b"HTTP/1.1 405 Method Not Allowed\r\n\r\n"), serve(b"")
-        ports = [mute.getsockname()[1], *(int(server.address.rpartition(":")[2]) for server in (answering, closing)), 1]
+        ports = [
+            unresponsive.getsockname()[1],
+            *(int(server.address.rpartition(":")[2]) for server in (answering, closing)),
+            1,
+        ]
         targets = [_port.Target("DA", "127.0.0.1", port) for port in ports]
         found = _port.request(targets, timeout=5, reply_s=0.3)
     assert [answer["state"] for answer in found] == ["silent", "open", "open", "refused"]

@@ -78,8 +78,8 @@ def test_metadata_namespaces_and_raft_node(recorded_node):
 
 
 def test_refused_connection_and_timeout():
-    with socket.create_server(("127.0.0.1", 0)) as mute:
-        for port, timeout, kind in ((1, 60, "refused"), (mute.getsockname()[1], 0.05, "timeout")):
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
+        for port, timeout, kind in ((1, 60, "refused"), (unresponsive.getsockname()[1], 0.05, "timeout")):
             with pytest.raises(RpcError) as caught:
                 NodeClient(f"127.0.0.1:{port}", timeout=timeout).state()
             assert caught.value.kind == kind
@@ -187,8 +187,8 @@ def test_status_of_a_hung_node_takes_two_timeouts(monkeypatch):
     asked = []
     request = http_client.request
     monkeypatch.setattr(http_client, "request", lambda url, **how: asked.append(url) or request(url, **how))
-    with socket.create_server(("127.0.0.1", 0)) as mute:
-        status = _status.collect(_status.StatusQuery(f"127.0.0.1:{mute.getsockname()[1]}", timeout=0.1))
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
+        status = _status.collect(_status.StatusQuery(f"127.0.0.1:{unresponsive.getsockname()[1]}", timeout=0.1))
     assert status["height"] is None
     assert "no answer within" in status["reasons"]["namespaces"]
     assert len(asked) == 2

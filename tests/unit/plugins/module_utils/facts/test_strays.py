@@ -26,8 +26,8 @@ CONTAINER = "0::/system.slice/docker-0123012301230123012301230123012301230123012
 class Machine:
     """A /proc and the home of a node."""
 
-    def __init__(self, folder):
-        self.proc, self.binary, self.home = folder / "proc", folder / "evnode", folder / "home"
+    def __init__(self, directory):
+        self.proc, self.binary, self.home = directory / "proc", directory / "evnode", directory / "home"
         self.proc.mkdir()
         (self.proc / "self").mkdir()
         self.binary.write_text("x")
@@ -38,10 +38,10 @@ class Machine:
 
     def start(self, *command, cgroup=CRON, exe=None, uid=None, **more):
         self._next += 1
-        folder = write_process(
+        directory = write_process(
             self.proc, self._next, *command, cgroup=cgroup, exe=exe or self.binary, uid=uid, gid=uid, **more
         )
-        (folder / "stat").unlink()  # so that there is no origin, which has its own tests
+        (directory / "stat").unlink()  # so that there is no origin, which has its own tests
         return self._next
 
     def find(self, unit="ev-node", **more):

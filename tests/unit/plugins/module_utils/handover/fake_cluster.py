@@ -204,8 +204,8 @@ def member(directory, name="node-1", *, to="cluster", of=3, **changes):
     }  # fmt: skip
     settings = Settings(**{**options, **changes})
     settings = dataclasses.replace(settings, was=settings.was or settings.before)
-    for folder in ("raft", "data", "units"):
-        (directory / folder).mkdir(parents=True, exist_ok=True)
+    for subdirectory in ("raft", "data", "units"):
+        (directory / subdirectory).mkdir(parents=True, exist_ok=True)
     for mode in ("single", "follower", "raft"):
         (directory / "etc" / "ev-node" / mode).mkdir(parents=True, exist_ok=True)
         for file in ("args.env", "evnode.yaml"):

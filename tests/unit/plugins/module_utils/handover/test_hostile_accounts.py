@@ -56,8 +56,8 @@ def test_account_that_impersonates_node_1_starts_nothing(public_dir: Path) -> No
             assert impostor.stdout.readline() == "ready\n"
             assert raft_probe.query_member(f"127.0.0.1:{raft_port}").node_id == "node-1", "the lie is a good one"
             for _each in range(10):
-                heard = await asyncio.get_running_loop().run_in_executor(None, impostor.stdout.readline)
-                assert heard == "lied\n"
+                line = await asyncio.get_running_loop().run_in_executor(None, impostor.stdout.readline)
+                assert line == "lied\n"
             assert fleet.modes() == ["follower"] * 3
             assert fleet.chain.writers() == []
             fleet.begin("node-1")

@@ -33,9 +33,9 @@ class Host:
     """A directory with the node's binary, and root's copy of a new binary."""
 
     def __init__(self, base: Path) -> None:
-        self.folder, self.copy = base / "bin", base / "copy"
-        self.folder.mkdir()
-        self.program = self.folder / "evnode"
+        self.directory, self.copy = base / "bin", base / "copy"
+        self.directory.mkdir()
+        self.program = self.directory / "evnode"
         self.program.write_text("the old program")
         self.copy.write_text(NEW)
         self.copy.chmod(0o600)
@@ -55,26 +55,26 @@ def host(public_dir: Path) -> Host:
 
 @pytest.mark.parametrize("owner", ["root", CHAIN_USER, "nobody"])
 def test_a_binary_is_replaced_by_the_owner_of_its_directory(host: Host, owner: str) -> None:
-    shutil.chown(host.folder, owner)
+    shutil.chown(host.directory, owner)
     upgrade = host.upgrade()
     upgrade.put_beside()
     upgrade.swap()
-    about = host.program.stat()
-    assert (pwd.getpwuid(about.st_uid).pw_name, about.st_mode & 0o7777) == (owner, 0o755)
+    status = host.program.stat()
+    assert (pwd.getpwuid(status.st_uid).pw_name, status.st_mode & 0o7777) == (owner, 0o755)
     assert host.program.read_text() == NEW
     upgrade.undo()
     upgrade.clean()
-    assert {path.name: path.read_text() for path in host.folder.iterdir()} == {"evnode": "the old program"}
+    assert {path.name: path.read_text() for path in host.directory.iterdir()} == {"evnode": "the old program"}
 
 
 def test_a_root_owned_directory_that_others_can_change_is_refused(host: Host) -> None:
-    shutil.chown(host.folder, "root", pwd.getpwnam("nobody").pw_gid)
-    host.folder.chmod(0o775)
+    shutil.chown(host.directory, "root", pwd.getpwnam("nobody").pw_gid)
+    host.directory.chmod(0o775)
     with pytest.raises(
-        binary_upgrade.UpgradeError, match=rf"can write to {host.folder}\. Run 'chmod g-w {host.folder}'"
+        binary_upgrade.UpgradeError, match=rf"can write to {host.directory}\. Run 'chmod g-w {host.directory}'"
     ):
         host.upgrade()
-    assert [path.name for path in host.folder.iterdir()] == ["evnode"]
+    assert [path.name for path in host.directory.iterdir()] == ["evnode"]
 
 
 @pytest.mark.parametrize("moment", ["before the run", "before the swap"])
@@ -83,10 +83,10 @@ def test_the_account_cannot_redirect_the_write_to_a_root_owned_file(
 ) -> None:
     victim = public_dir / "passwd"
     victim.write_text("root:x:0:0")
-    shutil.chown(host.folder, CHAIN_USER)
+    shutil.chown(host.directory, CHAIN_USER)
 
     def redirect() -> None:
-        as_chain(["mv", host.program, host.folder / "real"])
+        as_chain(["mv", host.program, host.directory / "real"])
         as_chain(["ln", "-s", victim, host.program])
 
     if moment == "before the run":
@@ -102,7 +102,7 @@ def test_the_account_cannot_redirect_the_write_to_a_root_owned_file(
 
 
 def test_only_the_uploaded_binary_is_installed(host: Host, as_chain: AsChain) -> None:
-    shutil.chown(host.folder, CHAIN_USER)
+    shutil.chown(host.directory, CHAIN_USER)
     upgrade = host.upgrade()
     upgrade.put_beside()
     as_chain(["cp", "/dev/null", f"{host.program}.next"])
@@ -130,4 +130,4 @@ def test_a_new_binary_is_synced_before_it_is_renamed(host: Host, monkeypatch: py
     upgrade.swap()
     number = host.program.stat().st_ino
     assert [name for name, inode in done if inode == number] == ["sync", "evnode.next", "evnode"]
-    assert done[-1] == ("sync", host.folder.stat().st_ino)
+    assert done[-1] == ("sync", host.directory.stat().st_ino)

@@ -45,7 +45,7 @@ def test_a_stale_fence_is_removed_after_the_mode_is_synced_to_disk(
     tmp_path, commands, left_behind, monkeypatch
 ) -> None:
     synced = []
-    monkeypatch.setattr(files, "fsync_dir", lambda folder: synced.append((folder, left_behind.exists())))
+    monkeypatch.setattr(files, "fsync_dir", lambda directory: synced.append((directory, left_behind.exists())))
     assert fence.lift("chain", str(tmp_path / "etc"), str(tmp_path), run=commands) == [f"remove {left_behind}"]
     assert synced == [(str(tmp_path / "etc" / "chain"), True)]
     assert not left_behind.exists()

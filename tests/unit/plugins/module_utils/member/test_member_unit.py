@@ -62,10 +62,10 @@ class Tree:
         return Member(**{**given, **changes})
 
     def stage(self, mode: str, text: bytes = LIVE) -> None:
-        folder = self.root / "etc" / "chain" / mode
-        folder.mkdir(parents=True, exist_ok=True)
-        (folder / "args.env").write_text(unit_writer.arguments_file(["start"]))
-        (folder / "evnode.yaml").write_bytes(text)
+        directory = self.root / "etc" / "chain" / mode
+        directory.mkdir(parents=True, exist_ok=True)
+        (directory / "args.env").write_text(unit_writer.arguments_file(["start"]))
+        (directory / "evnode.yaml").write_bytes(text)
 
     def snapshot(self) -> dict[str, t.Any]:
         """Return the type, mode, owner and content of everything under the home and systemd directories."""
@@ -101,7 +101,7 @@ def sequencer(tree: Tree) -> Tree:
 def values_of(text: str, key: str) -> list[str]:
     """Return the values of a key in a unit's files, after the last empty assignment that resets it."""
     found = re.findall(rf"^{key}=(.*)$", text, re.MULTILINE)
-    return found[max([0, *(place for place, value in enumerate(found, 1) if not value)]) :]
+    return found[max([0, *(index for index, value in enumerate(found, 1) if not value)]) :]
 
 
 def read_unit(plan: Member) -> str:
@@ -196,9 +196,9 @@ def test_the_drop_in_of_a_released_version_is_replaced_in_a_running_cluster(sequ
     sequencer.stage("raft")
     _mode.switch(plan.config_dir, "chain", "raft")
     current = sequencer.snapshot()
-    places = {"etc": plan.config_dir, "state": plan.state_dir}
+    directories = {"etc": plan.config_dir, "state": plan.state_dir}
     with open(plan.unit_path, "w", encoding="utf-8") as handle:
-        handle.write(RELEASED.format(delay=delay.format(**places), **places))
+        handle.write(RELEASED.format(delay=delay.format(**directories), **directories))
     predicted = member_unit.install(plan, check=True)
     done = member_unit.install(plan)
     assert (
@@ -244,13 +244,13 @@ def test_an_install_killed_after_writing_the_unit_is_completed_by_the_next_run(s
 
 
 def test_other_drop_ins_stay_and_keep_their_directory(sequencer: Tree) -> None:
-    folder = sequencer.root / "systemd" / "chain.service.d"
-    folder.mkdir()
-    (folder / "10-own.conf").write_text("[Service]\nNice=5\n")
+    directory = sequencer.root / "systemd" / "chain.service.d"
+    directory.mkdir()
+    (directory / "10-own.conf").write_text("[Service]\nNice=5\n")
     plan = sequencer.plan("sequencer")
     member_unit.install(plan)
     member_unit.remove(plan, active=False)
-    assert os.listdir(folder) == ["10-own.conf"]
+    assert os.listdir(directory) == ["10-own.conf"]
 
 
 def test_arming_is_refused_when_the_live_file_was_changed_since(sequencer: Tree) -> None:
@@ -388,10 +388,10 @@ def test_the_node_gets_at_least_thirty_seconds_to_stop(tree: Tree, given: float 
 
 
 def test_a_drop_in_that_overrides_the_collections_causes_a_warning(tree: Tree) -> None:
-    folder = tree.root / "systemd" / "chain.service.d"
-    folder.mkdir()
+    directory = tree.root / "systemd" / "chain.service.d"
+    directory.mkdir()
     for name in ("50-old.conf", "zzz.conf"):
-        (folder / name).write_text("[Service]\nExecStart=\nExecStart=/bin/true\n")
+        (directory / name).write_text("[Service]\nExecStart=\nExecStart=/bin/true\n")
     (warning,) = member_unit.install(tree.plan("joiner")).warnings
     assert "zzz.conf changes how chain is started" in warning
 

@@ -49,16 +49,16 @@ class Sequencer:
             profile=profile, cluster={"raft_dir": f"/home/chain/{unit}/raft"}, name="node-1", role="sequencer"
         )
         text = _member_unit.unit_text(plan, unit_file.service_settings(written))
-        folder = f"/etc/evnode-ha/{unit}"
+        directory = f"/etc/evnode-ha/{unit}"
         files: Mapping[str, str] = {
             f"/etc/systemd/system/{self.service}": written,
             f"/etc/systemd/system/{self.service}.d/zz-evnode-ha.conf": text,
-            f"{folder}/raft/args.env": unit_writer.arguments_file(["infinity"]),
-            f"{folder}/raft/evnode.yaml": f"# Ours\n{yaml}\n",
-            **({f"{folder}/raft/{RESTART_DELAY}": f"{delay}\n"} if delay else {}),
+            f"{directory}/raft/args.env": unit_writer.arguments_file(["infinity"]),
+            f"{directory}/raft/evnode.yaml": f"# Ours\n{yaml}\n",
+            **({f"{directory}/raft/{RESTART_DELAY}": f"{delay}\n"} if delay else {}),
         }
         machine.write(files)
-        (machine.root / folder.lstrip("/") / "current").symlink_to("raft")
+        (machine.root / directory.lstrip("/") / "current").symlink_to("raft")
         self.machine = machine
 
     def start(self, *, after_a_handover: bool = True) -> None:
@@ -246,8 +246,8 @@ def test_a_joiners_node_gets_the_variables_that_only_root_can_read(private_syste
     private_systemd.boot()
     private_systemd.run("systemctl", "start", plan.service)
     private_systemd.wait(lambda: private_systemd.show(plan.service, "ActiveState") == "inactive", "it has ended")
-    told = (private_systemd.root / "root/out").read_text()
-    given = dict(item.split("=", 1) for item in told.split("\0") if item)
+    output = (private_systemd.root / "root/out").read_text()
+    given = dict(item.split("=", 1) for item in output.split("\0") if item)
     assert {name: given[name] for name in values} == {**values, "LEVEL": "debug"}
     assert "LD_PRELOAD" not in given
 

@@ -27,10 +27,10 @@ if t.TYPE_CHECKING:
 @pytest.fixture
 def config(tmp_path: Path) -> str:
     for name in ("single", "raft"):
-        folder = tmp_path / "chain" / name
-        folder.mkdir(parents=True)
-        (folder / "args.env").write_text("EVNODE_HA_ARGS=start\n")
-        (folder / "evnode.yaml").write_text("")
+        directory = tmp_path / "chain" / name
+        directory.mkdir(parents=True)
+        (directory / "args.env").write_text("EVNODE_HA_ARGS=start\n")
+        (directory / "evnode.yaml").write_text("")
     return str(tmp_path)
 
 

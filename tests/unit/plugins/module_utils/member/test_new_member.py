@@ -31,8 +31,8 @@ class Host:
 
     def __init__(self, public_dir: Path) -> None:
         self.home, self.keys = public_dir / "home", public_dir / "keys"
-        for folder in (self.home, self.keys):
-            folder.mkdir()
+        for directory in (self.home, self.keys):
+            directory.mkdir()
         shutil.chown(self.home, CHAIN_USER, CHAIN_USER)
         self.node = {
             "home": str(self.home),
@@ -115,10 +115,10 @@ def test_the_sequencers_evnode_yaml_is_in_a_directory_that_the_account_cannot_ch
 def test_a_binary_is_installed_only_where_root_alone_can_replace_it(
     public_dir: Path, owner: int, mode: int, is_refused: bool
 ) -> None:
-    folder = public_dir / "opt"
-    (folder / "bin").mkdir(parents=True)
-    os.chown(folder, owner, 0)
-    folder.chmod(mode)
-    refused = binary_refusal(f"{folder}/bin/node")
+    directory = public_dir / "opt"
+    (directory / "bin").mkdir(parents=True)
+    os.chown(directory, owner, 0)
+    directory.chmod(mode)
+    refused = binary_refusal(f"{directory}/bin/node")
     assert (refused is not None) == is_refused
-    assert refused is None or str(folder) in refused.found
+    assert refused is None or str(directory) in refused.found

@@ -17,20 +17,20 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_acc
 ME = Account(os.geteuid(), os.getegid())
 
 
-@pytest.mark.parametrize("folder", ["/srv", "/", "srv/raft"])
-def test_a_raft_directory_is_at_least_two_levels_deep(folder: str) -> None:
-    assert seal.raft_dir_problem(folder).startswith("the Raft directory must be an absolute path at least two")
+@pytest.mark.parametrize("directory", ["/srv", "/", "srv/raft"])
+def test_a_raft_directory_is_at_least_two_levels_deep(directory: str) -> None:
+    assert seal.raft_dir_problem(directory).startswith("the Raft directory must be an absolute path at least two")
     assert seal.raft_dir_problem("/srv/raft") == ""
 
 
 def test_wipe_reports_whether_it_removed_anything(tmp_path) -> None:
-    folder = tmp_path / "raft"
-    assert not seal.wipe(str(folder), ME)
-    folder.mkdir()
-    assert not seal.wipe(str(folder), ME)
-    (folder / "raft-log.db").touch()
-    assert seal.wipe(str(folder), ME)
-    assert list(folder.iterdir()) == []
+    directory = tmp_path / "raft"
+    assert not seal.wipe(str(directory), ME)
+    directory.mkdir()
+    assert not seal.wipe(str(directory), ME)
+    (directory / "raft-log.db").touch()
+    assert seal.wipe(str(directory), ME)
+    assert list(directory.iterdir()) == []
 
 
 def test_a_store_has_two_paths() -> None:

@@ -39,67 +39,67 @@ def members(monkeypatch: pytest.MonkeyPatch) -> Members:
 
 
 @pytest.fixture
-def folder(tmp_path: Path) -> Path:
+def directory(tmp_path: Path) -> Path:
     """The state directory that systemd creates for the watch service of the unit ``chain``."""
     path = tmp_path / raft_record.state_directory("chain")
     path.mkdir()
     return path
 
 
-def highest(folder: Path) -> dict[str, int]:
-    return raft_record.highest_indexes("chain", str(folder.parent))
+def highest(directory: Path) -> dict[str, int]:
+    return raft_record.highest_indexes("chain", str(directory.parent))
 
 
-def test_the_highest_index_of_each_member_is_kept(members: Members, folder: Path) -> None:
-    record = RaftRecord(str(folder), LOGS, now=lambda: 1766375000.9)
+def test_the_highest_index_of_each_member_is_kept(members: Members, directory: Path) -> None:
+    record = RaftRecord(str(directory), LOGS, now=lambda: 1766375000.9)
     members.put("node-1-3", 1234)
     assert record.update() == ""
-    assert json.loads((folder / "raft-logs.json").read_text()) == {
+    assert json.loads((directory / "raft-logs.json").read_text()) == {
         "cluster": 3,
         "members": {"node-1-3": {"index": 1234, "at": 1766375000}},
     }
     members.put("node-1-3", 7)  # restored from a backup
     members.put("node-2-3", 1240)
     record.update()
-    assert highest(folder) == {"node-1-3": 1234, "node-2-3": 1240}
+    assert highest(directory) == {"node-1-3": 1234, "node-2-3": 1240}
     # The service restarts, for example after a reboot.
     members.put("node-2-3", 8)
-    RaftRecord(str(folder), LOGS).update()
-    assert highest(folder) == {"node-1-3": 1234, "node-2-3": 1240}
+    RaftRecord(str(directory), LOGS).update()
+    assert highest(directory) == {"node-1-3": 1234, "node-2-3": 1240}
 
 
-def test_the_record_is_written_only_when_an_index_has_changed(members: Members, folder: Path) -> None:
-    record = RaftRecord(str(folder), LOGS)
+def test_the_record_is_written_only_when_an_index_has_changed(members: Members, directory: Path) -> None:
+    record = RaftRecord(str(directory), LOGS)
     members.put("node-1-3", 5)
     record.update()
-    path = folder / "raft-logs.json"
+    path = directory / "raft-logs.json"
     path.unlink()
     record.update()
     assert not path.exists()
     members.put("node-1-3", 6)
     record.update()
-    assert highest(folder) == {"node-1-3": 6}
+    assert highest(directory) == {"node-1-3": 6}
 
 
-def test_a_new_cluster_starts_a_new_record(members: Members, folder: Path) -> None:
+def test_a_new_cluster_starts_a_new_record(members: Members, directory: Path) -> None:
     members.put("node-1-3", 900)
-    RaftRecord(str(folder), LOGS).update()
+    RaftRecord(str(directory), LOGS).update()
     address = LOGS.members["node-1-3"]
     members.put("node-1-4", 2, address)
-    RaftRecord(str(folder), RaftLogs(4, {"node-1-4": address})).update()
-    assert highest(folder) == {"node-1-4": 2}
+    RaftRecord(str(directory), RaftLogs(4, {"node-1-4": address})).update()
+    assert highest(directory) == {"node-1-4": 2}
 
 
-def test_the_index_of_a_member_of_another_cluster_is_not_recorded(members: Members, folder: Path) -> None:
+def test_the_index_of_a_member_of_another_cluster_is_not_recorded(members: Members, directory: Path) -> None:
     members.put("node-1", 5000, LOGS.members["node-1-3"])
-    RaftRecord(str(folder), LOGS).update()
-    assert highest(folder) == {}
+    RaftRecord(str(directory), LOGS).update()
+    assert highest(directory) == {}
 
 
 def test_a_full_disk_keeps_the_last_record_and_is_reported(
-    members: Members, folder: Path, monkeypatch: pytest.MonkeyPatch
+    members: Members, directory: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    record = RaftRecord(str(folder), LOGS)
+    record = RaftRecord(str(directory), LOGS)
     members.put("node-1-3", 5)
     record.update()
     members.put("node-1-3", 6)
@@ -110,33 +110,33 @@ def test_a_full_disk_keeps_the_last_record_and_is_reported(
     with monkeypatch.context() as full:
         full.setattr(os, "fsync", fail)
         assert "No space left" in record.update()
-    assert highest(folder) == {"node-1-3": 5}
+    assert highest(directory) == {"node-1-3": 5}
     assert record.update() == ""
-    assert highest(folder) == {"node-1-3": 6}
+    assert highest(directory) == {"node-1-3": 6}
 
 
 @pytest.mark.parametrize(
     "content",
     ["", "{", "[]", "7", '{"cluster": 3}', '{"cluster": 3, "members": {"a": 5}}', '{"cluster": 3, "members": []}'],
 )
-def test_a_corrupt_record_counts_as_empty(members: Members, folder: Path, content: str) -> None:
-    (folder / "raft-logs.json").write_text(content)
-    assert highest(folder) == {}
+def test_a_corrupt_record_counts_as_empty(members: Members, directory: Path, content: str) -> None:
+    (directory / "raft-logs.json").write_text(content)
+    assert highest(directory) == {}
     members.put("node-1-3", 5)
-    assert RaftRecord(str(folder), LOGS).update() == ""
-    assert highest(folder) == {"node-1-3": 5}
+    assert RaftRecord(str(directory), LOGS).update() == ""
+    assert highest(directory) == {"node-1-3": 5}
 
 
 def test_without_a_record_there_is_no_index(tmp_path: Path) -> None:
     assert raft_record.highest_indexes("chain", str(tmp_path)) == {}
 
 
-def test_the_record_is_in_the_services_state_directory(folder: Path) -> None:
-    assert raft_record.record_path("chain", str(folder.parent)) == str(folder / "raft-logs.json")
+def test_the_record_is_in_the_services_state_directory(directory: Path) -> None:
+    assert raft_record.record_path("chain", str(directory.parent)) == str(directory / "raft-logs.json")
     assert raft_record.record_path("chain").startswith("/var/lib/evnode-watch-chain/")
 
 
-def test_root_does_not_follow_a_link_of_the_watch_service(folder: Path) -> None:
-    (folder.parent / "other").write_text('{"cluster": 3, "members": {"a": {"index": 5, "at": 1}}}')
-    (folder / "raft-logs.json").symlink_to(folder.parent / "other")
-    assert highest(folder) == {}
+def test_root_does_not_follow_a_link_of_the_watch_service(directory: Path) -> None:
+    (directory.parent / "other").write_text('{"cluster": 3, "members": {"a": {"index": 5, "at": 1}}}')
+    (directory / "raft-logs.json").symlink_to(directory.parent / "other")
+    assert highest(directory) == {}

@@ -23,8 +23,8 @@ def member(tmp_path: Path) -> Member:
     for path in (*(f"home/{name}" for name in FILES), "etc/chain/raft/args.env", "etc/chain/raft/evnode.yaml"):
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).touch(mode=0o700)
-    for folder in ("home/data", "raft"):
-        (tmp_path / folder).mkdir()
+    for directory in ("home/data", "raft"):
+        (tmp_path / directory).mkdir()
     home = tmp_path / "home"
     profile: dict[str, t.Any] = {
         "unit": "chain", "user": USER, "group": GROUP, "home": str(home), "binary": str(home / "program"),

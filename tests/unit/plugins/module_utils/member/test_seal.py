@@ -76,8 +76,10 @@ def joiner(tmp_path, monkeypatch):
         "unit": "ev-node", "binary": str(binary), "user": USER, "group": GROUP, "working_directory": None,
     }  # fmt: skip
     me = {"name": "node-2", "address": "127.0.0.1", "raft_address": f"127.0.0.1:{port}"}
-    places = {"config_dir": str(tmp_path / "etc"), "state_dir": str(tmp_path / "state")}
-    return Member(node, {"members": [me], "raft_dir": str(tmp_path / "raft")}, "node-2", environment=["A=b"], **places)
+    directories = {"config_dir": str(tmp_path / "etc"), "state_dir": str(tmp_path / "state")}
+    return Member(
+        node, {"members": [me], "raft_dir": str(tmp_path / "raft")}, "node-2", environment=["A=b"], **directories
+    )
 
 
 def test_any_change_to_the_directory_invalidates_the_seal(joiner, tmp_path):
@@ -216,42 +218,42 @@ echo "Error: done" >&2; exit 1
 
 
 def test_sealing_reads_nothing_that_the_account_could_not(public_dir: Path, as_chain: AsChain) -> None:
-    secret, place = public_dir / "shadow", public_dir / "chain"
+    secret, chain_dir = public_dir / "shadow", public_dir / "chain"
     secret.write_text("root:$6$CANARY:19000::::::")
     secret.chmod(0o600)
-    place.mkdir()
-    place.chmod(0o777)
-    as_chain(["mkdir", "-p", place / "home/config"])
+    chain_dir.mkdir()
+    chain_dir.chmod(0o777)
+    as_chain(["mkdir", "-p", chain_dir / "home/config"])
     for name in ("genesis.json", "node_key.json", "signer.json"):
-        as_chain(["ln", "-s", secret, place / "home/config" / name])
+        as_chain(["ln", "-s", secret, chain_dir / "home/config" / name])
     binary, mode = public_dir / "node", public_dir / "etc/ev/raft"
-    write_script(binary, CURIOUS_NODE.replace("@LOOT@", str(place / "loot")))
+    write_script(binary, CURIOUS_NODE.replace("@LOOT@", str(chain_dir / "loot")))
     mode.mkdir(parents=True)
     (mode / "evnode.yaml").write_text("its own settings")
-    (mode / "args.env").write_text(unit_writer.arguments_file(["start", f"--home={place}/home"]))
+    (mode / "args.env").write_text(unit_writer.arguments_file(["start", f"--home={chain_dir}/home"]))
     node = {"unit": "ev", "binary": str(binary), "user": CHAIN_USER, "group": CHAIN_USER, "working_directory": None}
     me = {"name": "node-2", "address": "10.0.0.2", "raft_address": "10.0.0.2:5001"}
-    places = {"config_dir": str(public_dir / "etc"), "state_dir": str(public_dir / "state")}
+    directories = {"config_dir": str(public_dir / "etc"), "state_dir": str(public_dir / "state")}
     with pytest.raises(HaError, match="Error: done"):
-        seal.seal(Member(node, {"members": [me], "raft_dir": str(place / "home/raft")}, "node-2", **places))
-    loot = (place / "loot").read_text()
+        seal.seal(Member(node, {"members": [me], "raft_dir": str(chain_dir / "home/raft")}, "node-2", **directories))
+    loot = (chain_dir / "loot").read_text()
     assert "its own settings" in loot
     assert "CANARY" not in loot
 
 
 @pytest.mark.parametrize("through", ["home", "link-of-root"])
 def test_a_raft_directory_is_wiped_as_the_account(public_dir: Path, as_chain: AsChain, through: str) -> None:
-    other, place = public_dir / "other-chain", public_dir / "chain"
+    other, chain_dir = public_dir / "other-chain", public_dir / "chain"
     (other / "raft").mkdir(parents=True)
     (other / "raft/raft-log.db").write_text("log of another chain")
-    place.mkdir()
-    place.chmod(0o777)
-    as_chain(["mkdir", place / "own"])
-    as_chain(["ln", "-s", other, place / "own/home"])
-    (public_dir / "link-of-root").symlink_to(place / "own/home")
-    folder = place / "own/home/raft" if through == "home" else public_dir / "link-of-root/raft"
+    chain_dir.mkdir()
+    chain_dir.chmod(0o777)
+    as_chain(["mkdir", chain_dir / "own"])
+    as_chain(["ln", "-s", other, chain_dir / "own/home"])
+    (public_dir / "link-of-root").symlink_to(chain_dir / "own/home")
+    directory = chain_dir / "own/home/raft" if through == "home" else public_dir / "link-of-root/raft"
     with pytest.raises(HaError, match="Permission denied"):
-        seal.wipe(str(folder), account(CHAIN_USER, CHAIN_USER))
+        seal.wipe(str(directory), account(CHAIN_USER, CHAIN_USER))
     assert (other / "raft/raft-log.db").exists()
 
 

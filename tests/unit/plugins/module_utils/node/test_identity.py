@@ -81,8 +81,8 @@ class FakeBinary:
 
 
 @contextlib.contextmanager
-def scratch_in(folder: Path) -> Iterator[str]:
-    path = folder / "scratch"
+def scratch_in(directory: Path) -> Iterator[str]:
+    path = directory / "scratch"
     path.mkdir()
     yield str(path)
 
@@ -121,17 +121,17 @@ def test_the_binarys_error_is_reported_if_it_creates_no_key(tmp_path):
 
 @pytest.fixture
 def signer(tmp_path: Path) -> _signer.Signer:
-    folder = tmp_path / "signer"
-    folder.mkdir()
-    (folder / "signer.json").write_text(json.dumps({"pub_key": EXAMPLE_PUB, "priv_key_encrypted": "AAAA"}))
+    directory = tmp_path / "signer"
+    directory.mkdir()
+    (directory / "signer.json").write_text(json.dumps({"pub_key": EXAMPLE_PUB, "priv_key_encrypted": "AAAA"}))
     (tmp_path / "passphrase").write_text("canary-passphrase\n")
     return _signer.Signer(
-        "/usr/bin/node", str(folder / "signer.json"), str(tmp_path / "passphrase"), USER, EXAMPLE_ADDRESS
+        "/usr/bin/node", str(directory / "signer.json"), str(tmp_path / "passphrase"), USER, EXAMPLE_ADDRESS
     )
 
 
-def prove(signer: _signer.Signer, binary: FakeBinary, folder: Path) -> str:
-    return _signer.verify_passphrase(signer, run=binary, home_for=lambda _user: scratch_in(folder))
+def prove(signer: _signer.Signer, binary: FakeBinary, directory: Path) -> str:
+    return _signer.verify_passphrase(signer, run=binary, home_for=lambda _user: scratch_in(directory))
 
 
 def test_signer_that_decrypts(signer, tmp_path):

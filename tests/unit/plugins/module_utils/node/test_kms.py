@@ -29,8 +29,8 @@ def access(key, search_path):
     return kms.check_access(key, "daemon", run=run, search_path=search_path)
 
 
-def write_tool(folder: Path, name: str, script: str) -> str:
-    return str(write_script(folder / name, script).parent)
+def write_tool(directory: Path, name: str, script: str) -> str:
+    return str(write_script(directory / name, script).parent)
 
 
 def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):

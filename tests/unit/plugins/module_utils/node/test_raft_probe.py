@@ -50,10 +50,10 @@ def test_a_closed_silent_or_slow_port_fails_by_the_deadline(serve, monkeypatch):
     with pytest.raises(RaftProbeError, match="cannot be reached"):
         raft_probe.query_member("127.0.0.1:1")
     with (
-        socket.create_server(("127.0.0.1", 0)) as mute,
+        socket.create_server(("127.0.0.1", 0)) as unresponsive,
         pytest.raises(RaftProbeError, match=r"gave no Raft answer within 0\.05 s"),
     ):
-        raft_probe.query_member(f"127.0.0.1:{mute.getsockname()[1]}", timeout=0.05)
+        raft_probe.query_member(f"127.0.0.1:{unresponsive.getsockname()[1]}", timeout=0.05)
     now = [1000.0]
     monkeypatch.setattr(raft_probe.time, "monotonic", lambda: now[0])
 

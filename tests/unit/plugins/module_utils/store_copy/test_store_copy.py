@@ -459,12 +459,12 @@ def hostile_source(public_dir: Path, monkeypatch: pytest.MonkeyPatch) -> Hostile
 
 def test_a_source_writes_nothing_outside_the_store(hostile_source: HostileSource) -> None:
     """Links in a first archive, and files behind them in a second one."""
-    folder = hostile_source.login.parent
-    for link in (_link("x", folder), _link("x", "../.ssh"), _link("x", "node_key.json", tarfile.LNKTYPE)):
+    directory = hostile_source.login.parent
+    for link in (_link("x", directory), _link("x", "../.ssh"), _link("x", "node_key.json", tarfile.LNKTYPE)):
         with pytest.raises(StoreError, match=r"sent 'x', which is not a regular file or directory of the chain data"):
             hostile_source.send(link)
     # As if a link had been created anyway.
-    (hostile_source.store / "x").symlink_to(folder)
+    (hostile_source.store / "x").symlink_to(directory)
     names = b"7 x/authorized_keys\0"
     with pytest.raises(StoreError):
         hostile_source.send(_file(store_files.FILE_LIST, len(names)), _file("x/authorized_keys", 7), text=names)

@@ -93,17 +93,17 @@ def test_a_file_inside_of_a_container_is_read_without_roots_privileges(home: Pat
 
 
 def test_a_directory_is_created_and_emptied(home: Path) -> None:
-    place = home / "a/b"
-    assert as_account.make_dir(CHAIN, str(place), mode=0o700, check=True) == "absent" and not place.exists()
-    assert as_account.make_dir(CHAIN, str(place), mode=0o700) == "absent"
-    assert as_account.make_dir(CHAIN, str(place), mode=0o700) is None
-    assert as_account.make_dir(CHAIN, str(place), mode=0o750) is None
-    assert stat.S_IMODE(place.stat().st_mode) == 0o700 and place.stat().st_uid == CHAIN.uid
-    as_account.write_file(CHAIN, str(place / "file"), b"", mode=0o600)
-    as_account.make_dir(CHAIN, str(place / "deep/er"), mode=0o700)
-    (place / "link").symlink_to(home.parent / "secret")
-    assert as_account.empty_dir(CHAIN, str(place)) and not as_account.empty_dir(CHAIN, str(place))
-    assert place.is_dir() and (home.parent / "secret").exists()
+    directory = home / "a/b"
+    assert as_account.make_dir(CHAIN, str(directory), mode=0o700, check=True) == "absent" and not directory.exists()
+    assert as_account.make_dir(CHAIN, str(directory), mode=0o700) == "absent"
+    assert as_account.make_dir(CHAIN, str(directory), mode=0o700) is None
+    assert as_account.make_dir(CHAIN, str(directory), mode=0o750) is None
+    assert stat.S_IMODE(directory.stat().st_mode) == 0o700 and directory.stat().st_uid == CHAIN.uid
+    as_account.write_file(CHAIN, str(directory / "file"), b"", mode=0o600)
+    as_account.make_dir(CHAIN, str(directory / "deep/er"), mode=0o700)
+    (directory / "link").symlink_to(home.parent / "secret")
+    assert as_account.empty_dir(CHAIN, str(directory)) and not as_account.empty_dir(CHAIN, str(directory))
+    assert directory.is_dir() and (home.parent / "secret").exists()
 
 
 def test_a_dedicated_file_system_can_be_emptied(home: Path) -> None:
@@ -185,9 +185,9 @@ def test_root_is_used_only_for_paths_that_the_account_cannot_redirect(home: Path
 
 
 def test_root_creates_the_accounts_directory_if_only_root_can_write_to_the_parent(home: Path) -> None:
-    place = home.parent / "srv/chain"
-    assert as_account.make_dir(CHAIN, str(place), mode=0o750) == "absent"
-    assert (place.stat().st_uid, place.parent.stat().st_uid) == (CHAIN.uid, 0)
+    directory = home.parent / "srv/chain"
+    assert as_account.make_dir(CHAIN, str(directory), mode=0o750) == "absent"
+    assert (directory.stat().st_uid, directory.parent.stat().st_uid) == (CHAIN.uid, 0)
     mount_point = home.parent / "mounted"
     (mount_point / "lost+found").mkdir(parents=True)
     assert as_account.make_dir(CHAIN, str(mount_point), mode=0o750) == "empty, owned by 0:0, mode 0755"

@@ -73,11 +73,11 @@ def test_a_node_that_cannot_run_on_the_host_gets_the_libraries_of_its_image(publ
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_a_new_host_gets_only_the_libraries(public_dir: Path) -> None:
-    program, folder = public_dir / "node", public_dir / "evnode-libs"
-    with tarfile.open(f"{folder}{image_root.ARCHIVE}", "w") as archive:
+    program, directory = public_dir / "node", public_dir / "evnode-libs"
+    with tarfile.open(f"{directory}{image_root.ARCHIVE}", "w") as archive:
         archive.add("/etc/hostname", "libc.so.6")
     bundled_libraries.receive(str(program), 0)
-    assert os.listdir(folder) == ["libc.so.6"]
+    assert os.listdir(directory) == ["libc.so.6"]
 
 
 def test_a_non_elf_file_has_no_loader() -> None:

@@ -30,8 +30,8 @@ ACCOUNT = Account(12345, 12345)
 def image(public_dir: Path) -> Path:
     """A container file system: a shell with its libraries, the usual distribution symlinks, and a script."""
     image = public_dir / "image"
-    for folder in ("usr/bin", "usr/lib", "lib64", "app/data"):
-        (image / folder).mkdir(parents=True)
+    for directory in ("usr/bin", "usr/lib", "lib64", "app/data"):
+        (image / directory).mkdir(parents=True)
     (image / "bin").symlink_to("/usr/bin")
     (image / "lib").symlink_to("usr/lib")
     shell = shutil.which("dash") or ""

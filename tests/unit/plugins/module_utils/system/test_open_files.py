@@ -41,11 +41,11 @@ def holding(path: str | Path, *within: str) -> t.Iterator[int]:
 
 @pytest.fixture
 def store(tmp_path: Path) -> Path:
-    folder = tmp_path / "data"
-    (folder / "db").mkdir(parents=True)
-    (folder / "db" / "MANIFEST").touch()
+    directory = tmp_path / "data"
+    (directory / "db").mkdir(parents=True)
+    (directory / "db" / "MANIFEST").touch()
     (tmp_path / "other").touch()
-    return folder
+    return directory
 
 
 def test_a_link_in_the_store_makes_no_other_process_a_holder(store: Path) -> None:

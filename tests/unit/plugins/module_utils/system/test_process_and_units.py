@@ -177,10 +177,10 @@ def test_a_command_as_the_user_has_an_almost_empty_environment(tmp_path, monkeyp
         "import os, sys; print('v1'); sys.stderr.write(','.join(sorted(os.environ)) + ' ' + os.getcwd()); sys.exit(4)"
     )
     done = as_user.run_as([sys.executable, "-c", script], USER, home=str(tmp_path))
-    names, folder = done.stderr.split(" ")
+    names, directory = done.stderr.split(" ")
     assert (done.rc, done.stdout) == (4, "v1\n")
     assert set(names.split(",")) - {"LC_CTYPE"} == {"HOME", "LC_ALL", "NO_COLOR", "PATH"}
-    assert Path(folder) == tmp_path
+    assert Path(directory) == tmp_path
     silent = as_user.run_as([sys.executable, "-c", script], USER, home=str(tmp_path), keep_output=False)
     assert silent == (4, "", "")
 

@@ -39,6 +39,6 @@ def test_the_credentials_match_the_units(private_systemd: PrivateSystemd) -> Non
     (machine.root / "collection").write_bytes(packed.pack("_system.service_account"))
     machine.boot()
     machine.run("systemctl", "start", "chain.service")
-    told = (machine.root / "home/chain/told").read_text().split()
-    assert told == f"{CHAIN} 30001 81 30001 30002 30003".split()
-    assert machine.run("/usr/bin/python3", "-I", "/ask.py").split() == told
+    output = (machine.root / "home/chain/told").read_text().split()
+    assert output == f"{CHAIN} 30001 81 30001 30002 30003".split()
+    assert machine.run("/usr/bin/python3", "-I", "/ask.py").split() == output

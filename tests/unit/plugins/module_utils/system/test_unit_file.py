@@ -78,9 +78,9 @@ def test_an_environment_file_is_read_as_systemd_reads_it(name: str) -> None:
 
 
 def test_systemd_parses_environment_files_identically(private_systemd: PrivateSystemd) -> None:
-    chance = random.Random(1)
+    rng = random.Random(1)
     # No comments: before systemd 254, a comment ending in a backslash continued onto the next line.
-    values = ["".join(chance.choices(" '\"\\\n\r\t=$ab", k=chance.randrange(24))) for _number in range(300)]
+    values = ["".join(rng.choices(" '\"\\\n\r\t=$ab", k=rng.randrange(24))) for _number in range(300)]
     anything = [f"V{number}={value}\nW{number}=end" for number, value in enumerate(values)]
     variables = [f"$V{number}" for number in range(len(values))]
     for unit, texts in enumerate([*([text] for text, _variables in ENVIRONMENT_FILES.values()), anything]):
@@ -92,8 +92,8 @@ def test_systemd_parses_environment_files_identically(private_systemd: PrivateSy
     private_systemd.boot()
     for unit, expected in enumerate([*(expected for _text, expected in ENVIRONMENT_FILES.values()), None]):
         private_systemd.run("systemctl", "start", f"{unit}.service")
-        told, _bar, words = (private_systemd.root / f"root/{unit}").read_bytes().decode().partition("\0|\0")
-        read = dict(item.split("=", 1) for item in told.split("\0"))
+        output, _bar, words = (private_systemd.root / f"root/{unit}").read_bytes().decode().partition("\0|\0")
+        read = dict(item.split("=", 1) for item in output.split("\0"))
         if expected is None:
             expected = {}
             for text in anything:

@@ -54,16 +54,16 @@ def test_arguments_file_errors_do_not_reveal_values() -> None:
 
 def test_systemd_reads_back_what_was_written(private_systemd: PrivateSystemd) -> None:
     variables = {"ONE": 'it\'s "so" $HOME `id` \\', "KEY": "-----BEGIN\n\tabc\n-----END\n", "SECRET": "50% $x"}
-    folder = "/srv/a 100% path"
+    directory = "/srv/a 100% path"
     unit = unit_writer.unit(
         {
-            "Unit": [("DefaultDependencies", "no"), ("ConditionPathExists", folder)],
+            "Unit": [("DefaultDependencies", "no"), ("ConditionPathExists", directory)],
             "Service": [
                 ("Type", "oneshot"),
                 ("StandardOutput", "append:/root/out"),
-                ("WorkingDirectory", folder),
+                ("WorkingDirectory", directory),
                 ("EnvironmentFile", "/etc/try.env"),
-                ("ReadWritePaths", Words([f"-{folder}", "-/srv/it's"])),
+                ("ReadWritePaths", Words([f"-{directory}", "-/srv/it's"])),
                 ("ExecStart", Command(["/usr/bin/printf", "%s\\0", *NASTY, Variable("--token=$", "SECRET")])),
                 ("ExecStart", Command(["/usr/bin/env", "-0"])),
                 ("ExecStart", Command(["/usr/bin/pwd"])),
@@ -74,7 +74,7 @@ def test_systemd_reads_back_what_was_written(private_systemd: PrivateSystemd) ->
         {
             "/etc/systemd/system/try.service": unit,
             "/etc/try.env": unit_writer.environment_file(variables),
-            f"{folder}/file": "",
+            f"{directory}/file": "",
         }
     )
     private_systemd.boot()
@@ -83,13 +83,13 @@ def test_systemd_reads_back_what_was_written(private_systemd: PrivateSystemd) ->
     assert words[: len(NASTY) + 1] == [*NASTY, "--token=$50% $x"]
     environment = dict(item.split("=", 1) for item in words[len(NASTY) + 1 : -1])
     assert {name: environment[name] for name in variables} == variables
-    assert words[-1] == f"{folder}\n"
+    assert words[-1] == f"{directory}\n"
 
 
 def test_random_variables_survive_an_environment_file() -> None:
-    chance = random.Random(5)
+    rng = random.Random(5)
     for _number in range(300):
-        value = "".join(chance.choices(" '\"\\\n\t=$`ab%#;", k=chance.randrange(30)))
+        value = "".join(rng.choices(" '\"\\\n\t=$`ab%#;", k=rng.randrange(30)))
         assert unit_file.parse_environment_file(unit_writer.environment_file({"V": value, "W": "end"})) == {
             "V": value,
             "W": "end",
@@ -133,9 +133,9 @@ def test_every_kind_of_value_rejects_control_characters(character: str) -> None:
 
 
 def test_random_arguments_and_unicode_line_breaks_add_no_setting() -> None:
-    chance = random.Random(1)
+    rng = random.Random(1)
     for _number in range(500):
-        text = "".join(chance.choices(" '\"\\$%;#=a`\u2028\x85", k=8))
+        text = "".join(rng.choices(" '\"\\$%;#=a`\u2028\x85", k=8))
         unit = unit_writer.unit({"Service": [("ExecStart", Command(["/x", text, "end"])), ("User", "chain")]})
         assert [name for name, _value in unit_file.service_settings(unit)] == ["ExecStart", "User"]
         variables = {"A": f"{text}\nB={text}"}
@@ -181,8 +181,8 @@ def test_no_other_code_writes_unit_syntax() -> None:
     ]
     writers += [
         str(path.relative_to(ROOT))
-        for folder in ("roles", "playbooks")
-        for path in (ROOT / folder).rglob("*")
+        for directory in ("roles", "playbooks")
+        for path in (ROOT / directory).rglob("*")
         if path.is_file() and SYNTAX.search(path.read_text(encoding="utf-8"))
     ]
     assert writers == []

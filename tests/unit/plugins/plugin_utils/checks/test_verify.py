@@ -82,10 +82,10 @@ def set_value(path: str, value: t.Any) -> Callable[[Statuses], None]:
 
     def inject(statuses: Statuses) -> None:
         *keys, last = path.split("/")
-        place: t.Any = statuses
+        parent: t.Any = statuses
         for key in keys:
-            place = place[key]
-        place[last] = value
+            parent = parent[key]
+        parent[last] = value
 
     return inject
 

@@ -376,10 +376,10 @@ def test_problems_in_the_settings(case: Case, old: str, new: str, problem: str) 
 )
 def test_problems_on_the_host(case: Case, where: str, value: t.Any, problem: str) -> None:
     head, *path = where.split(".")
-    place = getattr(case, head)
+    parent = getattr(case, head)
     for key in path[:-1]:
-        place = place[key]
-    place[path[-1]] = value
+        parent = parent[key]
+    parent[path[-1]] = value
     found = case.problems()
     assert problem in found
     assert found[problem]["remedy"]
