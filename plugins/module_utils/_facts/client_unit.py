@@ -27,19 +27,19 @@ class ClientUnitError(HaError):
 
 
 class UnknownClientError(ClientUnitError):
-    """The unit runs another program."""
+    """The unit does not run a known execution client."""
 
 
 class ClientKind(t.NamedTuple):
-    """A client program: the folder of its databases below the data directory, and the files of one host only."""
+    """A type of client: the directory of its databases below the data directory, and its host-specific files."""
 
     word: str
     folder: str
     host_files: tuple[str, ...]
 
 
-# go-ethereum keeps its chain in <datadir>/geth, beside the operator's keystore; reth keeps databases in <datadir>
-# itself (db, static_files, rocksdb). Secrets, locks and sockets of both are among store_copy.NEVER_COPIED.
+# go-ethereum keeps its chain in <datadir>/geth, next to the operator's keystore. reth keeps its databases in <datadir>
+# itself (db, static_files, rocksdb). The secrets, locks and sockets of both are in the store copy's NEVER_COPIED.
 _KINDS = (
     ClientKind(
         "reth",
@@ -49,12 +49,12 @@ _KINDS = (
     ClientKind("geth", "geth", ("nodekey", "nodes", "transactions.rlp", "blobpool")),
 )
 
-# The flag of geth for the disk space that has to stay free: it names no directory.
+# geth's flag for the minimum free disk space. Unlike the other datadir.* flags, it is not a path.
 _MIN_FREE_DISK_FLAG = "datadir.minfreedisk"
 
 
 class ClientUnit(t.NamedTuple):
-    """An execution client; ``exclude`` holds patterns of names, ``bytes`` is the size of the copied files on disk."""
+    """An execution client. ``exclude`` has file name patterns, and ``bytes`` is the disk usage of the copied files."""
 
     unit: str
     active: bool
@@ -68,7 +68,7 @@ class ClientUnit(t.NamedTuple):
 
 
 def read(unit: str, *, host: Host | None = None) -> ClientUnit:
-    """Return the client of a unit, to copy its data; ClientUnitError if these are not all in one known directory."""
+    """Read a client's unit for a copy. Raise ClientUnitError unless all its data is in one known directory."""
     raw, _root = read_unit(unit, host=host)
     client = describe(unit, raw)
     flags = sorted({word.partition("=")[0] for word in raw["arguments"]})
@@ -84,7 +84,7 @@ def read(unit: str, *, host: Host | None = None) -> ClientUnit:
 
 
 def read_unit(unit: str, *, host: Host | None = None) -> tuple[dict[str, t.Any], str]:
-    """Return what ``discovery.read`` finds of a client's unit, and the root directory in which its program runs."""
+    """Return the result of ``discovery.read`` for a client's unit, and the root directory in which it runs."""
     raw = discovery.read(unit, CONFIG_DIR, {}, host=host)
     root = str(raw["properties"].get("RootDirectory") or "").rstrip("/")
     if root and raw["binary"]:
@@ -93,7 +93,7 @@ def read_unit(unit: str, *, host: Host | None = None) -> tuple[dict[str, t.Any],
 
 
 def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
-    """Return the client from what ``discovery.read`` returned for its unit; ClientUnitError if that runs none."""
+    """Build the client from the result of ``discovery.read``. Raise ClientUnitError if the unit runs no client."""
     if raw["properties"].get("LoadState") != "loaded":
         raise ClientUnitError(
             f"evnode_execution_service names {unit}.service, but there is no such unit. Correct that setting, or "
@@ -146,7 +146,7 @@ def resolve_path(unit: str, raw: t.Mapping[str, t.Any], flag: str, value: str) -
 
 
 def kind_of(program: str) -> ClientKind | None:
-    """Return which client a program is, by its name."""
+    """Identify the client by the name of its binary."""
     return next((kind for kind in _KINDS if kind.word in os.path.basename(program)), None)
 
 
@@ -161,7 +161,7 @@ def _require_kind(unit: str, program: str) -> ClientKind:
 
 
 def data_dir(arguments: Sequence[str]) -> str | None:
-    """Return the data directory that a command line names."""
-    # Flags of Go programs may have one dash.
+    """Return the data directory in a command line."""
+    # Go also accepts flags with a single dash.
     doubled = [f"-{word}" if word.startswith("-datadir") else word for word in arguments]
     return _node_flags.application_value(doubled, ["datadir"])

@@ -66,7 +66,7 @@ def read(
     single_dir = join(state_dir, unit, "original") if mode == _mode.LOST else join(config_dir, unit, "single")
     restart = ""
     if mode == "raft" and not _mode.missing_files(config_dir, unit, "raft"):
-        # First, because the first leader's changed files, which can wait, would hide it.
+        # Check this first: the first leader's changed files, whose restart can wait, would otherwise mask it.
         is_outdated = properties["MainPID"] and is_replaced(properties["MainPID"])
         restart = (
             "its binary was replaced" if is_outdated else _mode.restart_reason(config_dir, unit, "raft", run=host.run)
@@ -137,7 +137,7 @@ def _read_foreign_yaml(arguments_file: str, link_target: str, account: Account) 
 
 
 def _exec_start(text: str) -> str:
-    # From the text, because the collection's drop-in hides this command from systemd.
+    # Parse the unit's text, because the collection's drop-in overrides this command in systemd's properties.
     return next(iter(unit_file.list_values(unit_file.service_settings(text), "ExecStart")), "")
 
 

@@ -4,8 +4,9 @@
 
 """Find the home of a node whose command line has no ``--home``.
 
-ev-node then uses ``$HOME/.<application>``. The application name is compiled in, so the binary's file name says nothing
-about it, and no other variable selects the home. The binary's help prints the default, also while the node is stopped.
+ev-node then uses ``$HOME/.<application>``. The application name is compiled in, so it cannot be derived from the
+binary's file name, and no other variable selects the home. The binary's help prints the default, even while the node is
+stopped.
 """
 
 from __future__ import annotations

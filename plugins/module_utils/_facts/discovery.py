@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the facts of a sequencer on its own host: unit, process and files. Nothing is judged or changed here.
+"""Gather the facts of a sequencer on its own host: unit, process and files. Nothing is evaluated or changed here.
 
 The configuration comes from the unit, its drop-ins and its environment files. The arguments of the running process are
-only compared with it, because the service account can restart its program with any arguments. Environment files and an
-evnode.yaml that the account can write are marked (see ``trust``): their settings count, but paths in them have to be
+only compared with it, because the service account can restart its binary with any arguments. Environment files and an
+evnode.yaml that the account can write are flagged (see ``trust``): their settings are used, but paths in them must be
 below the node's home.
 """
 
@@ -71,16 +71,16 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-# "      --evnode.node.block_time duration   time between two blocks"; a switch has no type.
+# "      --evnode.node.block_time duration   time between two blocks". A boolean flag has no type.
 _SETTING = re.compile(r"^\s*--evnode\.([a-z0-9_.]+)(?: ([a-z0-9]+)(?=\s\s|$))?", re.MULTILINE)
 _AFTER = re.compile(r"^After=(.*)$", re.MULTILINE)
 _UNCONFINED_TYPES = ("unconfined_service_t", "unconfined_t", "initrc_t")
-# The median of their intervals is compared with the block time; one long gap of a restart does not change it.
+# The median interval of these blocks is compared with the block time. One long gap from a restart does not affect it.
 _RECENT_BLOCKS = 8
 # The metadata key under which ev-node records the last block that it has pruned.
 _PRUNED_HEIGHT_KEY = "lst-prnd-b"
 
-# Longest environment file of the service account that root parses. Real ones hold a few variables.
+# Size limit for an environment file of the service account that root parses. Real ones have a few variables.
 _MAX_ENVIRONMENT_BYTES = 64 << 10
 
 # The systemd properties that the profile uses.
@@ -89,7 +89,7 @@ _PROPERTIES = (
     "StandardOutput", "StandardError", "RootDirectory",
 )  # fmt: skip
 
-# Settings with the commands that systemd runs besides the node.
+# The settings for commands that systemd runs besides the node.
 _CONTROL_COMMANDS = ("ExecCondition", "ExecStartPre", "ExecStartPost", "ExecReload", "ExecStop", "ExecStopPost")
 
 
@@ -111,9 +111,9 @@ def read(
     properties = all_properties(service, run=host.run)
     fragment, *drop_ins = map(from_unit, [properties["FragmentPath"], *properties["DropInPaths"]])
     unit_text = "\n".join(map(_read_text, [fragment, *drop_ins]))
-    # Look for the file itself: systemd may not have been reloaded since it was written or removed.
+    # Check for the file itself: systemd may not have been reloaded since it was written or removed.
     managed_drop_in = join(host.etc_systemd, f"{service}.d", DROP_IN)
-    # On a joiner another tool may have replaced the unit, but not the drop-in that repeats it.
+    # On a joiner, another tool may have replaced the unit, but not the drop-in that duplicates it.
     repeats_unit = os.path.exists(os.path.join(os.path.dirname(managed_drop_in), FIRST_DROP_IN))
     provisioned = repeats_unit or (fragment != "" and is_managed_unit(fragment))
     managed_unit = os.path.exists(managed_drop_in) or provisioned
@@ -168,10 +168,10 @@ def read(
         if not is_trusted and not _is_below(home, account["home"]):
             exposed_home, home = home, ""
     elif not home and managed_unit:
-        # The original command line has no --home. Keep the home that the cluster was made with.
+        # The original command line has no --home. Keep the home that the cluster was created with.
         home = default_home.from_member_arguments(config_dir, unit) or ""
     if not line.home and node and (_read_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
-        # Also with an override: in the mode single the unit starts this command line without the script.
+        # Even with an override: in mode single, the unit starts this command line without the script.
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:
         is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(node_pid or line.flags)
@@ -230,18 +230,18 @@ def read(
         "yaml": _read_yaml(yaml_source or yaml_path, yaml_path, account),
         "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == "raft" else None,
         "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == "raft" else None,
-        # Up to commit cc0d223 a run wrote them on the first sequencer when it went back.
+        # Up to commit cc0d223, a rollback wrote these files on the original sequencer.
         "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
         "restart": _restart_reason(config_dir, unit, host.run) if mode == "raft" else "",
         # A cluster without this file was created before clusters had numbers, and counts as number 1.
         "cluster": _mode.cluster_number(unit) or int(mode == "raft"),
-        # A machine that has taken the place of a lost one was in none.
+        # A host that replaced a lost one has never taken part in a handover.
         "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
     }
 
 
 def interface_addresses(*, run: Runner = _run) -> list[str]:
-    """Return the addresses of this host with the lengths of their networks, as ``10.0.0.2/24``."""
+    """Return the addresses of this host with their prefix lengths, such as ``10.0.0.2/24``."""
     with contextlib.suppress(HaError, ValueError):
         links = parse_json(run(["ip", "-json", "address"]).stdout.encode() or b"[]")
         return [f"{entry['local']}/{entry['prefixlen']}" for link in links for entry in link.get("addr_info") or []]
@@ -255,11 +255,11 @@ def start_arguments(unit: str, *, run: Runner = _run) -> list[str]:
 
 
 def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str, t.Any]:
-    """Return the facts that need the node's settings: the signer, other files named in them, the running node's state.
+    """Return the facts that need the node's settings: the signer, other configured files, and the node's state.
 
     ``request`` has ``binary``, ``signer_file``, ``paths`` {name: path}, ``rpc_address``, ``patience_s``, ``stale_s``,
-    ``settings``, ``user``, ``uid``, ``gid``, ``groups``, ``is_member`` of a cluster, and ``unit`` if the log of that
-    unit tells how long blocks take. A fact whose input is missing is null.
+    ``settings``, ``user``, ``uid``, ``gid``, ``groups``, ``is_member`` (of a cluster), and ``unit`` if that unit's log
+    shows how long blocks take. A fact whose input is missing is null.
     """
     account = rights_of(request)
     run = (host or Host()).run_as
@@ -274,7 +274,7 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str
 
 
 def _read_file_facts(binary: str, home: str, running: TrustedPath | None, account: Account) -> dict[str, t.Any]:
-    """Return facts about a node's program, genesis and key; ``running`` is the path of its process's executable."""
+    """Return facts about a node's binary, genesis and key. ``running`` is the path of its process's executable."""
     named = with_rights_for(binary, account, _sha256) if binary else None
     return {
         "binary_sha256": named,
@@ -288,9 +288,9 @@ def _read_file_facts(binary: str, home: str, running: TrustedPath | None, accoun
 
 
 def _running_sha256(running: TrustedPath | None, binary: str, named: str | None) -> str | None:
-    """Return the checksum of the running program, or only its size if that already differs from the unit's program.
+    """Return the checksum of the running binary, or only its size if that already differs from the unit's binary.
 
-    The file is read as root, and the account may run one of any size.
+    The file is read as root, and the account can run a file of any size.
     """
     try:
         if not running:
@@ -306,7 +306,7 @@ def _running_sha256(running: TrustedPath | None, binary: str, named: str | None)
 def fingerprints(
     binary: str, home: str, signer_file: str | None, user: str, group: str, unit: str = ""
 ) -> dict[str, str]:
-    """Return what has to be the same on all members: checksums of program and genesis, proposer, and signer."""
+    """Return what must be the same on all members: the checksums of binary and genesis, the proposer and the signer."""
     rights = service_account({"unit": unit, "user": user, "group": group})
     genesis = _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), rights)) or {}
     values = {
@@ -319,20 +319,20 @@ def fingerprints(
 
 
 def rights_of(account: Mapping[str, t.Any]) -> Account:
-    """Return the rights of ``uid``, ``gid`` and ``groups``; of nobody where the account does not exist."""
+    """Return the Account for ``uid``, ``gid`` and ``groups``, or NOBODY if the account does not exist."""
     if account.get("uid") is None or account.get("gid") is None:
         return NOBODY
     return Account(account["uid"], account["gid"], tuple(account.get("groups") or ()))
 
 
 def _check_access(path: str, account: Account) -> dict[str, bool]:
-    """Tell whether a file exists, whether the account can read it, and whether any other account can (``open``)."""
+    """Return whether a file exists, whether the account can read it, and whether all accounts can (``open``)."""
 
     def opens(reader: Account) -> bool:
         return as_account(reader, lambda: os.access(path, os.R_OK))
 
     present = with_rights_for(path, account, os.path.exists)
-    # Only root can test the rights of another account.
+    # Only root can test another account's access.
     return {"present": present, "readable": opens(account), "open": os.geteuid() == 0 and opens(NOBODY)}
 
 
@@ -345,7 +345,7 @@ def _read_peer_id(path: str, account: Account) -> str | None:
 
 
 def _read_content(path: str, account: Account) -> bytes | None:
-    """Return the content of a file as the node's account reads it; None if it cannot."""
+    """Read a file as the node's account. Return None if it cannot be read."""
     try:
         return read_file(account, path)
     except HaError:
@@ -353,7 +353,7 @@ def _read_content(path: str, account: Account) -> bytes | None:
 
 
 def _original_directory(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPath:
-    """Return the directory of the configuration from before the cluster, or of a joiner's own."""
+    """Return the directory with the configuration from before the migration, or with a joiner's own."""
     if mode == _mode.LOST:
         return join(STATE_DIR, unit, "original")
     single = join(config_dir, unit, "single")
@@ -361,14 +361,14 @@ def _original_directory(config_dir: TrustedPath, unit: str, mode: str) -> Truste
 
 
 def _restart_reason(config_dir: TrustedPath, unit: str, run: Runner) -> str:
-    """Return why a member needs a restart; empty if files are missing without which it could not start again."""
+    """Return why a member needs a restart; empty if it lacks files that it needs to start again."""
     return (
         "" if _mode.missing_files(config_dir, unit, "raft") else _mode.restart_reason(config_dir, unit, "raft", run=run)
     )
 
 
 def _read_raft_yaml(config_dir: TrustedPath, unit: str) -> str | None:
-    """Return the evnode.yaml with which this host runs as a member of its cluster, in base64."""
+    """Return the evnode.yaml of mode raft, in base64."""
     content = read_bytes(join(config_dir, unit, "raft", "evnode.yaml"))
     return None if content is None else base64.b64encode(content).decode()
 
@@ -378,7 +378,7 @@ def _read_text(path: TrustedPath) -> str:
 
 
 def _read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> dict[str, t.Any]:
-    """Return the account of a unit with all of its groups; numbers are null where it does not exist."""
+    """Return the account of a unit with all its groups. The IDs are null if the account does not exist."""
     named = overrides or {}
     user, group = named.get("user") or properties["User"] or "root", named.get("group") or properties["Group"]
     facts: dict[str, t.Any] = {"user": user, "group": group or None}
@@ -406,8 +406,8 @@ def _group_name(gid: int) -> str:
 def _read_command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return the command line with which the unit starts the node, and the values that it is built from.
 
-    In ``argv_by_root`` and ``environment_by_root``, a random text replaces each variable that the account can set. So a
-    value that is the same in both versions comes from root.
+    In ``argv_by_root`` and ``environment_by_root``, a random string replaces each variable that the account can set. So
+    a value that is the same in both versions is controlled by root.
     """
     environment = {"HOME": str(account.get("home") or ""), "USER": str(account["user"])}
     environment.update(assignment.partition("=")[::2] for assignment in unit["Environment"])
@@ -445,7 +445,7 @@ def _read_command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> di
 
 
 def _exec_lines(unit: Mapping[str, t.Any], name: str) -> Sequence[Sequence[t.Any]]:
-    """Return (program, arguments, flags, ...) for each command of a setting such as ``ExecStart``."""
+    """Return (binary, arguments, flags, ...) for each command of a setting such as ``ExecStart``."""
     # Before systemd 243 there are no flags: (path, argv, whether a failure is ignored, ...).
     return unit.get(f"{name}Ex") or [(path, argv, []) for path, argv, *_more in unit.get(name) or []]
 
@@ -456,10 +456,10 @@ def _exposed_root_commands(
     account: Mapping[str, t.Any],
     exposed_files: Sequence[Mapping[str, t.Any]],
 ) -> list[dict[str, t.Any]]:
-    """Return the files with which the account can control commands that run as root, each with these ``commands``.
+    """Return the files through which the account can control commands that run as root, with those ``commands``.
 
-    Such a file is the program of a command, or an environment file: all commands of a unit get its variables, also
-    LD_PRELOAD.
+    Such a file is either the binary of a command or an environment file: all commands of a unit get its variables,
+    including LD_PRELOAD.
     """
     programs = _root_commands(unit, unit_text)
     exposures = {command: trust.exposure(program, rights_of(account)) for command, program in programs.items()}
@@ -474,8 +474,8 @@ def _exposed_root_commands(
 
 
 def _root_commands(unit: Mapping[str, t.Any], unit_text: str) -> dict[str, str]:
-    """Return the program of each command that the unit runs as root, whatever ``User=`` says."""
-    # systemd leaves PermissionsStartOnly out of the answer with all properties.
+    """Return the binary of each command that the unit runs as root, regardless of ``User=``."""
+    # systemd omits PermissionsStartOnly from the list of all properties.
     settings = dict(unit_file.service_settings(unit_text))
     all_by_root = unit_file.is_true(settings.get("PermissionsStartOnly", ""))
     return {
@@ -489,7 +489,7 @@ def _root_commands(unit: Mapping[str, t.Any], unit_text: str) -> dict[str, str]:
 def _starts_node_directly(
     argv: Sequence[str], node_pid: int, main_pid: int, account: Mapping[str, t.Any], proc: TrustedPath
 ) -> bool:
-    """Tell whether a unit's command is the node's own, even if its program has changed since the start."""
+    """Return whether the unit starts the node without a wrapper, even if its binary has changed since the start."""
     program = _which(argv[0])
     if node_pid != main_pid or wrapper.is_script(program, rights_of(account)):
         return False
@@ -501,7 +501,7 @@ def _starts_node_directly(
 def _describe_wrapper(
     node: wrapper.Node, argv: Sequence[str], properties: Mapping[str, t.Any], unit_text: str
 ) -> dict[str, t.Any]:
-    """Return the facts about the command that starts the node; ``stays`` if it runs as long as the node."""
+    """Return the facts about the wrapper that starts the node. ``stays``: it keeps running alongside the node."""
     problem, root_commands = node.problem, _root_commands(properties, unit_text)
     directory = properties["WorkingDirectory"].lstrip("-!") or "/"
     if not problem and root_commands and (node.variables or node.working_directory != directory):
@@ -521,9 +521,9 @@ def _describe_wrapper(
 
 
 def _pre_start_duration_s(commands: Sequence[Sequence[t.Any]]) -> float:
-    """Return the seconds that the operator's commands before the node took at its last start.
+    """Return how many seconds the operator's ``ExecStartPre=`` commands took at the last start.
 
-    This collection's own command delays only a start that nobody plans. systemd has microseconds.
+    The collection's own command is ignored, because it delays only unplanned starts. systemd reports microseconds.
     """
     spans = [(command[4], command[6]) for command in commands if len(command) > 6 and RETURNS_LATE not in command[1]]
     return float(round(sum(end - begin for begin, end in spans if end > begin) / 1e6, 3))
@@ -563,7 +563,7 @@ def _read_confinement(path: TrustedPath) -> str | None:
 
 
 def _read_start_time(base: TrustedPath) -> float | None:
-    """Return when a process started, in seconds since the epoch (proc(5): ticks since boot, after the name)."""
+    """Return when a process started, as Unix time. proc(5) reports it in clock ticks since boot."""
     try:
         ticks = int(stat_fields(f"{base}/stat")[19])
         boot = next(line for line in _read_text(join(parent(base), "stat")).splitlines() if line[:6] == "btime ")
@@ -597,9 +597,9 @@ def _find_default_home(
     process: Mapping[str, t.Any] | None,
     host: Host,
 ) -> tuple[str, str | None]:
-    """Return the home of a node without ``--home``, or an empty one and the reason why it is unknown.
+    """Return the home of a node without ``--home``, or an empty string and the reason why it is unknown.
 
-    If the account can change the binary or HOME, it can choose the result, which then has to be below its own home.
+    If the account can change the binary or HOME, it controls the result, which must then be below its own home.
     """
     if not binary or wrapper.is_script(binary, rights_of(account)):
         return "", "the unit does not start an ev-node binary"
@@ -628,7 +628,7 @@ def _read_yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) 
     if not content_path:
         return facts
     rights = rights_of(account)
-    # The node reads the live file. A saved one is for root, who has written it.
+    # The node reads the live file. A saved copy was written by root, and is read as root.
     reader = rights if content_path == live_path else rights_for(content_path, rights)
     access = _check_access(content_path, reader)
     if not access["present"]:
@@ -644,7 +644,7 @@ def _read_yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) 
 
 
 def _is_below(path: str, folder: str | None) -> bool:
-    """Tell whether a path is in the account's home of the user database; a system directory does not count as one."""
+    """Return whether a path is below an account's home directory. A system directory does not count as a home."""
     return bool(folder) and not is_system_dir(str(folder)) and f"{path}/".startswith(f"{folder}/")
 
 
@@ -665,9 +665,9 @@ def _sha256(path: TrustedPath | None) -> str | None:
 
 
 def _run_binary(request: Mapping[str, t.Any], arguments: list[str], run: UserRunner) -> Outcome | None:
-    """Run the node's program as the service account; None if the account is unknown or cannot run the program.
+    """Run the node's binary as the service account. Return None if the account is unknown or cannot run it.
 
-    It runs as root only if the service does, because the account may have chosen or replaced the program.
+    It runs as root only if the service does, because the account may have chosen or replaced the binary.
     """
     binary, user = str(request.get("binary") or ""), request.get("user")
     if not user or not binary or not os.access(binary, os.X_OK):
@@ -680,7 +680,7 @@ def _run_binary(request: Mapping[str, t.Any], arguments: list[str], run: UserRun
 
 
 def _read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] | None:
-    """Return the type of each ``--evnode`` setting that the program's help lists; None if it lists none."""
+    """Return the type of each ``--evnode`` setting in the binary's help; None if it lists none."""
     done = _run_binary(request, ["start", "--help"], run)
     if done is None or done.rc != 0:
         return None
@@ -701,7 +701,7 @@ def _parse_genesis(data: bytes | None) -> dict[str, t.Any] | None:
 
 
 def _read_signer(path: str | None, account: Account) -> dict[str, t.Any] | None:
-    """Return the address of a signer file; the public key in it is clear text, so no passphrase is needed."""
+    """Return the address of a signer file. Its public key is not encrypted, so no passphrase is needed."""
     if not path:
         return None
     data = _read_content(path, account)
@@ -720,10 +720,10 @@ def _parse_json_object(data: bytes) -> dict[str, t.Any]:
 
 
 def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:
-    """Return the running node's state as its RPC reports it; null values and a ``reason`` if it does not answer.
+    """Return the running node's state from its RPC, or null values and a ``reason`` if it does not respond.
 
-    ``patience_s`` is the time to wait for an answer, and for a block that is younger than ``stale_s`` seconds: after
-    its start a node needs some time for both.
+    ``patience_s`` is how long to wait for a response, and for a block less than ``stale_s`` seconds old: a node that
+    has just started needs some time for both.
     """
     facts: dict[str, t.Any] = {
         "namespaces": None,
@@ -767,10 +767,10 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> di
     try:
         facts["hash"] = client.hash_of(reply["height"]) if reply["height"] else None
         facts["namespaces"] = client.namespaces()
-        # A node without Raft writes a stack trace into its log when it is asked this.
+        # A node without Raft logs a stack trace on this request.
         facts["leads"] = (client.raft_node() or {}).get("is_leader") if request.get("is_member") else None
         facts["pruned_height"] = client.metadata(_PRUNED_HEIGHT_KEY)
-        # Members are read in every stage, without patience, and their interval is not used.
+        # Members are read in every stage, without waiting, and their block interval is not used.
         oldest = max(reply["height"] - (_RECENT_BLOCKS if patience else 0), (facts["pruned_height"] or 0) + 1)
         blocks = [client.block(height) for height in range(oldest, reply["height"] + 1)]
         facts["interval_s"] = _median_interval(blocks)

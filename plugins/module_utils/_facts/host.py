@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collect the facts of a host that a migration depends on. Nothing is changed."""
+"""Gather the facts of a host that a migration depends on. Nothing is changed."""
 
 from __future__ import annotations
 
@@ -49,14 +49,14 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 _HOME = ("home_chain_id", "home_genesis_sha256", "home_has_blocks", "store_bytes", "checkpoint_bytes", "peer_id")
-# Files that were modified within so many seconds change all the time, and are copied while the node stands still.
+# Files modified within this many seconds are assumed to change constantly, and are copied while the node is stopped.
 _CHANGING_S = 60
 _UNITS = "/etc/systemd/system"
 _MAX_CLOCK_ERROR_US = 16_000_000
 # Debian and Ubuntu create this file when an upgrade needs a reboot (update-notifier-common).
 _REBOOT_REQUIRED = "/run/reboot-required"
-# Units of Debian and Ubuntu, of Fedora and RHEL, of openSUSE. apt-daily-upgrade.timer is left out, because without
-# unattended-upgrades it upgrades nothing.
+# The units on Debian and Ubuntu, Fedora and RHEL, and openSUSE. apt-daily-upgrade.timer is omitted, because it upgrades
+# nothing without unattended-upgrades.
 _AUTO_UPGRADE_UNITS = (
     "unattended-upgrades.service",
     "dnf-automatic.timer",
@@ -67,7 +67,7 @@ _AUTO_UPGRADE_UNITS = (
 
 
 class HostQuery(t.NamedTuple):
-    """The parts of the host to inspect. A part whose field is None is left out."""
+    """The parts of the host to inspect. A part whose field is None is skipped."""
 
     address: str | None = None
     unit: str | None = None
@@ -188,7 +188,7 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
 
 
 def _existing_parent(path: str) -> str:
-    """Return the nearest directory above ``path`` that exists."""
+    """Return the nearest existing ancestor directory of ``path``."""
     parent = os.path.dirname(os.path.abspath(path))
     return parent if os.path.isdir(parent) else _existing_parent(parent)
 
@@ -207,7 +207,7 @@ def local_addresses(run: Runner = _run) -> list[str]:
 
 
 def has_address(address: str, addresses: Sequence[str]) -> bool | None:
-    """Tell whether this host has the address; None if it is not an IP address."""
+    """Return whether this host has the address; None if it is not an IP address."""
     try:
         return str(ipaddress.ip_address(address)) in addresses
     except ValueError:
@@ -215,7 +215,7 @@ def has_address(address: str, addresses: Sequence[str]) -> bool | None:
 
 
 def find_listeners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> dict[str, str]:
-    """Return the process that listens on each port, as ``name[pid]``; a port without a visible process is left out."""
+    """Return the process that listens on each port, as ``name[pid]``. Ports without a visible process are omitted."""
     ports = {inode: port for port, inodes in sockets.items() for inode in inodes}
     return {
         str(ports[inode]): f"{(_read_lines(f'{proc}/{pid}/comm') or ['?'])[0].strip()}[{pid}]"
@@ -224,13 +224,13 @@ def find_listeners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> di
 
 
 def systemd_version(run: Runner = _run) -> int | None:
-    """Return systemd's version number, None where there is no systemd."""
+    """Return systemd's version number, or None if there is no systemd."""
     match = re.match(r"systemd (\d+)", _stdout_of(run, "systemctl", "--version"))
     return int(match.group(1)) if match else None
 
 
 def _paths_to_write(request: HostQuery) -> list[str]:
-    """Return the paths that a migration writes on this host; an existing program is not written again."""
+    """Return the paths that a migration writes on this host. An existing binary is not rewritten."""
     paths = [request.home, request.db_path, request.raft_dir, request.config_dir, request.state_dir, _UNITS]
     if request.binary and not os.path.exists(request.binary):
         paths.append(request.binary)
@@ -238,7 +238,7 @@ def _paths_to_write(request: HostQuery) -> list[str]:
 
 
 def is_clock_synchronized() -> bool | None:
-    """Tell whether the kernel's clock is synchronized, by NTP or PTP; None if the kernel does not answer.
+    """Return whether the kernel's clock is synchronized by NTP or PTP; None if the kernel cannot be queried.
 
     timedatectl reports the same, but starts a service that leaves directories behind.
     """
@@ -260,18 +260,18 @@ def read_memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[s
         "total": values.get("MemTotal"),
         "available": values.get("MemAvailable"),
         "swapped": None if swap is None or unused is None else swap - unused,
-        # Without mapped files, which the kernel can drop.
+        # Excludes mapped files, which the kernel can evict.
         "node": values.get("RssAnon"),
     }
 
 
 def is_selinux_enforcing(path: str = "/sys/fs/selinux/enforce") -> bool | None:
-    """Tell whether SELinux enforces its policy; None where there is none."""
+    """Return whether SELinux is enforcing; None if the host has no SELinux."""
     return {"0": False, "1": True}.get("".join(_read_lines(path)).strip())
 
 
 def find_auto_upgrades(run: Runner = _run) -> list[str]:
-    """Return the active units that upgrade packages by themselves."""
+    """Return the active units that upgrade packages automatically."""
     states = _stdout_of(run, "systemctl", "is-active", *_AUTO_UPGRADE_UNITS).split()
     return [unit for unit, state in zip(_AUTO_UPGRADE_UNITS, states) if state == "active"]
 
@@ -319,7 +319,7 @@ def _checksum(path: TrustedPath) -> str | None:
 
 
 def _list_directory(folder: str) -> list[str] | None:
-    """Return the names in a directory, None where it does not exist."""
+    """Return the names in a directory, or None if it does not exist."""
     try:
         return sorted(os.listdir(folder))
     except FileNotFoundError:
@@ -342,8 +342,8 @@ def _read_mode(request: HostQuery, unit_ours: bool | None) -> str | None:
 def _read_client(request: HostQuery) -> dict[str, t.Any]:
     """Return the facts of the execution client that a copy needs, or the ``reason`` why they are unknown.
 
-    ``free_bytes`` is the free space at its data directory. ``half_copied`` means that an earlier copy to it was
-    interrupted, so that it does not run.
+    ``free_bytes`` is the free space in its data directory. ``half_copied`` means that an earlier copy to it was
+    interrupted, which is why it is not running.
     """
     try:
         client = _client_unit.read(str(request.client_unit))
@@ -381,7 +381,7 @@ def _read_lines(path: str) -> list[str]:
 
 
 def _is_sealed(request: HostQuery) -> bool | None:
-    """Tell whether the Raft directory is unchanged since sealing; None if it was never sealed."""
+    """Return whether the Raft directory is unchanged since sealing; None if it was never sealed."""
     if not request.unit or not request.raft_dir or not os.path.exists(record_path(request.state_dir, request.unit)):
         return None
     return sealed_state(request.state_dir, request.unit, request.raft_dir).ok

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check that TCP ports can be reached from host to host, before the programs that use them are started."""
+"""Check TCP connectivity between hosts, before the services that use the ports are started."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ if t.TYPE_CHECKING:
 
     from .._system.process import Runner
 
-# Names of hosts come from a configuration that the chain's account can write.
+# Host names come from a configuration that the service account can write.
 _RESOLVE_TIMEOUT_S = 10.0
 # In args.env or evnode.yaml. The Raft directory of every cluster but the first ends with the cluster's number.
 _RAFT_ADDRESS = re.compile(r"\braft_addr(?:=|:\s*)[\"']?[^\s\"']*:(\d{1,5})\b")
@@ -69,9 +69,9 @@ class Target(t.NamedTuple):
 
 
 def raft_ports_of_chains(config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR) -> dict[int, str]:
-    """Return the two Raft ports of every chain with a member on this host, with the chain's unit.
+    """Return the two Raft ports of every chain with a member on this host, mapped to the chain's unit.
 
-    Clusters use them in turn, so nobody may be listening on either.
+    Successive clusters alternate between the two ports, so a port is reserved even if nothing listens on it.
     """
     ports = {}
     for folder in sorted(glob.glob(os.path.join(glob.escape(config_dir), "*", "raft"))):
@@ -87,10 +87,10 @@ def raft_ports_of_chains(config_dir: TrustedPath = CONFIG_DIR, state_dir: Truste
 
 
 def find_used_ports(first: int, count: int = 100) -> list[dict[str, t.Any]]:
-    """Return the ports from ``first`` on that a new cluster cannot use on this host.
+    """Return the ports from ``first`` upwards that a new cluster cannot use on this host.
 
-    Each has the ``state`` ``taken``, a ``reason``, and the ``unit`` of the chain that has it, None where only a process
-    listens there.
+    Each has the ``state`` ``taken``, a ``reason``, and the ``unit`` of the chain that reserves it, or None if it is
+    only in use by a process.
     """
     chains, listening = raft_ports_of_chains(), listening_sockets()
     return [
@@ -109,7 +109,7 @@ def _read_text(path: TrustedPath) -> str:
 
 
 def targets(peers: Sequence[Mapping[str, t.Any]], ports: Sequence[int]) -> list[Target]:
-    """Return these ports of every peer; PortError for a peer without a name or an address."""
+    """Return these ports of every peer. Raise PortError for a peer without a name or an address."""
     try:
         return [Target(str(peer["name"]), str(peer["address"]), port) for peer in peers for port in ports]
     except KeyError as exc:
@@ -156,28 +156,28 @@ def listen(
 
 
 def close(*, run: Runner = _run) -> bool:
-    """Close what ``listen`` opened; True if it was open."""
+    """Close the ports that ``listen`` opened. Return whether they were open."""
     was_open = show(UNIT, ["ActiveState"], run=run).get("ActiveState") in ("active", "activating")
     stop_and_reset(UNIT, run=run)
     return was_open
 
 
 def connect(targets: Sequence[Target], *, timeout: float, as_root: bool = False) -> list[dict[str, t.Any]]:
-    """Try all targets at once, ``as_root`` from source ports that only root can use.
+    """Connect to all targets in parallel; with ``as_root``, from privileged source ports.
 
-    Each result has a ``state``, ``ms`` for the duration, and ``source``, the local address. ``open``: a program
-    listens. ``refused``: the host answers and no program listens, so nothing filters the port. ``filtered``: no answer.
-    ``unreachable``: no route, or no address for the name.
+    Each result has a ``state``, the duration in ``ms``, and the local address in ``source``. ``open``: a process is
+    listening. ``refused``: the host responds but nothing is listening, so the port is not filtered. ``filtered``: no
+    response. ``unreachable``: no route, or the name does not resolve.
     """
     with concurrent.futures.ThreadPoolExecutor(len(targets) or 1) as pool:
         return list(pool.map(lambda target: {**target._asdict(), **_try_connect(target, timeout, as_root)}, targets))
 
 
 def request(targets: Sequence[Target], *, timeout: float, reply_s: float) -> list[dict[str, t.Any]]:
-    """Try all targets as ``connect`` does, and send each that is open a request.
+    """Connect to all targets like ``connect``, and send a request to each open one.
 
-    The ``state`` is ``silent`` where a program accepts the connection, and neither answers nor closes it in ``reply_s``
-    seconds. What it answers does not matter: a TLS or gRPC server refuses the request, and so it works.
+    The ``state`` is ``silent`` if a process accepts the connection, but neither responds nor closes it within
+    ``reply_s`` seconds. Any response will do: a TLS or gRPC server that rejects the request is working.
     """
 
     def replies(found: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -193,7 +193,7 @@ def request(targets: Sequence[Target], *, timeout: float, reply_s: float) -> lis
             reason = f"it accepts connections, but does not respond within {reply_s:g} s"
             return {**found, "state": "silent", "reason": reason}
         except OSError:
-            pass  # it has closed the connection
+            pass  # the server closed the connection
         return found
 
     with concurrent.futures.ThreadPoolExecutor(len(targets) or 1) as pool:
@@ -201,14 +201,14 @@ def request(targets: Sequence[Target], *, timeout: float, reply_s: float) -> lis
 
 
 def endpoint_targets(endpoints: Sequence[Mapping[str, t.Any]]) -> list[Target]:
-    """Return the port of each service, as ``targets`` returns the same ports of several peers."""
+    """Return one target for each endpoint, which has its own port."""
     return [target for endpoint in endpoints for target in targets([endpoint], [endpoint["port"]])]
 
 
 def find_unresponsive(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, reply_s: float = 5.0) -> str:
-    """Return a sentence about the first of these services that accepts connections and answers nothing, empty if none.
+    """Return an error message for the first service that accepts connections but does not respond, or None.
 
-    A node that starts meanwhile makes no block for minutes.
+    A node that starts while such a service hangs produces no blocks for minutes.
     """
     answers = request(endpoint_targets(endpoints), timeout=timeout, reply_s=reply_s)
     silent = next((answer for answer in answers if answer["state"] == "silent"), None)
@@ -222,7 +222,7 @@ def find_unresponsive(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: floa
 
 
 def _resolve(target: Target) -> tuple[t.Any, t.Any]:
-    """Return the family of a target's first address, and what ``connect`` takes."""
+    """Return the address family and the socket address of a target's first address."""
     try:
         family, _kind, _protocol, _name, socket_address = resolve_host(
             target.address, target.port, time.monotonic() + _RESOLVE_TIMEOUT_S
@@ -259,7 +259,7 @@ def _try_connect(target: Target, timeout: float, as_root: bool) -> dict[str, t.A
         and result["state"] == "filtered"
         and _try_connect(target, timeout, False)["state"] in ("open", "refused")
     ):
-        # Network ACLs of clouds, for example, let answers through to high ports only.
+        # Cloud network ACLs, for example, may allow return traffic only to high ports.
         ports = f"{root_port.PORTS.start} to {root_port.PORTS.stop - 1}"
         result["reason"] = (
             f"connections from source ports {ports} get no answer, and the members use those ports during a handover; "

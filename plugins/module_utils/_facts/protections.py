@@ -77,7 +77,7 @@ def raft_rules_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedP
 
 
 def store_link_problem_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
-    """Return the file in which the last attempt to install the store link has recorded its ``Problem``."""
+    """Return the file in which the last attempt to install the store link recorded its ``Problem``."""
     return join(state_dir, unit, "store-link-problem.json")
 
 
@@ -96,7 +96,7 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
 
 def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
     modes = join(config_dir, unit)
-    # In the mode single the link always leads to the store, so its path is known without the sequencer's profile.
+    # In mode single the link always points to the store, so its path is known without the sequencer's profile.
     path = read_link(join(modes, "single", "store"))
     store = Store(operator_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
     is_linked = store is not None and store.is_linked()

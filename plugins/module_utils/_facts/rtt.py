@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Measure round-trip times from this host to its peers, all at once, and whether packets of full size arrive."""
+"""Measure round-trip times (RTT) to all peers in parallel, and check that MTU-sized packets arrive."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .port import Target
 
-# The kernel sends a lost SYN again after a second, so a connect that takes longer counts as lost.
+# The kernel retransmits a lost SYN after one second, so a connect that takes longer counts as lost.
 _TIMEOUT_S = 0.9
 _MAX_UNANSWERED_ROUNDS = 3
 _MAX_MTU = 9216
@@ -31,9 +31,9 @@ _MAX_MTU_PROBES = 4
 def measure(
     peers: Sequence[Target], *, count: int, interval: float, timeout: float = _TIMEOUT_S
 ) -> list[dict[str, t.Any]]:
-    """Return the statistics to every peer by ``count`` connects; one that never answered has a ``reason``.
+    """Return RTT statistics for every peer, from ``count`` connects. A peer that never responded has a ``reason``.
 
-    A refused connect took a round trip as well.
+    A refused connect also takes one round trip, so it counts as a sample.
     """
     times: list[list[float]] = [[] for _peer in peers]
     reasons: dict[int, str] = {}
@@ -66,7 +66,7 @@ def measure(
 
 
 def summarize(times: Sequence[float], sent: int) -> dict[str, t.Any]:
-    """Summarise round-trip times in milliseconds; jitter is the mean step from one answer to the next."""
+    """Summarize round-trip times in milliseconds. Jitter is the mean difference between consecutive samples."""
     counts: dict[str, t.Any] = {"sent": sent, "received": len(times), "loss": round(1 - len(times) / sent, 4)}
     if not times:
         return {**counts, "min_ms": None, "avg_ms": None, "max_ms": None, "jitter_ms": None}
@@ -81,10 +81,10 @@ def summarize(times: Sequence[float], sent: int) -> dict[str, t.Any]:
 
 
 def probe_mtu(address: str, run: Runner = _run) -> tuple[int | None, bool | None]:
-    """Return the largest packet of the route to a peer, in bytes, and whether one of that size is answered.
+    """Return the MTU of the route to a peer, and whether a ping of that size gets a reply.
 
-    On a route that drops only large packets, connections open and then hang. A router that reports the size it accepts
-    does no harm: the kernel then sends smaller packets. None if no echo is answered at all.
+    On a route that silently drops large packets, connections open and then hang. A router that reports its MTU is
+    harmless, because the kernel then sends smaller packets. Both values are None if no ping gets a reply.
     """
 
     def echo(*size: str) -> bool:
@@ -103,17 +103,17 @@ def probe_mtu(address: str, run: Runner = _run) -> tuple[int | None, bool | None
                 if echo("-s", str(size - (48 if ":" in address else 28))):
                     return size, True
     except ProcessError:
-        return None, None  # there is no ping on this host
+        return None, None  # ping is not installed
     return size, None
 
 
 def _route_mtu(address: str) -> int | None:
-    """Return the size of the largest packet to an address, a jumbo frame at most; None without a route."""
+    """Return the MTU of the route to an address, capped at the jumbo frame size; None if there is no route."""
     six = ":" in address
     with socket.socket(socket.AF_INET6 if six else socket.AF_INET, socket.SOCK_DGRAM) as probe:
         try:
             probe.connect((address, 9))
-            # IPV6_MTU and IP_MTU, which Python does not name.
+            # IPV6_MTU and IP_MTU, for which Python has no constants.
             mtu = probe.getsockopt(*((socket.IPPROTO_IPV6, 24) if six else (socket.IPPROTO_IP, 14)))
         except OSError:
             return None

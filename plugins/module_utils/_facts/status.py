@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collect the status of a node. Each part is read on its own; a missing one is None and has a reason."""
+"""Collect the status of a node. Each part is read independently; a missing part is None and has a reason."""
 
 from __future__ import annotations
 
@@ -38,38 +38,38 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-# A chain moves on between two questions; this many tries catch a head that both answers agree on.
+# The chain advances between two requests. This many attempts suffice to get a head on which both responses agree.
 _HEAD_ATTEMPTS = 5
 _HEAD_RETRY_S = 0.03
 _POLL_INTERVAL_S = 0.5
-# Time limit for all answers of a node together, and for each block in addition. A busy host needs a tenth of it.
+# Total timeout for all requests to a node, plus an allowance per block. A busy host needs a tenth of it.
 _NODE_TIMEOUT_S, _BLOCK_TIMEOUT_S = 20.0, 1.0
-# Time limit for comparing blocks with the parent hashes in the next ones.
+# Timeout for comparing block hashes with the parent hashes in the next blocks.
 _COMPARE_TIMEOUT_S = 5.0
-# Time limit for finding a node's addresses. It has five, and all of them reply at once.
+# Timeout for finding a node's addresses. It has five, and all of them respond immediately.
 _FIND_TIMEOUT_S = 10.0
 _MAX_BLOCK_AGE_S = 5.0
 _EXPECTED_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
 
 
 class StatusQuery(t.NamedTuple):
-    """Which parts of the status to read, and from which addresses; None leaves a part out."""
+    """Which parts of the status to read, and from which addresses. None skips a part."""
 
     rpc_address: str | None = None
-    """None: the address at which the node of ``unit`` answers."""
+    """If None, the address is discovered from the node of ``unit``."""
     unit: str | None = None
     execution_rpc: str | None = None
-    """None: the URL in the command line of ``unit``."""
+    """If None, the URL in the command line of ``unit`` is used."""
     raft_address: str | None = None
     heights: Sequence[int] = ()
     newest: int = 0
-    """How many of the newest blocks to look at, beside ``heights``."""
+    """How many of the newest blocks to read, in addition to ``heights``."""
     compare: int = 0
-    """How many blocks at most to compare with the parent hash in the next one, beside those of the watch service."""
+    """Maximum number of blocks to check for forks, in addition to those that the watch service has checked."""
     ask_raft: bool = True
-    """Whether to ask for the node's part in a cluster."""
+    """Whether to query the node's Raft role."""
     protections: bool = False
-    """Whether to look for missing protections, if the host is a cluster member."""
+    """Whether to check for missing protections, if the host is a cluster member."""
     da: bool = False
     """Whether to read the node's DA heights, and to probe the DA node of a cluster member."""
     health: bool = False
@@ -80,13 +80,13 @@ class StatusQuery(t.NamedTuple):
     """Values of ``evnode_overrides``, for ``health``."""
     only_the_node: bool = False
     timeout: float = 2.0
-    """Seconds for one answer of the node."""
+    """Timeout for each request to the node, in seconds."""
 
 
 def find_addresses(questions: StatusQuery, *, run: Runner = _run) -> StatusQuery:
-    """Fill in the addresses of a unit's node on this host, from the sockets on which its process listens.
+    """Fill in the addresses of a unit's node on this host, from the listening sockets of its process.
 
-    Before a migration the sequencer may run in no unit. Then the node that makes blocks outside of it counts.
+    Before a migration the sequencer may not run in a unit. In that case the block producer outside the unit is used.
     """
     pid = show(f"{questions.unit}.service", ["MainPID"], run=run).get("MainPID") or "0"
     pid = str(node_process(int(pid)) or pid) if pid != "0" else pid
@@ -114,13 +114,13 @@ def find_addresses(questions: StatusQuery, *, run: Runner = _run) -> StatusQuery
         try:
             return bool(NodeClient(address, timeout=1.0).state())
         except RpcError as exc:
-            # A node that is starting may listen for its application only.
+            # A node that is still starting may listen only for its application.
             if exc.kind in ("bad_answer", "not_found"):
                 not_its_rpc.add(address)
             return False
 
     rpc_address, raft_address = first(addresses, answers), first(external, _is_member)
-    # A member opens its Raft port at once, and its RPC port only when it knows a leader.
+    # A member opens its Raft port immediately, but its RPC port only once it knows a leader.
     rpc_address = rpc_address or next((each for each in addresses if each not in {*not_its_rpc, raft_address}), "")
     return questions._replace(rpc_address=rpc_address, raft_address=raft_address)
 
@@ -161,7 +161,7 @@ def collect(
 
     part("height chain_id next_proposer head_hash", lambda: _read_head(node, sleep))
     if status["height"] is None and not silent and (cause := _connection_error(node)):
-        # The node does not answer at all: each further request would wait for the same time-out.
+        # The node does not respond at all, so every further request would run into the same timeout.
         silent.append(cause)
     part("p2p_head", lambda: {"p2p_head": node.p2p_head()})
     part("peer_id p2p_address", lambda: _read_peer(node))
@@ -174,7 +174,7 @@ def collect(
     heights = sorted(
         {*questions.heights, *range(max(1, tip - questions.newest + 1), tip + 1 if questions.newest else 0)}
     )
-    for height in reversed(heights):  # a block's hash is in the one after it
+    for height in reversed(heights):  # a block's hash is in the next block
         try:
             if silent:
                 raise silent[0]
@@ -196,7 +196,7 @@ def collect(
             part("services", lambda: {"services": read_service_versions(str(questions.unit), run or _run)})
         if questions.health:
             part("raw", lambda: {"raw": discovery.read(str(questions.unit), CONFIG_DIR, questions.overrides)})
-        # Only a binary that has answered as a node is run.
+        # Run the binary only if it has responded as a node.
         if questions.details and status.get("raw") and (status["height"] is not None or questions.raft_address):
             part("version", lambda: {"version": _read_version(status["raw"])})
     if not questions.only_the_node:
@@ -217,9 +217,9 @@ def _describe_error(exc: Exception) -> str:
 def wait_for_blocks(
     questions: StatusQuery, grow_by: int, timeout: float, *, clock: Clock = SYSTEM_CLOCK
 ) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
-    """Return the first status, and the full one after ``grow_by`` more blocks, or after the timeout.
+    """Return the initial status, and the full status after ``grow_by`` more blocks or after the timeout.
 
-    The newest block also has to be recent, so that a delayed member has the time to catch up with the others.
+    The newest block must also be recent, which gives a lagging member time to catch up with the others.
     """
     questions = questions if questions.rpc_address else find_addresses(questions)
     if grow_by == 0:
@@ -244,7 +244,7 @@ def wait_for_blocks(
 
 
 def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:
-    """Return ``hash`` (None with no child yet), ``parent``, ``time_ns`` and a digest of the whole signed header."""
+    """Return ``hash`` (None if not known yet), ``parent``, ``time_ns`` and a digest of the whole signed header."""
     block = node.block(height)
     if block["height"] != height:
         raise RpcError("bad_answer", f"{node.address} was asked for block {height} and answered with {block['height']}")
@@ -260,7 +260,7 @@ def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict
 
 
 def _read_head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.Any]:
-    """Return the state with the hash of exactly its block, asking again while the chain moves on in between."""
+    """Return the state and the hash of exactly its block. Retry if the chain advances between the two requests."""
     state = node.state()
     state["head_hash"] = None
     for attempt in range(_HEAD_ATTEMPTS):
@@ -270,7 +270,7 @@ def _read_head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.
             break
         try:
             state["head_hash"] = node.hash_of(state["height"])
-        except RpcError:  # the state is worth having without the hash
+        except RpcError:  # the state is useful even without the hash
             break
         if state["head_hash"] is not None:
             break
@@ -279,7 +279,7 @@ def _read_head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.
 
 
 def _check_history(questions: StatusQuery, height: int) -> dict[str, t.Any] | None:
-    """Return the blocks that were compared, and those on which the next block does not stand."""
+    """Return the range of blocks that were checked, and the orphaned blocks in it."""
     node = NodeClient(str(questions.rpc_address), timeout=questions.timeout, total=_NODE_TIMEOUT_S)
     known = read_history(history_path(questions.unit)) if questions.unit else None
     history = extend(node, height, known, max_blocks=questions.compare, timeout=_COMPARE_TIMEOUT_S) if height else None
@@ -289,7 +289,7 @@ def _check_history(questions: StatusQuery, height: int) -> dict[str, t.Any] | No
 
 
 def _connection_error(node: NodeClient) -> RpcError | None:
-    """Return the error of a node that does not answer at all, None if it answers."""
+    """Return the error of a node that does not respond at all, or None if it responds."""
     try:
         node.ready()
     except RpcError as exc:
@@ -310,7 +310,7 @@ def _read_role(node: NodeClient) -> dict[str, t.Any]:
 
 
 def _read_unit(unit: str, run: Runner) -> dict[str, t.Any]:
-    """Return in which mode a unit starts, whether it is active, and for how many seconds it has been in its state."""
+    """Return a unit's mode, whether it is active, and for how many seconds it has been in its current state."""
     facts = show(f"{unit}.service", ["LoadState", "ActiveState", "StateChangeTimestampMonotonic"], run=run)
     micros = int(facts.get("StateChangeTimestampMonotonic") or 0)
     since = time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6 if micros else None
@@ -323,7 +323,8 @@ def _read_version(raw: Mapping[str, t.Any]) -> str | None:
     process, account, checksum = raw["process"], raw["account"], raw["files"]["binary_sha256"]
     if not process or not checksum or checksum != raw["files"]["running_sha256"]:
         return None
-    # If the node runs as another account, that one may have replaced the binary, so the unit's must not run it.
+    # If the node runs as another account, that account may have replaced the binary, so the unit's account must not run
+    # it.
     may_run = process["uid"] == account["uid"]
     stamped = version.read(raw["binary"], account["user"], discovery.rights_of(account)) if may_run else None
     return stamped or f"sha256:{checksum[:8]}"

@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find nodes that run on a host beside the unit: started by hand, by cron, by a container, from another unit.
+"""Find stray nodes that run outside the unit: started by hand, by cron, in a container or by another unit.
 
-No file on a host can keep root from starting the node's binary with another home and the chain's key. Such processes
+No file on a host can prevent root from starting the node's binary with another home and the chain's key. Such processes
 cannot be prevented, so they are reported.
 """
 
@@ -39,18 +39,18 @@ if t.TYPE_CHECKING:
 _AGGREGATOR = re.compile(r"^\s*aggregator:\s*[\"']?(true|false)\b", re.MULTILINE)
 _SIGNS_BY_KMS = re.compile(r"^\s*signer_type:\s*[\"']?kms\b", re.MULTILINE)
 _MAX_STRAYS = 20
-# How many are asked about with a container engine, which has ten seconds to answer.
+# Limits the queries to a container engine, each of which may take ten seconds.
 _MAX_ORIGINS = 3
 
 
 class Stray(t.NamedTuple):
     """A node process that the unit did not start.
 
-    ``started_by``: the systemd unit or scope that it belongs to. ``aggregator``: whether it makes blocks; None where
-    neither its flags nor its file tell. ``chain_id``: of the genesis in its home, None where there is none.
+    ``started_by``: the systemd unit or scope that it belongs to. ``aggregator``: whether it produces blocks; None if
+    neither its flags nor its configuration file say. ``chain_id``: from the genesis in its home, if there is one.
     ``runs_as``: ``unit`` for the main process of a system unit, ``container``, or ``process`` for any other.
-    ``may_sign``: whether its account can read the unit's signer; ``user`` is the account's name. ``find`` adds
-    ``origin``, how it was started, to the first few that may make blocks.
+    ``may_sign``: whether its account, named in ``user``, can read the unit's signer. ``find`` adds ``origin``, how it
+    was started, to the first few that may produce blocks.
     """
 
     pid: int
@@ -65,7 +65,7 @@ class Stray(t.NamedTuple):
 
 
 class _Unit(t.NamedTuple):
-    """The unit whose own processes are no strays: its names, its main process, its program and its account."""
+    """The unit whose own processes are not strays: its names, main process, binary and account."""
 
     names: tuple[str, ...]
     main_pid: int
@@ -81,10 +81,10 @@ def find(
     signer_is_file: bool | None = None,
     reader: Account | None = None,
 ) -> list[dict[str, t.Any]]:
-    """Return the node processes of this host, containers included, except those of the unit itself.
+    """Return the node processes on this host, including those in containers, except the unit's own.
 
-    Any account can start any number of processes that look like a node: those that may sign come first, and only the
-    first few are examined. If the signer is not a file, any account of the host may be able to use it. ``reader`` is
+    Any account can start any number of processes that look like a node, so those that may sign come first, and only the
+    first few are examined. If the signer is not a file, any account on the host may be able to use it. ``reader`` is
     the account that reads the signer, by default the unit's.
     """
     if signer_is_file is None:
@@ -119,7 +119,7 @@ def _read_origin(pid: int, run: Runner, proc: TrustedPath) -> dict[str, t.Any] |
 
 
 def published_addresses(node: Mapping[str, t.Any]) -> list[str]:
-    """Return the addresses of this host at which the ports of a node's container answer."""
+    """Return the host addresses at which the ports of a node's container are published."""
     container = node["origin"]["container"] or {}
     return [
         f"127.0.0.1:{port['host_port']}"
@@ -132,10 +132,10 @@ def _read_unit(service: str, run: Runner) -> _Unit:
     try:
         properties = show(service, ["Id", "MainPID", "ExecStart", "User", "Group", "SupplementaryGroups"], run=run)
     except HaError:
-        properties = {}  # a node is still recognised by its flags
+        properties = {}  # a node is still recognized by its flags
     path = re.search(r"path=([^ ;]+)", properties.get("ExecStart", ""))
     return _Unit(
-        # The unit may be named by an alias, and its processes never are.
+        # The unit may be named by an alias, but its processes are listed under its real name.
         names=(service, properties.get("Id") or service),
         main_pid=int(properties.get("MainPID") or 0),
         program=_inode(path[1]) if path else None,
@@ -156,24 +156,24 @@ def _read_text(path: TrustedPath) -> str:
     try:
         return (read_bytes(path) or b"").decode("utf-8", "replace")
     except FileError:
-        # Also a process that has ended since.
+        # Also if the process has exited.
         return ""
 
 
 def _is_node(argv: Sequence[str], exe: str, program: tuple[int, int] | None) -> bool:
     try:
         command_line = flags.parse(argv[1:])
-        # A flag of the application in front of the subcommand may have a value, which looks like the subcommand then.
+        # If an application flag with a value precedes the subcommand, that value is parsed as the subcommand.
         if {command_line.subcommand, *command_line.positional}.isdisjoint(flags.SUBCOMMANDS):
             return False
     except HaError:
-        return False  # a node exits at once with such a command line
+        return False  # a node exits immediately with such a command line
     try:
-        # Any account can run sudo with any arguments, as a process of root. The process that it starts is examined.
+        # Any account can run sudo with any arguments, as a root process. Its child process is examined instead.
         if os.stat(exe).st_mode & stat.S_ISUID:
             return False
     except OSError:
-        pass  # it ended, or its program was removed
+        pass  # the process has exited, or its binary was removed
     is_program = program is not None and _inode(exe) == program
     return is_program or any(word.startswith("--") and flags.node_flag_key(word[2:]) is not None for word in argv)
 
@@ -187,7 +187,7 @@ def _inode(path: str) -> tuple[int, int] | None:
 
 
 def _runs_as(pid: int, cgroup: Cgroup, run: Runner) -> str:
-    """Tell how a process is supervised; a unit of a user's own systemd is unknown to the system's."""
+    """Return how a process is supervised. The system's systemd does not know the units of ``systemd --user``."""
     if cgroup.container_id:
         return "container"
     is_service = cgroup.name.endswith(".service") and cgroup.user_id is None
@@ -212,16 +212,16 @@ def _describe(
     command_line = flags.parse(argv[1:])
     home = command_line.home
     base = join(proc, str(pid))
-    # As the process sees it: in its container, and from its working directory.
+    # Resolve the path as the process does: in its container, and relative to its working directory.
     config = os.path.join(_working_directory(base), home or ".", "config")
     readers = [(owner, f"{base}/root")]
     if owner.uid == 0 and not cgroup.container_id:
-        # Root reads without its capabilities here, which is not enough for a home of the unit's account.
+        # Root reads without its capabilities here, which does not suffice for a home owned by the unit's account.
         readers.append((unit_account, "/"))
 
     def text(name: str) -> str:
         for account, root in readers:
-            # The process may have ended, or may not be allowed to read its own file.
+            # The process may have exited, or may not be allowed to read its own file.
             with contextlib.suppress(FileError, OSError):
                 if content := read_inside(account, root, f"{config}/{name}"):
                     return content.decode("utf-8", "replace")
@@ -230,7 +230,7 @@ def _describe(
     return Stray(
         pid=pid,
         program=printable(procfs.executable(pid, proc).reported_path or argv[0]),
-        # A unit of a user's own systemd may have the name of one of the system's.
+        # A unit of systemd --user may have the same name as a system unit.
         started_by=printable(cgroup.name if cgroup.user_id is None else f"{cgroup.name} of systemd --user"),
         home=printable(home) if home else home,
         chain_id=_parse_chain_id(text("genesis.json")),
@@ -242,13 +242,13 @@ def _describe(
 
 
 def _working_directory(base: str) -> str:
-    """Return the working directory of a process below its own root directory."""
+    """Return the working directory of a process, relative to its own root directory."""
     directory, root = (read_link(f"{base}/{name}") or "/" for name in ("cwd", "root"))
     return os.path.join("/", os.path.relpath(directory, root)) if f"{directory}/".startswith(f"{root}/") else directory
 
 
 def _is_aggregator(flag: str | None, file: t.Callable[[], str]) -> bool | None:
-    """Return whether the node makes blocks; its flag overrides its file."""
+    """Return whether the node produces blocks. The flag overrides the configuration file."""
     if flag is not None:
         return flag.lower() in ("true", "t", "1")
     match = _AGGREGATOR.search(file())

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A node that can never start again with the data that it has."""
+"""Detect a node that can never start again with its current data."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 _APP_HASH_MISMATCH = "invalid last app hash"
-"""What ev-node logs at each start if its application has another state than the next block expects."""
+"""ev-node logs this on every start if the application's state differs from what the next block expects."""
 
 
 def reason_from_unit(unit: str, *, run: Runner = _run) -> str:
-    """Return why the node of a unit that does not answer can never start again; empty if its log does not say so."""
+    """Return why the unresponsive node of a unit can never start again, or None if its log shows no such reason."""
     return reason_from_log(systemd.unit_log(unit, lines=100, run=run))
 
 
 def reason_from_log(lines: Sequence[str]) -> str:
-    """Return the same from the last lines of the log."""
+    """Like ``reason_from_unit``, for the last lines of a log."""
     if not any(_APP_HASH_MISMATCH in line for line in lines):
         return ""
     return (

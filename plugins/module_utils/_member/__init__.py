@@ -2,4 +2,4 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A member of the cluster on its disk: unit, mode, seal, fence, secrets."""
+"""The on-disk state of a cluster member: unit, mode, seal, fence and secrets."""

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Replace the node's program on a member, and restore the previous one if the upgrade fails.
+"""Replace the node's binary on a member, and restore the previous one if the upgrade fails.
 
-Root replaces the file only if root alone can change every directory above it. Otherwise this is done with the rights of
-the account that can change them.
+Root replaces the file only if no other account can change any directory above it. Otherwise the file is replaced as the
+account that can.
 """
 
 from __future__ import annotations
@@ -28,19 +28,19 @@ if t.TYPE_CHECKING:
     from .member import Member
 
 _NEXT, _BEFORE = ".next", ".before"
-# Most seconds for writing a program, also to a slow disk.
+# Long enough to write a binary to a slow disk.
 _WRITE_TIMEOUT_S = 600
 
 
 class UpgradeError(HaError):
-    """The node's program may not be replaced, or is not the one that was to be installed."""
+    """The node's binary must not be replaced, or is not the one that was to be installed."""
 
 
 class Upgrade(t.NamedTuple):
-    """The program at ``path`` to replace, the ``rights`` for it, and root's file with the new one (``source``).
+    """An upgrade of the binary at ``path``, performed as ``rights``, from the root-owned file ``source``.
 
-    ``is_due`` means that the member has another program. If it is false, an earlier upgrade to this program was
-    interrupted before the member was level again.
+    ``is_due`` means that the member has a different binary. If it is false, an earlier upgrade to this binary was
+    interrupted before the member had caught up.
     """
 
     path: str
@@ -52,7 +52,7 @@ class Upgrade(t.NamedTuple):
     def put_beside(self) -> None:
         """Write the new binary next to the running one, with the same SELinux label."""
         with _map_file(require_trusted(self.source)) as content:
-            # The forked child inherits the mapping, so the account needs no right to read the source.
+            # The forked child inherits the mapping, so the account needs no read access to the source.
             self._do(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
         self._do(lambda path: selinux.copy_label(path, path + _NEXT))
 
@@ -68,11 +68,11 @@ class Upgrade(t.NamedTuple):
         self._do(lambda path: remove_files([with_suffix(path, _NEXT)]))
 
     def swap(self) -> None:
-        """Put the new program in place by one rename, and keep the old one beside it."""
+        """Atomically install the new binary, and keep the old one next to it."""
         self._do(lambda path: _swap(path, self.sha256))
 
     def undo(self) -> None:
-        """Restore the program that ran before this upgrade."""
+        """Restore the binary that ran before this upgrade."""
 
         def restore(path: TrustedPath) -> None:
             rename(_backup_path(path, self.sha256), path)
@@ -81,11 +81,11 @@ class Upgrade(t.NamedTuple):
         self._do(restore)
 
     def keep(self) -> None:
-        """Delete the previous program, because the upgrade has succeeded."""
+        """Delete the previous binary, because the upgrade has succeeded."""
         self._do(_remove_backups)
 
     def clean(self) -> None:
-        """Remove the temporary copies of the new program."""
+        """Remove the temporary copies of the new binary."""
         self._do(lambda path: remove_files([with_suffix(path, _NEXT)]))
         remove_files([require_trusted(self.source)])
 
@@ -97,7 +97,7 @@ class Upgrade(t.NamedTuple):
 
 
 def plan_upgrade(member: Member) -> Upgrade | None:
-    """Return the upgrade that a member needs; None if it has the program, ProgramError if it must not be replaced."""
+    """Return the upgrade that a member needs, or None. Raise UpgradeError if its binary must not be replaced."""
     named, sha256 = str(member.profile["binary"]), member.program_sha256
     rights = _select_account(named, service_account(member.profile))
 
@@ -110,7 +110,7 @@ def plan_upgrade(member: Member) -> Upgrade | None:
 
 
 def _select_account(program: str, service: Account) -> Account:
-    """Return the rights for replacing a program: root's, or those of the account that can change its path."""
+    """Return the account that replaces a binary: root, or the account that can change its path."""
     exposure = trust.exposure(program, None, content=False)
     if exposure is None:
         return Account(os.geteuid(), os.getegid())
@@ -126,7 +126,7 @@ def _select_account(program: str, service: Account) -> Account:
 
 
 def _backup_path(path: TrustedPath, sha256: str) -> TrustedPath:
-    """Return the path at which the upgrade to the program with this checksum keeps the previous one."""
+    """Return where the upgrade to the binary with this checksum keeps the previous binary."""
     return with_suffix(path, f"{_BEFORE}-{sha256[:12]}")
 
 
@@ -144,7 +144,7 @@ def _swap(path: TrustedPath, sha256: str) -> None:
     before = _backup_path(path, sha256)
     try:
         os.link(path, before)
-    except PermissionError:  # fs.protected_hardlinks: the program is not the account's own
+    except PermissionError:  # fs.protected_hardlinks: the account does not own the binary
         with _map_file(path) as content:
             write_atomic(before, content, mode=0o755)
         selinux.copy_label(path, before)

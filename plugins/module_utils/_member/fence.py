@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fence: a file that keeps systemd from starting a node during a handover."""
+"""The fence: a file that prevents systemd from starting a node during a handover."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class FenceError(HaError):
 
 @contextlib.contextmanager
 def hold(unit: str, run_dir: TrustedPath) -> Iterator[None]:
-    """Keep systemd from starting the unit in this context. A fence left behind goes with a reboot or a later run."""
+    """Prevent systemd from starting the unit within the context. A reboot or a later run removes a stale fence."""
     fence = fence_path(unit, run_dir)
     files.make_dirs(parent(fence), mode=0o700)
     files.write_atomic(fence, b"", mode=0o600)
@@ -39,7 +39,7 @@ def hold(unit: str, run_dir: TrustedPath) -> Iterator[None]:
 
 
 def lift(unit: str, config_dir: TrustedPath, run_dir: TrustedPath, *, run: Runner = _run) -> list[str]:
-    """Remove a fence and reopen the intake that was closed with it; return a description of what was done.
+    """Remove a fence and reopen the intake ports that were closed with it. Return the changes made.
 
     The mode link is flushed to disk first, because other hosts take the start of a member as proof of the commit.
     """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Replace files that only work together, so that a crash at any point leaves either all old or all new contents.
+"""Atomically replace files that only work together: a crash leaves either all old or all new contents.
 
 rename(2) replaces one file at a time. So both versions are staged, each path temporarily becomes a link through
 ``<staging>/current``, and one rename of that link switches them all. The paths then become regular files again.
@@ -56,7 +56,7 @@ def ownership_after_write(writer: Account, path: str) -> Ownership:
 
 
 def is_interrupted(paths: Sequence[str], account: Account) -> bool:
-    """Tell whether an earlier ``replace`` has left its staging directory."""
+    """Return whether an earlier ``replace`` left its staging directory behind."""
     staging = _staging(paths, account)
     return with_account(_writer(staging, account), staging, os.path.lexists)
 
@@ -102,7 +102,7 @@ def replace(contents: Mapping[str, bytes], account: Account, verify: Callable[[l
 
 
 def finish(paths: Sequence[str], account: Account) -> None:
-    """Turn the links into regular files with the contents that they have now, and remove the staging directory."""
+    """Turn the links back into regular files with their current contents, and remove the staging directory."""
     staging = _staging(paths, account)
     for index, path in enumerate(paths):
         with_account(_writer(path, account), path, functools.partial(_materialize, _link_target(staging, index)))
@@ -114,7 +114,7 @@ def _writer(path: str, account: Account) -> Account:
 
 
 def _staging(paths: Sequence[str], account: Account) -> str:
-    """Return a directory next to one of the files. A link of root must not lead to where the account can write."""
+    """Return a staging path next to one of the files. Root's links must not point to where the account can write."""
     beside = next((path for path in paths if _writer(path, account) != account), paths[0])
     return os.path.join(os.path.dirname(beside), STAGING)
 

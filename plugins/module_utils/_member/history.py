@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find blocks in a member's store on which the next block does not stand.
+"""Find orphaned blocks in a member's block store: blocks that are not the parent of the next block.
 
-If a leader dies with a block on its way, the next one can make a block of the same height, and each stays in the stores
-of some members. Later blocks stand on one of the two. A member that holds the other one goes on with the chain, so
-nothing but the parent hash in the next block shows it.
+If a leader dies while a block is in flight, the next leader can produce another block at the same height, and each
+version stays in the stores of some members. Later blocks build on one of the two. A member that holds the other keeps
+following the chain, so only the parent hash in the next block reveals the fork.
 """
 
 from __future__ import annotations
@@ -29,39 +29,39 @@ if t.TYPE_CHECKING:
 _NAME = "history.json"
 _MAX_RECORD_BYTES = 1 << 20
 _MAX_FORKS = 100
-"""How many heights a record names, the newest ones."""
+"""A record keeps only this many forks, the newest ones."""
 _MAX_NEW_BLOCKS, _NEW_TIMEOUT_S = 1000, 1.0
-"""Most blocks, and most seconds, for what is compared of new blocks in one update."""
+"""Limits for comparing new blocks in one update."""
 _MAX_OLD_BLOCKS, _OLD_TIMEOUT_S = 200, 0.2
-"""The same for blocks from before the first update."""
+"""The same limits for the blocks from before the first update."""
 _WRITE_INTERVAL_BLOCKS = 100
 _MAX_CONSECUTIVE_MISMATCHES = 10
-"""From so many heights in a row on, a difference is one of the format: headers of earlier versions have more fields."""
+"""This many mismatches in a row indicate a different header format: earlier versions have more fields."""
 
 
 class Node(t.Protocol):
-    """What is used of ``NodeClient``."""
+    """The part of ``NodeClient`` that this module uses."""
 
     def block(self, height: int) -> dict[str, t.Any]: ...
 
 
 class Fork(t.NamedTuple):
-    """A height at which the store has another block than the one on which the next block stands."""
+    """A height at which the stored block is not the parent of the next block."""
 
     height: int
     block_hash: str
     parent_hash: str
-    """The hash of the block that the next one names as its parent."""
+    """The parent hash in the next block."""
 
 
 class History(t.NamedTuple):
-    """The blocks of a store that were compared with the parent hash in the next one: ``lowest`` to ``highest``."""
+    """The range of blocks whose hash was compared with the parent hash in the next block, and the forks found."""
 
     lowest: int
     highest: int
-    """The newest block whose own parent was compared."""
+    """The newest block whose parent hash was checked."""
     forks: tuple[Fork, ...] = ()
-    """The newest first."""
+    """Newest first."""
 
     def as_dict(self) -> dict[str, t.Any]:
         return {**self._asdict(), "forks": [fork._asdict() for fork in self.forks]}
@@ -76,11 +76,11 @@ def extend(
     timeout: float,
     monotonic: Callable[[], float] = time.monotonic,
 ) -> History | None:
-    """Return ``known`` with the blocks up to ``newest``, the height of the store, of which there are ``most`` at most.
+    """Extend ``known`` up to ``newest``, the height of the store, comparing at most ``max_blocks`` blocks.
 
-    If more are missing, or reading them takes longer than ``limit_s``, the result begins with the oldest one that was
-    read, and has the known forks below it too. None if nothing could be compared: there is no second block, or the node
-    computes hashes in another way.
+    If more are missing, or reading them exceeds ``timeout``, the result starts at the oldest block that was read, and
+    keeps the known forks below it. Returns None if nothing could be compared: there is no second block, or the node
+    computes hashes differently.
     """
     known = known if known and known.highest <= newest and _is_current(node, known) else None
     end = max(known.highest if known else 1, newest - max_blocks)
@@ -94,7 +94,7 @@ def extend(
 def extend_back(
     node: Node, known: History, *, max_blocks: int, timeout: float, monotonic: Callable[[], float] = time.monotonic
 ) -> History:
-    """Return ``known`` with up to ``most`` blocks below it."""
+    """Extend ``known`` downwards by at most ``max_blocks`` blocks."""
     end = max(known.lowest - max_blocks, 1)
     part = _compare(node, known.lowest, end, monotonic() + timeout, monotonic, proven=True)
     return _merge(part.lowest, known.highest, part, known) if part else known
@@ -110,7 +110,7 @@ def _compare(
 ) -> History | None:
     """Compare the blocks from ``newest`` down to ``lowest``.
 
-    ``proven``: a hash that fits was seen on this node, so a difference is one of the blocks.
+    ``proven``: a matching hash has been seen on this node, so a mismatch means a fork, not a different hash format.
     """
     if newest <= lowest:
         return None
@@ -143,7 +143,7 @@ def _compare(
 
 
 def _is_current(node: Node, known: History) -> bool:
-    """Tell whether the newest fork is still in the store. If it is not, somebody has replaced the store."""
+    """Return whether the newest known fork is still in the store. If not, the store has been replaced."""
     if not known.forks:
         return True
     newest = known.forks[0]
@@ -157,7 +157,7 @@ def _is_current(node: Node, known: History) -> bool:
 
 
 class HistoryRecord:
-    """Compares a member's store bit by bit, and keeps what it has compared in ``folder``, if that is given."""
+    """Checks a member's block store incrementally, and saves its progress in ``directory``, if given."""
 
     def __init__(self, node: NodeClient, folder: TrustedPath | None = None) -> None:
         self._node, self._path = node, join(folder, _NAME) if folder else None
@@ -167,11 +167,11 @@ class HistoryRecord:
         """The lowest block that can be compared, once it is known."""
 
     def update(self) -> str:
-        """Compare the blocks that are new, and some of the old ones; return why the record cannot be written."""
+        """Compare the new blocks and some old ones. Return why the record cannot be written, or an empty string."""
         try:
             self._compare()
         except (HaError, ValueError, KeyError, TypeError, AttributeError):
-            return ""  # the node is down, which the status of the member shows
+            return ""  # the node is down, which the member's status already shows
         if not self._path or self.history is None or not _is_worth_writing(self.history, self._written):
             return ""
         try:
@@ -195,7 +195,7 @@ class HistoryRecord:
 
 
 def _is_worth_writing(history: History, written: History | None) -> bool:
-    """Tell whether a record has to be replaced. Each new block is not worth a write to the disk of the Raft log."""
+    """Return whether to save the record. Writing it for every block would load the disk of the Raft log."""
     if written is None or history.forks != written.forks:
         return True
     change = max(history.highest - written.highest, abs(history.lowest - written.lowest))
@@ -208,7 +208,7 @@ def history_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) 
 
 
 def read_history(path: TrustedPath) -> History | None:
-    """Return the recorded history, None without a valid record."""
+    """Return the recorded history, or None if there is no valid record."""
     try:
         record = parse_json(read_bytes(path, max_bytes=_MAX_RECORD_BYTES, follow_link=False) or b"{}")
         forks = tuple(

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Records of copies that have not ended: stores on which no node may start, and what the source has to remove."""
+"""Track incomplete copies: block stores on which no node may start, and leftovers to remove on the source host."""
 
 from __future__ import annotations
 
@@ -21,22 +21,22 @@ if t.TYPE_CHECKING:
 
 _MARKER = ".copying"
 CLEANUP = ".cleanup"
-"""Suffix of the scripts that remove what a copy leaves on its source; the rest of the name is the server's unit."""
+"""Suffix of the scripts that clean up after a copy on its source host. The stem is the server's unit name."""
 
 
 class IncompleteCopyError(HaError):
-    """The list of this host's incomplete stores cannot be read."""
+    """The list of this host's incomplete copies cannot be read."""
 
 
 def marker_path(state_dir: TrustedPath) -> TrustedPath:
-    """Return the marker file: while it exists, a store on this host is incomplete and no node may start on it."""
+    """Return the marker file. While it exists, a store on this host is incomplete and no node may start on it."""
     return join(state_dir, _MARKER)
 
 
 def list_directories(state_dir: TrustedPath) -> list[str]:
-    """Return the incomplete directories."""
+    """Return the directories whose copy is incomplete."""
     try:
-        # An earlier version wrote an object with the directories as its names.
+        # An earlier version wrote an object with the directories as its keys.
         return sorted(json.loads(read_bytes(marker_path(state_dir)) or b"[]"))
     except (ValueError, TypeError):
         raise IncompleteCopyError(
@@ -56,16 +56,16 @@ def unmark(state_dir: TrustedPath, path: str) -> None:
 
 
 def checkpoint_service(unit: str) -> str:
-    """Return the name of the transient unit that makes the checkpoint of a unit's store."""
+    """Return the name of the transient unit that creates the checkpoint of a unit's block store."""
     return f"evnode-checkpoint-{unit}.service"
 
 
 def clean_up(state_dir: TrustedPath, unit: str, *, run: Runner = _run) -> None:
-    """End an earlier copy from this host and remove what it has left."""
+    """Stop an earlier copy from this host, and remove its leftovers."""
     for script in Path(state_dir).glob(f"*{CLEANUP}"):
         for service in (checkpoint_service(unit), script.stem):
             systemd.stop_and_reset(service, run=run)
-        # The end of the server runs the script, but a power cut does not.
+        # The server runs the script when it stops, but not after a power loss.
         run(["/bin/sh", str(script)], timeout=600)
 
 

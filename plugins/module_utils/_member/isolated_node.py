@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Run the node as a member apart from everything: no network, a temporary home, store and signer.
+"""Run a throwaway node without a network, with a temporary home, block store and signer.
 
-It needs neither the member's store nor the chain's key. It also shows whether the application keeps data of its own in
-the node's home, whatever path its store has.
+It needs neither the member's block store nor the chain's key. It also reveals whether the application keeps its own
+data in the node's home, regardless of where the block store is.
 """
 
 from __future__ import annotations
@@ -31,16 +31,16 @@ if t.TYPE_CHECKING:
     from .member import Member
 
 _TIMEOUT_S = 60.0
-"""Most seconds that the node may take. It usually needs one."""
+"""The node usually needs one second."""
 _STORE, _RAFT, _PASSPHRASE, _CONFIG = "store", "raft", "passphrase", "config"
 
 
 class IsolatedNodeError(HaError):
-    """The node did not run as a member apart from everything."""
+    """The isolated node failed to run."""
 
 
 def data_in_home(member: Member, account: as_account.Account) -> list[str]:
-    """Return the names that the program creates in its home besides the store, as seen when it last ran apart."""
+    """Return the entries that the binary creates in its home besides the block store, as seen in an isolated run."""
     path = _record_path(member)
     record = json.loads(_files.read_bytes(path) or b"{}")
     if record.get("binary_sha256") != member.profile.get("binary_sha256"):
@@ -50,7 +50,7 @@ def data_in_home(member: Member, account: as_account.Account) -> list[str]:
 
 
 def recorded_data_in_home(state_dir: TrustedPath) -> list[str]:
-    """Return the last result of ``data_in_home`` for the member with this state directory, without running its node."""
+    """Return the last result of ``data_in_home`` for the member with this state directory, without running a node."""
     return list(json.loads(_files.read_bytes(join(state_dir, "application.json")) or b"{}").get("in_home") or [])
 
 
@@ -68,7 +68,8 @@ def _record_home_entries(member: Member, names: list[str]) -> None:
 def write_membership(member: Member, account: as_account.Account, raft_dir: str = "") -> None:
     """Run the node in mode raft until its Raft log has its first entry, which is the membership.
 
-    Without ``raft_dir`` the log is in the temporary home too, and only what the program does there is of interest.
+    Without ``raft_dir`` the log is in the temporary home too, and the run only serves to see what the binary creates
+    there.
     """
     mode = join(member.config_dir, member.unit, "raft")
     saved_arguments = _files.read_bytes(join(mode, "args.env"))
@@ -88,7 +89,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
             f"--evnode.raft.raft_dir={raft_dir or os.path.join(home, _RAFT)}",
         ]
         working_directory = node["working_directory"] or home
-        # The shell stays as the first process, which SIGTERM does not end: the node handles it only once it runs.
+        # The shell stays as PID 1, which ignores SIGTERM. The node handles that signal only once it is running.
         with new_pid_namespace():
             process = subprocess.Popen(
                 ["/bin/sh", "-c", 'cd "$0"; "$@"; exit', working_directory, node["binary"], *arguments, *overrides],
@@ -117,7 +118,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
 
 
 def _make_home(member: Member, account: as_account.Account, home: str, settings: str) -> list[str]:
-    """Create a temporary home with new keys; return the flags with which the node uses it instead of the member's."""
+    """Create a temporary home with new keys. Return the flags that make the node use it instead of the member's."""
     config, passphrase = os.path.join(home, "config"), os.path.join(home, _PASSPHRASE)
     as_account.write_file(account, passphrase, b"of a signer that is thrown away", mode=0o600)
     flags = [f"--home={home}", f"--evnode.signer.passphrase_file={passphrase}", "--evnode.node.aggregator=true"]

@@ -17,9 +17,9 @@ from .._system.trusted_path import TrustedPath, join
 def profile_of(
     name: str, profile: t.Mapping[str, t.Any], members: t.Sequence[t.Mapping[str, t.Any]]
 ) -> dict[str, t.Any]:
-    """Return the sequencer's profile as it is valid on this member.
+    """Return the sequencer's profile, adapted to this member.
 
-    Its node and its execution client answer at an address of its own host.
+    The addresses of the node and of its execution client are replaced with those of this member's host.
     """
     own: dict[str, t.Any] = {}
     if profile.get("rpc_address"):
@@ -32,19 +32,19 @@ def profile_of(
 
 
 def rewrite_for_member(text: str, name: str, members: t.Sequence[t.Mapping[str, t.Any]]) -> str:
-    """Return a setting of the sequencer with the address of its host replaced by that of this member."""
+    """Return a setting of the sequencer with its host's address replaced with this member's."""
     old, new = addresses_of(name, members)
     return replace_address(text, old, new) if old and new else text
 
 
 def addresses_of(name: str, members: t.Sequence[t.Mapping[str, t.Any]]) -> tuple[str, str]:
-    """Return the address of the sequencer's host and that of this member; empty where one is unknown."""
+    """Return the addresses of the sequencer's host and of this member. An unknown address is empty."""
     old = next((str(member["address"]) for member in members if member.get("sequencer")), "")
     return old, next((str(member["address"]) for member in members if member["name"] == name), "")
 
 
 class Client(t.NamedTuple):
-    """An execution client: its unit, and the JSON-RPC at which it answers."""
+    """An execution client: its unit and its JSON-RPC URL."""
 
     unit: str
     url: str
@@ -105,7 +105,7 @@ class Member(t.NamedTuple):
 
     @property
     def state(self) -> TrustedPath:
-        """The directory of what this host stores about its member."""
+        """The directory for this member's state."""
         return join(self.state_dir, self.unit)
 
     @property
@@ -119,12 +119,12 @@ class Member(t.NamedTuple):
 
     @property
     def last_drop_in(self) -> TrustedPath:
-        """The drop-in that decides how the node starts, on every member."""
+        """The drop-in that controls how the node starts, on every member."""
         return join(self.unit_dir, f"{self.service}.d", paths.DROP_IN)
 
     @property
     def environment_path(self) -> TrustedPath:
-        """The file of variables that may hold secrets; every account can read the unit itself."""
+        """The environment file for variables that may contain secrets. The unit itself is world-readable."""
         return paths.variables_path(self.unit, self.config_dir)
 
     @property
@@ -137,5 +137,5 @@ class Member(t.NamedTuple):
 
     @property
     def saved_dir(self) -> TrustedPath:
-        """The directory of the files that the collection has replaced."""
+        """The directory with backups of the files that the collection has replaced."""
         return join(self.state, "original")

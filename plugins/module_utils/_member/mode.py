@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The mode of a member: a symbolic link to the arguments and the evnode.yaml with which its unit starts the node."""
+"""The mode of a member: a symlink to the arguments and the evnode.yaml with which its unit starts the node."""
 
 from __future__ import annotations
 
@@ -29,18 +29,18 @@ if t.TYPE_CHECKING:
 
 ABSENT = "absent"
 LOST = "lost"
-"""What ``seen`` returns for a member of a cluster whose mode link is gone, with its configuration."""
+"""What ``detect`` returns for a cluster member that has lost its mode link and its configuration."""
 MODES = ("single", "follower", "raft")
 ORIGINAL = "original.json"
 """The record of the files that the collection has replaced on this host."""
 
 
 class ModeError(HaError):
-    """The mode link is not valid, or must not be set to this mode."""
+    """The mode link is invalid, or must not be set to this mode."""
 
 
 class Change(t.NamedTuple):
-    """The mode before and after a switch; in check mode, the mode that it would have."""
+    """The mode before and after a switch. In check mode, ``after`` is the mode that would be set."""
 
     changed: bool
     before: str
@@ -52,7 +52,7 @@ def link_path(config_dir: TrustedPath, unit: str) -> TrustedPath:
 
 
 def current(config_dir: TrustedPath, unit: str) -> str:
-    """Return the mode that is set, ``absent`` if there is no link; ModeError if the link is not a valid one."""
+    """Return the current mode, or ``absent`` if there is no link. Raise ModeError if the link is invalid."""
     link = link_path(config_dir, unit)
     target = read_link(link)
     if target is None:
@@ -66,11 +66,11 @@ def current(config_dir: TrustedPath, unit: str) -> str:
 
 
 def detect(config_dir: TrustedPath, unit: str, *, exists: bool, state_dir: TrustedPath = STATE_DIR) -> str:
-    """Return the mode that is set; without one ``lost``, ``unmanaged``, or ``absent`` if there is no unit either."""
+    """Return the current mode. Without one, return ``lost``, ``unmanaged``, or ``absent`` if there is no unit."""
     name = os.path.basename(read_link(link_path(config_dir, unit)) or "")
     if name in MODES:
         return name
-    # The record of the files that the collection has replaced is removed when they are put back.
+    # The record of the replaced files is removed when they are restored.
     is_installed = os.path.exists(join(state_dir, unit, "original", ORIGINAL))
     if is_installed and cluster_number(unit, state_dir=state_dir):
         return LOST
@@ -78,7 +78,7 @@ def detect(config_dir: TrustedPath, unit: str, *, exists: bool, state_dir: Trust
 
 
 def cluster_number(unit: str, *, state_dir: TrustedPath = STATE_DIR) -> int:
-    """Return the number of the newest cluster that this host has been a member of, 0 if it was in none."""
+    """Return the number of the latest cluster that this host has been a member of, or 0 if there was none."""
     try:
         return int(read_bytes(join(state_dir, unit, "cluster")) or 0)
     except ValueError:
@@ -101,13 +101,16 @@ def switch(
     cluster: int | None = None,
     check: bool = False,
 ) -> Change:
-    """Replace the mode link by one rename, or remove it for ``absent``. ModeError if files of the mode are missing.
+    """Atomically switch the mode link, or remove it for ``absent``. Raise ModeError if the mode lacks files.
 
-    With ``state_dir``, modes other than ``single`` are refused while a copy of their data is not proven equal.
+    With ``state_dir``, modes other than ``single`` are refused while a copy of their data is unverified.
+
     With ``raft_dir``, ``raft`` is refused if the Raft log is empty, because it was never sealed or a rollback emptied
-    it: members with empty logs can elect a leader among themselves, whatever blocks the others have. The log is read
-    with the rights of ``owner``, the node's account, by default those of this process.
-    ``cluster`` is the number of the cluster that the member joins. The host stores it; the next cluster's is higher.
+    it: members with empty logs can elect a leader among themselves, regardless of the blocks that the others have. The
+    log is read as ``owner``, the node's account, by default as this process.
+
+    ``cluster`` is the number of the cluster that the member joins. The host stores it, and the next cluster gets a
+    higher one.
     """
     before = current(config_dir, unit)
     if raft_dir is not None and mode == "raft" and before != mode:
@@ -141,7 +144,7 @@ def switch(
         remove_files([link])
         fsync_dir(parent(link))
     else:
-        # A relative link is also valid if a rescue system mounts the disk elsewhere.
+        # A relative link stays valid if a rescue system mounts the disk elsewhere.
         switch_link(link, mode)
     return change
 
@@ -149,7 +152,7 @@ def switch(
 def restart_reason(
     config_dir: TrustedPath, unit: str, mode: str, *, run: Runner = _run, now: Callable[[], float] = time.time
 ) -> str:
-    """Return why the unit needs a start or restart; empty if it runs with the current files of this mode."""
+    """Return why the unit needs a start or restart; empty if it is running with the current files of this mode."""
     facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic", "MainPID"], run=run)
     if facts.get("ActiveState") != "active":
         return f"the unit is {facts.get('ActiveState', 'unknown')}"
@@ -167,7 +170,7 @@ def restart_reason(
 
 
 def require_restart(config_dir: str, unit: str, loaded_since: float, *, run: Runner = _run) -> None:
-    """Make ``restart_reason`` ask for a restart if the node started after ``loaded_since``."""
+    """Make ``restart_reason`` report a pending restart if the node started after ``loaded_since``."""
     facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic"], run=run)
     uptime = time.clock_gettime(time.CLOCK_MONOTONIC) - int(facts.get("ExecMainStartTimestampMonotonic") or 0) / 1e6
     if facts.get("ActiveState") == "active" and loaded_since < time.time() - uptime:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check the paths that a node needs on a new member: directories, keys and program.
+"""Check the paths that a node needs on a new member: directories, keys and binary.
 
 Preflight runs these checks before anything is changed, and the steps that create the member repeat them.
 """
@@ -23,8 +23,8 @@ from .store import locate
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
-# Limit for searching a home, whose store may hold many files. A wrong owner mostly affects whole directories, and is
-# seen early.
+# Time limit for scanning a home, whose block store may have many files. A wrong owner usually affects whole
+# directories, so it is found early.
 _SCAN_TIMEOUT_S = 3.0
 _MAX_EXAMPLES = 4
 
@@ -47,7 +47,7 @@ def directory_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
 
 
 def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_binary: bool) -> list[Refusal]:
-    """Return a refusal for each key file outside the home, and for the program, that cannot be installed."""
+    """Return a refusal for each key file outside the home, and for the binary, that cannot be installed."""
     secrets = {(node.get("signer") or {}).get("path"): False, node.get("passphrase_file"): False}
     secrets[node.get("jwt_file")] = True
     refused = [
@@ -61,10 +61,10 @@ def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_binary: bo
 
 
 def sequencer_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Account) -> list[Refusal]:
-    """Return why the sequencer cannot become a member, which needs a Raft directory and another evnode.yaml."""
+    """Return why the sequencer cannot become a member, which needs a Raft directory and a new evnode.yaml."""
     yaml = str(node["yaml_path"])
     folder = os.path.dirname(yaml)
-    # _member_unit replaces the file by a link with these rights.
+    # ``unit.install`` replaces the file with a symlink, using these privileges.
     is_writable = as_account(rights_for(yaml, account), lambda: os.access(folder, os.W_OK | os.X_OK))
     refused = None
     if os.path.isdir(folder) and not is_writable:
@@ -78,13 +78,13 @@ def sequencer_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
 
 
 def binary_refusal(program: str) -> Refusal | None:
-    """Return why root does not install a program at this path: another account could replace it."""
+    """Return a refusal if another account could replace a binary that root installs at this path."""
     folder = os.path.dirname(program)
     weakness = exposure(folder, None)
     if weakness is None:
         return None
     remedy = f"copy the sequencer's binary to {program} on this host yourself"
-    if not weakness.remedy.startswith("chown"):  # a login user's home is not to become root's
+    if not weakness.remedy.startswith("chown"):  # do not suggest giving a login user's home to root
         remedy = f"run {weakness.remedy}, or {remedy}"
     return Refusal(
         f"that only root can install a binary in {folder}",
@@ -98,16 +98,16 @@ def _is_below(path: str, folder: str) -> bool:
 
 
 def _foreign_files_refusal(home: str, account: Account) -> Refusal | None:
-    """Return a refusal if a home has files of other accounts, on which the node or a later step would fail."""
+    """Return a refusal if the home has files of other accounts, which would make the node or a later step fail."""
 
     def look() -> list[t.Any]:
         end, count, first = time.monotonic() + _SCAN_TIMEOUT_S, 0, []
-        # A directory that the account cannot read belongs to another one, and was counted.
+        # A directory that the account cannot read belongs to another account, and has already been counted.
         with contextlib.suppress(PermissionError, FileNotFoundError):
             path = os.path.realpath(home)
             for entry in tree.walk(path):
                 owner = entry.status.st_uid
-                # The home itself may be an empty directory of root, such as a mount point.
+                # The home itself may be an empty directory owned by root, such as a mount point.
                 if owner != account.uid and entry.path != path:
                     count += 1
                     shown = f"{os.path.relpath(entry.path, path)} owned by user {owner}"
@@ -131,7 +131,7 @@ def _foreign_files_refusal(home: str, account: Account) -> Refusal | None:
 def _secret_refusal(path: str, account: Account, *, is_shared: bool) -> Refusal | None:
     """Return a refusal if another account's file is at the path of a secret.
 
-    A shared secret may belong to another account if the service account can read it and the public cannot.
+    A shared secret may belong to another account if the service account can read it and it grants no access to others.
     """
     if not os.path.lexists(path):
         return None

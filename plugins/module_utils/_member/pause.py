@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Stop a node for a limited time; a systemd timer on its host starts it again if the run does not.
+"""Stop a node for a limited time. A systemd timer on its host starts it again if the run does not.
 
-An execution client is stopped after its node, and answers before its node is started: a node without its client exits
-at once.
+An execution client is stopped after its node, and must respond before the node is started: a node without its client
+exits immediately.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ if t.TYPE_CHECKING:
     from .member import Client
 
 _CLIENT_TIMEOUT_S = 120.0
-# How often systemd is asked whether a silent client still runs, and how often it may have started it again by then.
+# How often to check that an unresponsive client is still running, and how many restarts by systemd to tolerate.
 _POLL_INTERVAL_S = 2.0
 _MAX_RESTARTS = 3
-# For how long the timer's command retries to start the node, which exits until its client answers.
+# How long the timer's command keeps trying to start the node, which exits until its client responds.
 _RESUME_TIMEOUT_S = 300
 
 
@@ -42,9 +42,9 @@ def is_paused(unit: str, *, run: Runner = _run) -> bool:
 
 
 def pause(unit: str, limit: int, *, client: Client | None = None, run: Runner = _run) -> None:
-    """Stop the unit, and its client; systemd starts them again after ``limit`` seconds, even if the caller is gone.
+    """Stop the unit and its client. systemd starts them again after ``limit`` seconds, even if the caller dies.
 
-    The timer is armed before the stop, so the stop is limited from its first moment.
+    The timer is armed before the stop, so the node is never stopped without it.
     """
     if systemd.active_state(f"{unit}.service", run=run) != "active":
         raise UnitError(f"{unit}.service is not running. Start it first.")
@@ -55,13 +55,13 @@ def pause(unit: str, limit: int, *, client: Client | None = None, run: Runner = 
 
 
 def resume(unit: str, *, client: Client | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Start the unit, after its client, if it does not run, and drop the timer."""
+    """Start the client and then the unit, unless the unit is running, and cancel the timer."""
     if systemd.active_state(f"{unit}.service", run=run) != "active":
         if client:
             start_client(client, run=run, clock=clock)
         systemd.start(f"{unit}.service", run=run)
     if is_paused(unit, run=run):
-        # Its service too, which starts the node: it would cancel a later stop.
+        # Also stop the timer's service: it starts the node, and would cancel a later stop.
         for kind in ("timer", "service"):
             systemd.stop(f"{timer_unit(unit)}.{kind}", run=run)
 
@@ -71,19 +71,19 @@ def _resume_command(unit: str, client: Client | None) -> list[str]:
     if client is None:
         return ["systemctl", "start", service]
     quoted = shlex.quote(service)
-    # No dollar in it: systemd would take it for one of its own variables.
+    # Avoid dollar signs: systemd would expand them as its own variables.
     again = f"until systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}; do sleep 1; done"
     first = f"systemctl start {shlex.quote(client.service)}"
     return ["/bin/sh", "-c", f"{first}; exec timeout {_RESUME_TIMEOUT_S} sh -c {shlex.quote(again)}"]
 
 
 def is_outdated(client: Client, *, run: Runner = _run) -> bool:
-    """Tell whether the client still runs a program whose file has been replaced."""
+    """Return whether the client is still running a binary that has been replaced."""
     return is_replaced(systemd.show(client.service, ["MainPID"], run=run).get("MainPID") or 0)
 
 
 def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Start the client and wait until it answers. UnitError if it does not, or if it ends again and again."""
+    """Start the client and wait until it responds. Raise UnitError on a timeout or a crash loop."""
     restarts_before = _count_restarts(client, run)
     systemd.start(client.service, run=run)
     next_look = clock.monotonic() + _POLL_INTERVAL_S

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Record how long the Raft log of each member has been, so that one restored from a backup can be recognised.
+"""Record the highest Raft log index of each member, to detect a member that was restored from a backup.
 
-The watch service of every member keeps a record, with an account of its own that systemd makes. The indexes come from
-Raft ports, which have no authentication: one that is too high proves nothing.
+The watch service of every member keeps a record, as its own dynamic systemd user. The indexes come from the Raft ports,
+which have no authentication, so an index that is too high proves nothing.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from .._system.trusted_path import TrustedPath, join
 
 _NAME = "raft-logs.json"
 STATE_DIRECTORIES = TrustedPath("/var/lib")
-"""Where systemd makes the directory that a unit names in ``StateDirectory=``."""
+"""Where systemd creates a unit's ``StateDirectory=``."""
 _MAX_RECORD_BYTES = 1 << 20
 
 
@@ -32,11 +32,11 @@ class RaftLogs(t.NamedTuple):
 
     cluster: int
     members: t.Mapping[str, str]
-    """Raft addresses by node id, the host's own member included."""
+    """Raft addresses by node ID, including this host's member."""
 
 
 class RaftRecord:
-    """The record in ``folder``, which has the highest index that was seen of each member of the cluster."""
+    """The record in ``directory`` of the highest index seen for each member of the cluster."""
 
     def __init__(self, folder: TrustedPath, logs: RaftLogs, *, now: t.Callable[[], float] = time.time) -> None:
         self._path, self._logs, self._now = join(folder, _NAME), logs, now
@@ -45,7 +45,7 @@ class RaftRecord:
         self._written = dict(self._members)
 
     def update(self) -> str:
-        """Ask every member, and write the record if an index is higher; return why it cannot be written."""
+        """Query every member and save any higher index. Return why the write failed, or an empty string."""
         for node_id, address in self._logs.members.items():
             with contextlib.suppress(RaftProbeError):
                 member = query_member(address)
@@ -67,7 +67,7 @@ class RaftRecord:
 
 
 def state_directory(unit: str) -> str:
-    """Return the name that the watch service of ``unit`` has in ``StateDirectory=``."""
+    """Return the ``StateDirectory=`` of the watch service of ``unit``."""
     return service_name(WATCH, unit)
 
 
@@ -76,16 +76,16 @@ def record_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -
 
 
 def highest_indexes(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> dict[str, int]:
-    """Return the highest index that this host has seen in each member's Raft log, by node id.
+    """Return the highest index that this host has seen in each member's Raft log, by node ID.
 
-    Node ids differ between clusters. The result is empty where there is no record, or a damaged one.
+    Node IDs differ between clusters. The result is empty if the record is missing or corrupt.
     """
     _cluster, members = _read_record(record_path(unit, state_directories))
     return {node_id: entry["index"] for node_id, entry in members.items()}
 
 
 def _read_record(path: TrustedPath) -> tuple[int, dict[str, dict[str, int]]]:
-    """Return the number of the cluster, and index and time by node id; 0 and nothing without a valid record."""
+    """Return the cluster number, and the index and time by node ID; ``(0, {})`` if there is no valid record."""
     try:
         # Root reads it too, and the directory belongs to the account of the watch service.
         record = parse_json(read_bytes(path, max_bytes=_MAX_RECORD_BYTES, follow_link=False) or b"{}")

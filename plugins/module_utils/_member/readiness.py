@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check what the start of a member's node needs, before a running one is stopped for it."""
+"""Check that a member's node can start again, before it is stopped for a restart."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
 
 
 class NotReadyError(HaError):
-    """The node could not start with what is on this host."""
+    """The node would fail to start on this host."""
 
 
 def require_ready(member: Member, *, run: Runner = _run) -> None:

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write the cluster's membership into a joiner's Raft directory before the cutover, while the joiner goes on following.
+"""Write the cluster membership into a joiner's Raft directory before the cutover, while the joiner keeps syncing.
 
-A node that gets a vote request before it has written its membership cannot write it any more, and fails at each start.
-So the node writes it beforehand, where no request can reach it (see ``apart``).
+A node that receives a vote request before it has written its membership can no longer write it, and fails on every
+start. So the node writes it in advance, in a namespace that no request can reach (see ``isolated_node``).
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
 
 
 class SealError(HaError):
-    """A member's Raft directory could not be sealed, or is not what sealing left."""
+    """A member's Raft directory could not be sealed, or has changed since it was sealed."""
 
 
 class SealState(t.NamedTuple):
@@ -72,7 +72,7 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
 
 
 def newest_block(state_dir: TrustedPath, unit: str) -> int:
-    """Return the newest block in the Raft log of this member, which is stopped or out of its cluster."""
+    """Return the newest block in the Raft log of this member, which must be stopped or out of its cluster."""
     path = record_path(state_dir, unit)
     try:
         record = json.loads(_files.read_bytes(path) or b"")
@@ -86,7 +86,7 @@ def newest_block(state_dir: TrustedPath, unit: str) -> int:
 
 
 def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
-    """Seal the directory unless it is sealed; return whether anything changed and the state."""
+    """Seal the Raft directory unless it is already sealed. Return whether anything changed, and the state."""
     if current(member.config_dir, member.unit) == "raft":
         raise SealError(
             f"{member.config_dir}/{member.unit}/current points at raft: this member already belongs to a cluster and "
@@ -104,7 +104,7 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
     if check:
         return True, before
     journal.append(member.journal, member.run, "sealing", {"raft_dir": member.raft_dir})
-    # Remove what an interrupted sealing has left.
+    # Remove the leftovers of an interrupted attempt.
     wipe(member.raft_dir, account)
     as_account.make_dir(account, member.raft_dir, mode=0o700)
     write_membership(member, account, member.raft_dir)
@@ -117,7 +117,7 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
 
 
 def wipe(folder: str, account: as_account.Account) -> bool:
-    """Remove everything below a Raft directory of this account, and keep the directory; True if there was anything."""
+    """Empty a Raft directory of this account. Return whether it had any content."""
     rights = as_account.rights_in(folder, account)
     if not as_account.as_account(rights, lambda: os.path.isdir(folder)):
         return False
@@ -128,7 +128,7 @@ def wipe(folder: str, account: as_account.Account) -> bool:
 
 
 def raft_dir_problem(folder: str) -> str:
-    """Return why a directory must not be emptied: it may not be a Raft directory. Empty if it is one."""
+    """Return why a directory may not be a Raft directory and must not be emptied, or None if it is one."""
     if not os.path.isabs(folder) or os.path.realpath(folder).count("/") < 2:
         return f"the Raft directory must be an absolute path at least two levels deep, but is {folder!r}"
     if os.path.isdir(folder):
@@ -140,7 +140,7 @@ def raft_dir_problem(folder: str) -> str:
 
 
 def _fingerprints(folder: TrustedPath) -> dict[str, str]:
-    """Return the SHA-256 of every file below a directory, by its path in it."""
+    """Return the SHA-256 of every file below a directory, by relative path."""
     paths = (os.path.join(directory, name) for directory, _folders, names in os.walk(folder) for name in names)
     names = (os.path.relpath(path, folder) for path in paths)
     return {name: _files.sha256_file(join(folder, *name.split("/"))) for name in names}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Write or remove one secret file, so that its content is only ever in memory and in the file."""
+"""Write or remove one secret file. Its content exists only in memory and in that file."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from .._system.files import (
 )
 from .._system.trusted_path import TrustedPath, parent
 
-# Configurations are read the same way, and a genesis holds the first state of its chain.
+# Also applies to configuration files, and a genesis contains the initial state of its chain.
 MAX_FILE_BYTES = 4 << 20
 
 
@@ -35,10 +35,10 @@ class SecretError(HaError):
 
 
 class Secret(t.NamedTuple):
-    """The content of a secret file, its path and owner; the modes are numbers such as 0o600.
+    """The content, path and owner of a secret file. The modes are numbers such as 0o600.
 
-    ``if_held`` is what happens to an existing file with this content: ``replace``, ``keep_closed``, ``keep``.
-    ``keep_time``: a new content leaves the modification time of the file as it is.
+    ``if_held``: what to do with an existing file that has this content: ``replace``, ``keep_closed`` or ``keep``.
+    ``keep_time``: preserve the file's modification time when its content changes.
     """
 
     path: TrustedPath
@@ -51,7 +51,7 @@ class Secret(t.NamedTuple):
 
 
 class Change(t.NamedTuple):
-    """Whether anything changed, or would, and descriptions of the file before and after, without its content."""
+    """Whether anything changed or would change, and descriptions of the file before and after, without content."""
 
     changed: bool
     before: str
@@ -59,7 +59,7 @@ class Change(t.NamedTuple):
 
 
 def decode(text: str) -> bytes:
-    """Turn Base64 into bytes; the message of a failure does not repeat the text."""
+    """Decode Base64. The error message does not include the text."""
     try:
         return base64.b64decode("".join(text.split()), validate=True)
     except (binascii.Error, ValueError) as exc:
@@ -67,7 +67,7 @@ def decode(text: str) -> bytes:
 
 
 def parse_mode(text: str) -> int:
-    """Parse a mode such as ``'0600'``; SecretError for set-user-ID and the like, and for write access of others."""
+    """Parse a mode such as ``'0600'``. Raise SecretError for special bits, or write access for group or others."""
     try:
         mode = int(text, 8)
     except ValueError as exc:
@@ -80,7 +80,7 @@ def parse_mode(text: str) -> int:
 
 
 def put(secret: Secret, *, check: bool = False) -> Change:
-    """Write the secret by one rename, never readable half-way; SecretError if another user's file is there."""
+    """Write the secret atomically, never exposing it. Raise SecretError if another user's file is at the path."""
     present = _lstat_if_exists(secret.path)
     before = _describe(secret, present)
     if not check:
@@ -108,7 +108,7 @@ def put(secret: Secret, *, check: bool = False) -> Change:
 
 
 def remove(secret: Secret, *, check: bool = False) -> Change:
-    """Remove the file and the temporary files of killed writes; SecretError if the file has another content."""
+    """Remove the file and the leftovers of interrupted writes. Raise SecretError if its content differs."""
     leftovers = remove_leftovers(secret, check=check)
     present = _lstat_if_exists(secret.path)
     if present is None:
@@ -125,13 +125,13 @@ def remove(secret: Secret, *, check: bool = False) -> Change:
 
 
 def remove_leftovers(secret: Secret, *, check: bool = False) -> Change:
-    """Remove the temporary files that killed writes have left beside the file, not the file itself."""
+    """Remove the temporary files that interrupted writes left next to the file, but not the file itself."""
     leftovers = find_temp_files(secret.path) if check else remove_temp_files(secret.path)
     return Change(bool(leftovers), "an unfinished write" if leftovers else "absent", "absent")
 
 
 def _can_keep(secret: Secret) -> bool:
-    """Tell whether an existing file, or a link to one, can stay as it is: another program may depend on it."""
+    """Return whether an existing file, or a link to one, can stay unchanged: other software may depend on it."""
     if secret.if_held == "replace":
         return False
     try:
@@ -141,7 +141,7 @@ def _can_keep(secret: Secret) -> bool:
     fits = stat.S_ISREG(present.st_mode) and present.st_size == len(secret.content)
     if not fits or (secret.if_held == "keep_closed" and present.st_mode & stat.S_IRWXO):
         return False
-    # Checked by the kernel as that user, since groups and parent directories count too.
+    # Let the kernel check access as that user, because groups and parent directories matter too.
     return as_account(secret.owner, lambda: os.access(secret.path, os.R_OK)) and _has_content(secret)
 
 

@@ -2,16 +2,16 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The store link: only the configuration of the cluster finds the store.
+"""The store link, which makes the block store reachable only through the cluster's configuration.
 
-The operator's configuration has the store at a path such as ``data``. On a member that path is a link through the mode
-link. In the mode ``single`` it leads to the store, in the others into /dev/null, where no program can create a
-directory. The store itself is beside it, as ``data.store``, and the cluster's own configuration names that path. So
-the rename that commits a handover takes the store away from every old command line, unit, container and evnode.yaml at
-once, whatever key they have.
+The operator's configuration has the store at a path such as ``data``. On a member, that path is a symlink through the
+mode link. In mode ``single`` it resolves to the store. In the other modes it points below /dev/null, where no process
+can create a directory. The store itself is next to it, as ``data.store``, and the cluster's configuration uses that
+path. So the rename that commits a handover cuts off every old command line, unit, container and evnode.yaml from the
+store at once, whichever key they have.
 
-Store and link are exchanged by renames under the running node, with the rights of its account. After each single step
-both paths lead to the store, and a call continues where another one was interrupted.
+The store and the link are swapped by renames while the node is running, as the node's account. After every step both
+paths resolve to the store, and a call resumes where an earlier one was interrupted.
 """
 
 from __future__ import annotations
@@ -62,12 +62,12 @@ def _store_error(action: str, directory: str, exc: OSError) -> StoreError:
 
 
 def member_path(db_path: str) -> str:
-    """Return the path at which a member's own configuration names the store."""
+    """Return the path of the block store in a member's configuration."""
     return f"{db_path}{_SUFFIX}"
 
 
 def operator_path(path: str) -> str:
-    """Return where the operator's configuration has a store, which a member's own may name."""
+    """Return the path of the block store in the operator's configuration, given either path."""
     return path[: -len(_SUFFIX)] if path.endswith(_SUFFIX) else path
 
 
@@ -77,13 +77,13 @@ def yaml_copy_path(home: str) -> str:
 
 
 def locate(db_path: str) -> str:
-    """Return the path of the store's directory on this host."""
+    """Return the path of the block store's actual directory on this host."""
     own = member_path(db_path)
     return own if os.path.isdir(own) and not os.path.islink(own) else db_path
 
 
 def ensure_member_path(db_path: str, owner: Account) -> None:
-    """Make the path that a member's configuration names lead to the store, where it does not exist yet."""
+    """Create the member's path of the block store as a symlink to the operator's, unless it exists."""
 
     def make(own: TrustedPath) -> None:
         if not os.path.lexists(own) and os.path.isdir(os.path.dirname(own)):
@@ -111,7 +111,7 @@ class _Paths(t.NamedTuple):
 
 
 class Store(t.NamedTuple):
-    """A node's store. ``db_path``: where the operator's configuration has it; ``config_dir``: the unit's modes."""
+    """A node's block store. ``db_path``: its path in the operator's configuration. ``config_dir``: the modes."""
 
     db_path: str
     config_dir: TrustedPath
@@ -130,20 +130,20 @@ class Store(t.NamedTuple):
         return join(self.config_dir, "current", _ENTRY)
 
     def is_linked(self) -> bool:
-        """Tell whether the store link is complete."""
+        """Return whether the store link is fully installed."""
         return read_link(self.db_path) == self._target and not os.path.lexists(self._spare)
 
     def obstacle(self) -> str:
-        """Return why store and link cannot be exchanged on this host; empty if nothing is known to prevent it."""
+        """Return a known reason why the store and the link cannot be swapped on this host, or an empty string."""
         if os.path.ismount(self.db_path):
             return f"{self.db_path} is a mount point, which cannot be renamed"
         return ""
 
     def link(self, open_in: Collection[str] = ()) -> None:
-        """Put the store link into the place of the store.
+        """Replace the store's directory with the store link.
 
-        It leads to the store in the mode ``single``, and in the modes of ``open_in``: the running node was started with
-        the operator's path, at which it goes on opening files.
+        The link resolves to the store in mode ``single``, and in the modes in ``open_in``: a running node was started
+        with the operator's path, and keeps opening files through it.
         """
         if read_link(self.db_path) != self._target:
             self._lead(MODES, self._spare)
@@ -173,7 +173,7 @@ class Store(t.NamedTuple):
         self._remove_spare(paths)
 
     def _is_spare_left(self) -> bool:
-        """Tell whether the spare path has a link of this module, and not the store."""
+        """Return whether the spare path is a leftover link of this module, as opposed to the store."""
         return read_link(self._spare) in (self._target, os.path.basename(self._spare))
 
     def _remove_spare(self, paths: _Paths) -> None:
@@ -181,18 +181,18 @@ class Store(t.NamedTuple):
             remove_files([paths.spare])
 
     def close(self, open_in: Collection[str] = ()) -> None:
-        """Let the store link lead to the store in the mode ``single`` and in those of ``open_in`` only."""
+        """Make the store link resolve to the store only in mode ``single`` and in the modes in ``open_in``."""
         self._lead([mode for mode in MODES if mode == "single" or mode in open_in], self.own)
         self._lead([mode for mode in MODES if mode != "single" and mode not in open_in], _NOWHERE)
 
     def open_modes(self) -> list[str]:
-        """Return the modes in which the store link leads to the store."""
+        """Return the modes in which the store link resolves to the store."""
         return [mode for mode in MODES if read_link(self._entry(mode)) == self.own]
 
     def unlink(self) -> None:
-        """Put the store back into the place of the link, while no node uses the path of the cluster's configuration."""
+        """Move the store back in place of the link. No node may be using the member's path of the store."""
         if read_link(self.db_path) == self._target:
-            self.link(self.open_modes())  # finish one that was interrupted
+            self.link(self.open_modes())  # finish an interrupted installation first
             self._as_owner(lambda paths: exchange(paths.db, paths.own))
         self._as_owner(lambda paths: remove_files([paths.own]) if os.path.islink(paths.own) else None)
         remove_files([self._entry(mode) for mode in MODES])
@@ -202,7 +202,7 @@ class Store(t.NamedTuple):
 
     def _lead(self, modes: Collection[str], path: str) -> None:
         for mode in modes:
-            # Also for a mode that gets its configuration later: a joiner may be the single sequencer one day.
+            # Also for a mode that is configured later: a joiner may become the single sequencer.
             make_dirs(parent(self._entry(mode)), mode=0o755)
             if read_link(self._entry(mode)) != path:
                 switch_link(self._entry(mode), path)
@@ -215,7 +215,7 @@ class Store(t.NamedTuple):
 
 
 def exchange(first: TrustedPath, second: TrustedPath) -> None:
-    """Exchange what is at two paths, by one rename that is on disk afterwards; OSError where that is impossible."""
+    """Swap two paths atomically and durably. Raise OSError if that is not possible."""
     rename = getattr(ctypes.CDLL(None, use_errno=True), "renameat2", None)
     if rename is None:
         raise OSError(errno.ENOSYS, "the C library of this host has no renameat2")

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Install and remove a member's systemd unit, and the link that replaces its evnode.yaml.
+"""Install and remove a member's systemd unit, and the symlink that replaces its evnode.yaml.
 
-``put`` saves the original files to disk, then writes the unit, then the link. ``remove`` restores evnode.yaml first,
-then the unit. If either is killed at any point, the same call completes the work.
+``install`` saves the original files to disk, then writes the unit, then the link. ``remove`` restores evnode.yaml
+first, then the unit. If either is killed at any point, repeating the call completes the work.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ class MemberUnitError(HaError):
 
 
 class Outcome(t.NamedTuple):
-    """What was changed, or would be; ``reload`` tells whether systemd needs a daemon-reload."""
+    """What was changed, or would be. ``reload`` is whether systemd needs a daemon-reload."""
 
     changed: bool
     reload: bool
@@ -65,7 +65,7 @@ class Outcome(t.NamedTuple):
 
 
 def install(plan: Member, *, check: bool = False, run: Runner = _run) -> Outcome:
-    """Install the unit and the link. Raises MemberUnitError if that would change what the node runs with."""
+    """Install the unit and the link. Raise MemberUnitError if that would change the node's configuration."""
     outcome = _install(plan, check, run)
     if not check:
         _save_arguments(plan)
@@ -107,7 +107,7 @@ def _install(plan: Member, check: bool, run: Runner) -> Outcome:
         make_dirs(parent(path), mode=0o755)
         write_atomic(path, texts[path].encode(), mode=0o644)
     if link_changes and link_before and _mode.current(plan.config_dir, plan.unit) == "raft":
-        # The node may have started with the file that has replaced the link.
+        # The node may have started with the file that replaced the link.
         replaced_at = _with_yaml_rights(plan, lambda path: os.lstat(path).st_ctime)
         _mode.require_restart(plan.config_dir, plan.unit, replaced_at, run=run)
     if link_changes:
@@ -120,13 +120,13 @@ def _operator_settings(plan: Member, run: Runner) -> list[tuple[str, str]]:
     shown = run(["systemctl", "cat", "--", plan.service])
     if shown.rc != 0:
         raise MemberUnitError(f"systemctl cat {plan.service} failed: {shown.stderr.strip()}; check the unit")
-    # systemctl writes the path of each file above its text.
+    # systemctl prints the path of each file above its text.
     own_drop_in = re.compile(rf"^# {re.escape(plan.unit_path)}$.*?(?=^# /\S+\.conf$|\Z)", re.MULTILINE | re.DOTALL)
     return unit_file.service_settings(own_drop_in.sub("", shown.stdout))
 
 
 def _require_same_config(plan: Member, *, check: bool) -> None:
-    """Raise MemberUnitError unless a restart right now would start the node exactly as it runs today."""
+    """Raise MemberUnitError unless a restart would start the node with exactly its current configuration."""
     mode = _mode.current(plan.config_dir, plan.unit)
     if mode == _mode.ABSENT:
         # In check mode the mode link has not been created yet.
@@ -166,9 +166,9 @@ def _foreign_drop_in_warnings(plan: Member) -> list[str]:
 
 
 def _environment(plan: Member) -> dict[str, str]:
-    """Return variables for a file that only root reads, as any of them may hold a secret.
+    """Return the variables for a root-only environment file, since any of them may contain a secret.
 
-    A joiner gets those of the sequencer's unit, and the sequencer those that a script set for its node.
+    A joiner gets those of the sequencer's unit. The sequencer gets those that its wrapper script set for the node.
     """
     values = variables_from(plan.environment)
     listed = plan.profile.get("environment" if plan.role == "joiner" else "wrapper_variables") or []
@@ -206,10 +206,10 @@ def _save_original(plan: Member) -> None:
 
 
 def _save_arguments(plan: Member) -> None:
-    """Keep the sequencer's command line and evnode.yaml of before the cluster, in case the modes are ever lost."""
+    """Back up the sequencer's original command line and evnode.yaml, in case the mode directories are lost."""
     arguments = read_bytes(join(plan.config_dir, plan.unit, "single", "args.env"))
     if arguments and os.path.isdir(plan.saved_dir):
-        # Later runs trust this copy, so it is the checked one. The account may have changed its own file since.
+        # Later runs trust this backup, so use the validated copy. The account may have changed its own file since.
         settings = read_bytes(join(plan.config_dir, plan.unit, "single", "evnode.yaml"))
         if settings is not None:
             write_atomic(join(plan.saved_dir, "evnode.yaml"), settings, mode=0o600)
@@ -244,7 +244,7 @@ def _restore(path: TrustedPath, saved: Mapping[str, t.Any] | None) -> None:
         owner = {"uid": int(saved["uid"]), "gid": int(saved["gid"])} if os.geteuid() == 0 else {}
         write_atomic(path, base64.b64decode(saved["content"]), mode=int(saved["mode"]), **owner)
         if "changed" in saved:
-            # Otherwise the file would look changed since the start of the node.
+            # Otherwise the file would appear to have changed since the node started.
             os.utime(path, ns=(int(saved["changed"]),) * 2)
 
 
@@ -252,9 +252,9 @@ def _restore(path: TrustedPath, saved: Mapping[str, t.Any] | None) -> None:
 
 
 def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
-    """Remove the unit and the link, and restore the original files; does nothing if the collection installed none.
+    """Remove the unit and the link, and restore the original files. Does nothing if they are not installed.
 
-    ``active`` is whether the unit runs; MemberUnitError if that makes the removal unsafe.
+    ``active`` is whether the unit is running. Raises MemberUnitError if that makes the removal unsafe.
     """
     record_path = join(plan.saved_dir, ORIGINAL)
     record = _read_record(record_path)
@@ -269,7 +269,7 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
     if active and plan.role == "joiner":
         raise MemberUnitError(f"{plan.unit}.service is running (mode {mode}). Stop it before its unit is removed")
     if plan.role == "sequencer" and mode == "raft":
-        # Also if it is stopped: with its old command line it would start as a second block producer.
+        # Even if it is stopped: with its old command line it would start as a second block producer.
         raise MemberUnitError(
             f"{plan.unit}.service is in mode raft, so a cutover was committed. Only a rollback, which switches the "
             "mode first, can restore its original command line"
@@ -298,7 +298,7 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
     if unit_is_managed:
         _restore(plan.unit_path, unit_saved)
     remove_files([*drop_ins, plan.environment_path])
-    remove_empty_dir(parent(plan.last_drop_in))  # unless it has drop-ins of the operator
+    remove_empty_dir(parent(plan.last_drop_in))  # unless it contains the operator's drop-ins
     # Removed last: until then the call can be repeated.
     if remove_files([record_path]):
         fsync_dir(plan.saved_dir)
@@ -306,7 +306,7 @@ def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
 
 
 def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict[str, t.Any] | None:
-    """Return the evnode.yaml to restore: that of the mode single, if the inventory's settings were carried into it."""
+    """Return the evnode.yaml to restore: that of mode single, if the inventory's settings were merged into it."""
     path = join(plan.config_dir, plan.unit, "single", "evnode.yaml")
     content = read_bytes(path)
     if content is None:
@@ -314,7 +314,7 @@ def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict
     if saved and "content" in saved:
         before = saved["content"]
     else:
-        # The operator's file is a link, whose target is left as it is, or there was no file.
+        # The operator's file was a symlink, whose target is left unchanged, or did not exist.
         try:
             before = json.loads(read_bytes(join(plan.state, ORIGINAL_CONFIG)) or b"")["yaml"]
         except (ValueError, LookupError, TypeError):
@@ -323,7 +323,7 @@ def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict
         return saved
     owner = service_account(plan.profile, may_be_missing=True)
     attributes = saved if saved and "content" in saved else {"mode": 0o600, "uid": owner.uid, "gid": owner.gid}
-    # The file may have had no secret before.
+    # Tighten the permissions: the original file may have contained no secret.
     mode = attributes["mode"] & ~0o007 if attributes["uid"] == owner.uid else 0o640
     group = attributes["gid"] if attributes["uid"] == owner.uid else owner.gid
     text = base64.b64encode(content).decode()
@@ -344,7 +344,7 @@ def _read_record(path: TrustedPath) -> dict[str, t.Any] | None:
 
 
 def _with_yaml_rights(plan: Member, work: t.Callable[[TrustedPath], _T]) -> _T:
-    """Run ``work`` on the node's evnode.yaml with the rights of the account that can change that file."""
+    """Call ``action`` on the node's evnode.yaml, as the account that can change that file."""
     owner = service_account(plan.profile, may_be_missing=True)
     return with_rights_for(plan.yaml_path, owner, work)
 
@@ -367,7 +367,7 @@ def _describe_saved(saved: Mapping[str, t.Any] | None) -> str:
 
 
 def _text_for_diff(data: bytes) -> str:
-    """Return a unit's text for a diff, without the text of a unit that is not the collection's: it may hold secrets."""
+    """Return a unit's text for a diff. A unit that the collection did not write is hidden: it may contain secrets."""
     text = data.decode("utf-8", "replace")
     return text if not text or text.startswith(MARK) else "(a unit that is not the collection's)\n"
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read from a node's log which blocks it has made, and how long each took."""
+"""Parse a node's log: which blocks it produced, how long they took, and where it syncs from."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _MEASURED_BLOCKS = 8
 # The text format has source=da, the JSON format "source":"da".
 _SOURCE = re.compile(r'\bsource"?[=:]"?([a-z0-9]+)')
 _SYNCED = "syncing block"
-# A warning, so it is also logged where the lines about blocks are not.
+# A warning, so it also appears at log levels that hide the lines about blocks.
 _P2P_FAILED = "deferring to DA sync"
 
 
@@ -53,9 +53,9 @@ def _parse_produced_height(line: str) -> int:
 
 
 def median_production_s(unit: str, client: NodeClient, *, run: Runner = _run) -> float | None:
-    """Return the median time that the node's newest blocks took, in seconds; None if its journal does not tell.
+    """Return the median production time of the newest blocks, in seconds; None if the journal does not show it.
 
-    It is the time from the one in a block to the line of the log that reports it. Most of it is execution.
+    It is measured from a block's timestamp to the log line that reports the block. Most of it is execution.
     """
     options = ["--no-pager", "--quiet", "--all", "--output=short-unix", "--lines=200"]
     done = run(["journalctl", *options, f"--unit={unit}.service"])

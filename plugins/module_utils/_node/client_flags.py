@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The command line of an execution client, geth or reth."""
+"""Parse the command line of an execution client, geth or reth."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ if t.TYPE_CHECKING:
 
 JWT_FLAG = "authrpc.jwtsecret"
 COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")
-"""Files that a new machine gets too; a value of ``--chain`` may also be the name of a network."""
+"""Flags that name files which new members also get. The value of ``--chain`` may be a network name instead."""
 _NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")
 
 
 class Listener(t.NamedTuple):
-    """The flags for address and port of a service, and its port without them."""
+    """The address flag, the port flag and the default port of a service."""
 
     address: str
     port: str
@@ -34,11 +34,11 @@ LISTENERS = (
     Listener("pprof.addr", "pprof.port", 6060),
 )
 PEERS_PORT = Listener("", "port", 30303)
-"""Peers of the client connect here. geth has no flag for the address."""
+"""The client's P2P port. geth has no flag for the address."""
 
 
 class Flag(t.NamedTuple):
-    """A flag without its dashes; words without a flag have an empty name."""
+    """A flag without its dashes. Positional arguments have an empty name."""
 
     name: str
     value: str | None
@@ -48,9 +48,10 @@ class Flag(t.NamedTuple):
     def names_copied_file(self) -> bool:
         """Whether the value is the path of a file that new members get.
 
-        ``adopt`` and the migration must agree: a path that ``adopt`` leaves in the unit is a container's choice.
+        ``adopt`` and the migration must agree on this: any path that ``adopt`` leaves in the unit was chosen by the
+        container.
         """
-        if self.name == "chain":  # also the name of a network, or the genesis itself
+        if self.name == "chain":  # may also be a network name, or the genesis itself
             return not _NETWORK_OR_JSON.match(self.value or "")
         return self.name in COPIED_FLAGS and bool(self.value)
 

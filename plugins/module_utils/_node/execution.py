@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Query an execution client over its JSON-RPC. Reads only."""
+"""Read-only JSON-RPC client for an execution client."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _HEX = re.compile(r"(0x)?[0-9a-fA-F]{1,64}\Z")
 
 
 class ExecutionError(HaError):
-    """An execution client did not give the answer asked for."""
+    """An execution client did not return the expected response."""
 
 
 class ExecutionClient:
@@ -41,12 +41,11 @@ class ExecutionClient:
     def __init__(
         self, url: str, *, timeout: float = 2.0, total: float = math.inf, jwt_secret: str = "", jwt: str = ""
     ) -> None:
-        """``url`` may hold an account and a password; a bare host:port is taken as http.
+        """``url`` may contain credentials. A bare host:port means http.
 
-        The Engine API needs ``jwt_secret``, as its file has it, or a ``jwt`` that was made with it.
-
-        If they are masked, as in a sequencer's profile, the URL in this host's configuration is used. A request may
-        take ``timeout`` seconds, all requests together ``total``.
+        If the credentials are masked, as in a sequencer's profile, the URL in this host's configuration is used. The
+        Engine API needs ``jwt_secret``, the content of its file, or a ``jwt`` signed with it. ``timeout`` limits each
+        request, and ``total`` all requests together.
         """
         address = url if "://" in url else f"http://{url}"
         self.url = http_client.mask_url(address)
@@ -56,7 +55,7 @@ class ExecutionClient:
         self._jwt_secret, self._jwt = jwt_secret, jwt
 
     def block(self, height: int | None) -> dict[str, t.Any]:
-        """Return ``height`` and ``hash`` (hex) of a block, the newest for None."""
+        """Return ``height`` and ``hash`` (hex) of a block, or of the latest block if ``height`` is None."""
         return self._block("latest" if height is None else hex(height))
 
     def chain_id(self) -> int:
@@ -72,9 +71,9 @@ class ExecutionClient:
         return [printable(str(name)) for name in self._call("engine_exchangeCapabilities", [[]]) or []]
 
     def syncing(self) -> bool:
-        """Return whether the client fetches blocks from peers, which a client driven by its node never does.
+        """Return whether the client is fetching blocks from peers, which a client driven by its node never does.
 
-        geth also answers with its progress while it has every block and still makes the index of transactions.
+        geth also reports progress while it has every block but is still indexing transactions.
         """
         progress = self._call("eth_syncing", [])
         if not isinstance(progress, dict):
@@ -120,7 +119,7 @@ class ExecutionClient:
 
 
 def make_jwt(secret: str) -> str:
-    """Return a JWT of this moment, as the Engine API's authentication specifies. Clients accept it for a minute."""
+    """Return a fresh JWT for Engine API authentication. Clients accept it for one minute."""
 
     def encoded(data: bytes) -> str:
         return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
@@ -135,7 +134,7 @@ def make_jwt(secret: str) -> str:
 
 
 def _find_unmasked_url(shown: str) -> str | None:
-    """Return the URL in a member's command line whose masked form is ``shown``; None if none can be read."""
+    """Return the URL in a member's command line whose masked form is ``masked_url``; None if none is found."""
     for found in sorted(glob.glob(f"{CONFIG_DIR}/*/*/args.env")):
         path = join(CONFIG_DIR, *found.split("/")[-3:])
         with contextlib.suppress(HaError):
@@ -146,7 +145,7 @@ def _find_unmasked_url(shown: str) -> str | None:
 
 
 def read_facts(url: str, *, timeout: float = 2.0) -> dict[str, t.Any]:
-    """Return ``version``, ``genesis_hash``, ``height`` and ``hash`` of a client; ``reason`` says why any is missing."""
+    """Return ``version``, ``genesis_hash``, ``height`` and ``hash`` of a client, with a ``reason`` on failure."""
     answers: dict[str, t.Any] = dict.fromkeys(("version", "genesis_hash", "height", "hash", "reason"))
     client = ExecutionClient(url, timeout=timeout)
     try:

@@ -23,7 +23,7 @@ _EVM_FLAGS = frozenset(
     f"--evm.{name}" for name in ("eth-url", "engine-url", "jwt-secret-file", "genesis-hash", "fee-recipient")
 )
 
-# Flags that may stand without a value; for every other one the next word is the value.
+# Flags that need no value. Every other flag takes the next word as its value.
 BOOLEAN_FLAGS = frozenset(
     {
         "clear_cache",
@@ -43,18 +43,18 @@ BOOLEAN_FLAGS = frozenset(
     }
 )
 
-# Of these the node collects the values of repeated flags.
+# Repeatable flags, whose values the node accumulates.
 LIST_FLAGS = frozenset({"da.signing_addresses"})
 
 _PREFIXES = ("evnode.", "rollkit.")
-# Matches too many names rather than too few: members still get the values that are masked.
+# Errs on the side of matching too many names: members still get the masked values.
 _SECRET_NAME = re.compile(
     r"token|secret|pass|pwd|pw$|auth|key|jwt|mnemonic|[_-]seed$|credential|private|bearer|cookie|dsn|headers?$",
     re.I,
 )
 # The name of a file or a key is not secret, only its content.
 _NAME_ONLY = re.compile(r"[_-](file|path|dir|name)$|(?<!secret)[_-]id$|^file$", re.I)
-# The part of a URL before the host: an account, a password, a token.
+# The userinfo part of a URL: a user name, a password or a token.
 _USERINFO = re.compile(r"(?<=://)[^/?#\s]+(?=@)")
 _QUERY = re.compile(r"(?<=[?&])([^=&#\s]+)=([^&#\s]+)")
 
@@ -64,10 +64,11 @@ class FlagError(HaError):
 
 
 class CommandLine(t.NamedTuple):
-    """``flags`` hold the node's own flags (dotted key without prefix, last one wins except in lists), in order.
+    """A parsed command line.
 
-    ``application`` keeps the words of all other flags byte for byte and in order; ``spellings`` says how a flag of the
-    node was written; ``duplicates`` names those that were given twice with different values.
+    ``flags``: the node's own flags in order, by dotted key without prefix. The last value wins, except for list flags.
+    ``application``: the words of all other flags, verbatim and in order. ``spellings``: how each node flag was written.
+    ``duplicates``: the flags that were given twice with different values.
     """
 
     subcommand: str | None
@@ -132,7 +133,7 @@ def parse(arguments: Sequence[str]) -> CommandLine:
 
 
 def node_flag_key(name: str) -> str | None:
-    """Return the dotted key of a flag of the node itself, None for an application's flag."""
+    """Return the dotted key of an ev-node flag, or None for an application flag."""
     for prefix in _PREFIXES:
         if name.startswith(prefix):
             return name[len(prefix) :]
@@ -151,14 +152,14 @@ def application_value(application: Sequence[str], names: Iterable[str]) -> str |
 
 
 def execution_url(flags: Sequence[str]) -> str | None:
-    """Return the URL of the execution client that a node with these flags uses, with its account and password."""
+    """Return the URL of the execution client that these flags configure, including its credentials."""
     if not any(word.partition("=")[0] in _EVM_FLAGS for word in flags):
         return None
     return application_value(flags, ["evm.eth-url"]) or "http://localhost:8545"
 
 
 def execution_client(flags: Sequence[str]) -> dict[str, str | None] | None:
-    """Return the execution client that a node with these flags drives, None where it drives none. Holds no secrets."""
+    """Return the execution client that these flags configure, with secrets masked; None if there is none."""
     if not any(word.partition("=")[0] in _EVM_FLAGS for word in flags):
         return None
 
@@ -174,18 +175,18 @@ def execution_client(flags: Sequence[str]) -> dict[str, str | None] | None:
 
 
 def is_secret(name: str) -> bool:
-    """Tell whether a flag, key or variable of this name holds a secret itself (not the name of a file with one)."""
+    """Return whether a flag, key or variable of this name holds a secret, as opposed to the path of one."""
     last = name.rstrip("=").rpartition(".")[2]
     return bool(_SECRET_NAME.search(last)) and not _NAME_ONLY.search(last)
 
 
 def holds_secret(name: str, value: t.Any) -> bool:
-    """Tell whether a setting holds a secret: by its name, or because its value is a URL with credentials."""
+    """Return whether a setting holds a secret, judging by its name or by credentials in a URL."""
     return is_secret(name) or _mask_urls(str(value)) != str(value)
 
 
 def _mask_urls(text: str) -> str:
-    """Mask the account of each URL, and query parameters that are named like a secret."""
+    """Mask the credentials in each URL, and query parameters that are named like a secret."""
     queried = _QUERY.sub(lambda pair: f"{pair[1]}={HIDDEN}" if is_secret(pair[1]) else pair[0], text)
     return _USERINFO.sub(HIDDEN, queried)
 
@@ -196,7 +197,7 @@ def mask_secret(value: str) -> str:
 
 
 def mask_setting(name: str, value: t.Any) -> t.Any:
-    """Return a setting with secrets masked, credentials in URLs too."""
+    """Return a setting's value with secrets masked, including credentials in URLs."""
     if isinstance(value, dict):
         return {key: mask_setting(str(key), inner) for key, inner in value.items()}
     if isinstance(value, list):
@@ -234,7 +235,7 @@ def secret_flags(arguments: Sequence[str]) -> list[str]:
 
 
 def mask_environment(assignments: Sequence[str]) -> list[str]:
-    """Return ``NAME=value`` assignments without their values: a name does not tell whether its value is a secret."""
+    """Mask the values of all ``NAME=value`` assignments: a name does not reveal whether its value is secret."""
     pairs = [assignment.partition("=") for assignment in assignments]
     return [f"{name}{equals}{mask_secret(value)}" for name, equals, value in pairs]
 

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compute the hash of a block from its header, since no answer of a node has it.
+"""Compute the hash of a block from its header, because no RPC response includes it.
 
-It is the SHA-256 of the header as a protobuf message (``evnode.v1.Header``), whose fields are written in the order of
-their numbers, without those that are empty.
+It is the SHA-256 of the header as a protobuf message (``evnode.v1.Header``), with the fields in numerical order and
+empty fields omitted.
 """
 
 from __future__ import annotations

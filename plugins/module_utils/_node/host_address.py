@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Replace the address of one host by that of another in what both are configured with.
+"""Rewrite one host's IP address to another's in a configuration that both use.
 
-A program listens at an address of its own host, and a node uses the execution client there. Any other URL names a
-service that may be the same one for all hosts.
+Only listen addresses and the execution client's URLs are specific to a host. Any other URL names a service that all
+hosts may share.
 """
 
 from __future__ import annotations
@@ -29,24 +29,24 @@ def replace_address(text: str, old: str, new: str) -> str:
 
 
 def _address_pattern(address: str) -> re.Pattern[str]:
-    # 10.0.0.1 is no part of 10.0.0.12 or 110.0.0.1, and fd00::1 none of fd00::1:2.
+    # 10.0.0.1 must not match within 10.0.0.12 or 110.0.0.1, nor fd00::1 within fd00::1:2.
     after = r"(?![\w:])" if ":" in address else r"(?!\w|\.\d)"
     return re.compile(rf"(?<![\w.]){re.escape(address)}{after}", re.IGNORECASE)
 
 
 def rewrite_for_host(words: Sequence[str], old: str, new: str) -> Iterator[str]:
-    """Yield the words of a command line, or ``NAME=value`` assignments, as they are valid on the host ``new``."""
+    """Yield the words of a command line, or ``NAME=value`` assignments, rewritten for the host ``new``."""
     flag = ""
     for word in words:
         name, equals, value = word.partition("=")
         if not equals:
             name, value = flag, word
-        # An address alone is one at which the program listens.
+        # A bare host:port is a listen address.
         is_own = name in _CLIENT_URLS or re.fullmatch(rf"\[?{re.escape(old)}\]?:\d+", value, re.IGNORECASE)
         yield replace_address(word, old, new) if is_own else word
         flag = "" if equals else word
 
 
 def shared_services(words: Sequence[str], old: str, new: str) -> list[str]:
-    """Return the words that name the host ``old`` on every other host too."""
+    """Return the words that still refer to the host ``old`` after they were rewritten for another host."""
     return [word for word in rewrite_for_host(words, old, new) if contains_address(word, old)]

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""HTTP requests with a limit on time and size; ``json_text`` parses the replies.
+"""HTTP client with limits on time and size. ``json_text`` parses the replies.
 
-Replies are not trusted: the chain's account can start its own program on the port of the node or of its execution
-client. So a request ends within one deadline, with a reply of limited size or an ``HttpError``.
+Replies are untrusted: the service account can run its own server on the port of the node or of its execution client. So
+every request ends by a single deadline, with a reply of limited size or an ``HttpError``.
 """
 
 from __future__ import annotations
@@ -30,12 +30,12 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
 MAX_BYTES = 32 << 20
-"""Size of the largest reply, headers included. A block of 20 MB is 27 MB of JSON."""
+"""Maximum size of a reply, including headers. A block of 20 MB is 27 MB of JSON."""
 _CHUNK_BYTES = 1 << 16
 
 
 class HttpError(HaError):
-    """A request got no reply that can be used.
+    """A request got no usable reply.
 
     ``kind``: ``refused`` (nothing listens), ``timeout``, ``empty`` (connection closed without a reply), ``bad_answer``.
     ``reason`` is the message without the URL.
@@ -54,7 +54,7 @@ class Reply(t.NamedTuple):
 
 
 class Server:
-    """A server for several requests: ``timeout`` limits each request, ``total`` all of them together."""
+    """Sends requests to one server. ``timeout`` limits each request, and ``total`` all of them together."""
 
     def __init__(self, url: str, *, timeout: float, total: float) -> None:
         self._url, self._timeout, self._total = url, timeout, total
@@ -63,9 +63,9 @@ class Server:
     def request(
         self, path: str = "", *, json_body: t.Any = None, times: float = 1, headers: Mapping[str, str] | None = None
     ) -> Reply:
-        """Return the reply of ``request``; HttpError also if earlier requests have used up ``total``.
+        """Send a request. Also raises HttpError if earlier requests have used up ``total``.
 
-        ``times`` multiplies the time-out, for a large reply.
+        ``times`` multiplies the timeout, for a large reply.
         """
         url, seconds = f"{self._url}{path}", self._deadline - time.monotonic()
         if seconds <= 0:
@@ -81,9 +81,9 @@ def request(
     max_bytes: int = MAX_BYTES,
     headers: Mapping[str, str] | None = None,
 ) -> Reply:
-    """Send a GET, or a POST if there is a body, and return the reply; ``timeout`` limits the whole request.
+    """Send a GET, or a POST if there is a body, and return the reply. ``timeout`` limits the whole request.
 
-    An account in the URL is sent as HTTP Basic authentication. Proxies of the environment are not used.
+    Credentials in the URL are sent as HTTP Basic authentication. Proxy environment variables are ignored.
     """
     deadline = time.monotonic() + timeout
     try:
@@ -115,7 +115,7 @@ def request(
 
 
 def mask_url(url: str) -> str:
-    """Return a URL as it may be shown, without the account and the password before the host."""
+    """Return a URL with its credentials masked, for use in messages."""
     return printable(str(without_secrets("", url)))
 
 
@@ -124,7 +124,7 @@ class _TooLongError(Exception):
 
 
 class _Stream(io.RawIOBase):
-    """A connection for ``http.client``: every send and every read ends at the deadline, and reading at the limit."""
+    """A socket wrapper for ``http.client`` that enforces the deadline on all I/O, and the size limit on reads."""
 
     def __init__(self, link: socket.socket, deadline: float, most: int) -> None:
         self._link, self._deadline, self._remaining_bytes = link, deadline, most
@@ -184,12 +184,12 @@ def _connect(host: str, port: int, deadline: float) -> socket.socket:
 
 
 def resolve_host(host: str, port: int, deadline: float) -> list[t.Any]:
-    """Return what ``getaddrinfo`` does for TCP, by a deadline of the monotonic clock."""
+    """Call ``getaddrinfo`` for TCP, with a deadline on the monotonic clock."""
     try:
         return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
     except socket.gaierror:
         pass
-    # getaddrinfo has no time-out, so it runs in a thread.
+    # getaddrinfo has no timeout, so it runs in a thread.
     replies: queue.SimpleQueue[t.Any] = queue.SimpleQueue()
 
     def resolve() -> None:
@@ -217,7 +217,7 @@ def _authorization(parts: urllib.parse.SplitResult) -> dict[str, str]:
 
 def _read_reply(response: http.client.HTTPResponse) -> Reply:
     pieces = []
-    # In pieces: http.client would allocate as much memory as the reply announces.
+    # Read in chunks: http.client would otherwise allocate as much memory as the reply announces.
     while piece := response.read(_CHUNK_BYTES):
         pieces.append(piece)
     if response.length:

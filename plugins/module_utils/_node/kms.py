@@ -4,8 +4,8 @@
 
 """Check that a host can use the chain's key in a KMS, with the provider's own command line tool.
 
-The check reads the public key, as a node does first with such a signer. It does not prove the permission to sign: the
-chain's key must not sign anything for a test.
+The check reads the public key, which is also the first thing that a node does with such a signer. It does not prove the
+permission to sign, because the chain's key must not sign anything for a test.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ import typing as t
 from .._system.as_user import AsUserError, UserRunner, run_as, temporary_home
 from .._system.errors import printable
 
-# Directories in which the tools' installers and packages put them.
+# The directories into which the providers' installers and packages put their tools.
 _SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
 _NOBODY = "nobody"
 _TIMEOUT_S = 15.0
@@ -33,7 +33,7 @@ _NAMES = {
 
 
 class Key(t.NamedTuple):
-    """A key as the node names it: ``provider`` aws or gcp, ``key`` its id, ARN or resource name."""
+    """A key as configured for the node: ``provider`` is aws or gcp, and ``key`` its ID, ARN or resource name."""
 
     provider: str
     key: str = ""
@@ -59,8 +59,8 @@ def public_key_command(key: Key) -> list[str]:
 def check_access(key: Key, user: str, *, run: UserRunner = run_as, search_path: str = _SEARCH_PATH) -> dict[str, t.Any]:
     """Return ``command`` (to repeat the check by hand), the ``user`` that ran it, ``readable`` and ``reason``.
 
-    ``readable`` is None if the check could not run. The account ``nobody`` runs it instead of root, and instead of a
-    joiner's account that does not exist yet.
+    ``readable`` is None if the check could not run. It runs as ``nobody`` if the user is root, or a joiner's account
+    that does not exist yet.
     """
     result: dict[str, t.Any] = {"command": "", "user": user, "readable": None, "reason": None}
     pattern = _NAMES.get(key.provider)
@@ -80,7 +80,7 @@ def check_access(key: Key, user: str, *, run: UserRunner = run_as, search_path: 
         account = pwd.getpwnam(_NOBODY)
     result["user"] = account.pw_name
     try:
-        if key.provider == "gcp":  # it keeps logs below its home
+        if key.provider == "gcp":  # gcloud writes logs below its home
             with temporary_home(account.pw_name) as home:
                 done = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
         else:

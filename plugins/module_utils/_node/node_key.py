@@ -21,7 +21,7 @@ _KEY = os.path.join("config", "node_key.json")
 
 
 def read_peer_id(node: t.Mapping[str, t.Any]) -> str | None:
-    """Return the peer id of the existing key, None if there is no key, or no service account yet."""
+    """Return the peer ID of the existing key; None if the key or the service account does not exist yet."""
     owner = service_account(node, may_be_missing=True)
     return with_account(owner, os.path.join(node["home"], _KEY), peer_id_in)
 
@@ -32,10 +32,10 @@ def create(
     run: UserRunner = run_as,
     home_for: t.Callable[[str], AbstractContextManager[str]] = temporary_home,
 ) -> str:
-    """Create the key of a node unless it exists, and return its peer id.
+    """Create the key of a node unless it exists, and return its peer ID.
 
-    ``init`` would also write a genesis of its own, a random DA namespace and a file that turns a sequencer's production
-    off; so it runs in a temporary home, and only the key is copied from there.
+    ``init`` also writes its own genesis, a random DA namespace and a file that disables block production on a
+    sequencer. So it runs in a temporary home, and only the key is copied from there.
     """
     existing_id = read_peer_id(node)
     if existing_id is not None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The P2P identity of a node, from its key file alone."""
+"""Derive the P2P peer ID of a node from its key file."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ _KEY_BYTES = 32
 
 
 class NodeKeyError(HaError):
-    """A node key file is missing, broken, or not the running node's."""
+    """A node key file is missing, malformed, or not that of the running node."""
 
 
 def peer_id(public_key: bytes) -> str:
-    """Return the peer id (``12D3KooW…``) of a raw Ed25519 public key of 32 bytes."""
+    """Return the peer ID (``12D3KooW…``) of a raw 32-byte Ed25519 public key."""
     if len(public_key) != _KEY_BYTES:
         raise NodeKeyError(f"The public key has {len(public_key)} bytes, but an Ed25519 public key has {_KEY_BYTES}")
     return base58(_PREFIX + public_key)
@@ -44,13 +44,13 @@ def base58(data: bytes) -> str:
 
 
 def peer_id_in(path: TrustedPath) -> str | None:
-    """Return the peer id of the key file at ``path``, None where there is no such file."""
+    """Return the peer ID of the key file at ``path``, or None if the file does not exist."""
     content = read_bytes(path)
     return None if content is None else peer_id_of_key(content, path)
 
 
 def peer_id_of_key(content: bytes, path: str) -> str:
-    """Return the peer id of a key file's content; ``path`` is for the message of a failure."""
+    """Return the peer ID for the content of a key file. ``path`` is used in error messages."""
     remedy = "restore the file, or remove it and create a new one"
     try:
         key: dict[str, t.Any] = parse_json(content)
@@ -60,7 +60,7 @@ def peer_id_of_key(content: bytes, path: str) -> str:
         raise NodeKeyError(
             f"{path} is not a valid node key (JSON with pub_key and priv_key in Base64); {remedy}"
         ) from exc
-    # The private half is seed and public key in one; halves of two keys would give an id that no peer accepts.
+    # The private key is the seed followed by the public key. A mismatch would give an ID that no peer accepts.
     if len(private) != 2 * _KEY_BYTES or private[_KEY_BYTES:] != public:
         raise NodeKeyError(f"The private key and the public key in {path} do not match; {remedy}")
     return peer_id(public)

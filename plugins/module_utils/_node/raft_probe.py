@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Query a member over its Raft port, or have it stand for election.
+"""Query a member over its Raft port, or make it start an election.
 
-hashicorp/raft sends one byte for the kind of message and then a msgpack map; the answer is an error text and a map. The
-protocol has no authentication: an answer shows that a program responds, and does not prove which one.
+A hashicorp/raft request is one byte for the message type, then a msgpack map. The response is an error string and a
+map. The protocol has no authentication: a response shows that some process is listening, but not which one.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if t.TYPE_CHECKING:
 
 _APPEND_ENTRIES, _REQUEST_VOTE, _TIMEOUT_NOW, _PRE_VOTE = 0, 1, 3, 4
 _HUGE_TERM = 1 << 62
-"""A term and an index that no log reaches."""
+"""A term that no Raft log ever reaches."""
 _NUMBERS = {0xCC: ">B", 0xCD: ">H", 0xCE: ">I", 0xCF: ">Q"}
 _MAX_TEXT_BYTES = 4096
 
@@ -33,7 +33,7 @@ class RaftProbeError(HaError):
 
 
 class RaftMember(t.NamedTuple):
-    """A member that answered: its node id, the address it advertises, its term, and the last index in its Raft log."""
+    """A member that responded: its node ID, advertised address, term, and last Raft log index."""
 
     node_id: str
     address: str
@@ -42,10 +42,10 @@ class RaftMember(t.NamedTuple):
 
 
 def query_member(address: str, *, asker: str = "", asker_address: str = "", timeout: float = 1.0) -> RaftMember:
-    """Return the Raft member that answers at ``address`` (host:port) within ``timeout`` seconds, unchanged.
+    """Query the Raft member at ``address`` (host:port) without changing its state.
 
-    The request is an AppendEntries of term 0, which a member refuses before it reads the entries. A member that has no
-    term yet refuses it as well, since it lacks the previous entry that the request names.
+    The request is an AppendEntries with term 0, which a member rejects before it reads the entries. A member that has
+    no term yet rejects it as well, because it lacks the previous entry that the request names.
     """
     question: dict[str, str | int] = {"ID": asker, "Addr": asker_address, "Term": 0, "PrevLogEntry": 1}
     answer = _call(address, _APPEND_ENTRIES, question, timeout)
@@ -59,11 +59,11 @@ def query_member(address: str, *, asker: str = "", asker_address: str = "", time
 
 
 def trigger_election(address: str, *, timeout: float = 1.0, has_log: bool = False) -> None:
-    """Have the member at ``address`` stand for election at once, instead of after its heartbeat time-out.
+    """Make the member at ``address`` start an election now, instead of after its heartbeat timeout.
 
-    For a follower whose Raft log is level with the others': otherwise another member wins. A leader steps down on this
-    request, which ends its process. A member without a membership would never recover, so it gets no request;
-    ``has_log`` says that the caller has just seen entries in its log.
+    Use it on a follower whose Raft log is in sync with the others; otherwise another member wins. A leader steps down
+    on this request, and its process exits. A member without a membership would never recover, so the request is not
+    sent to one. Pass ``has_log`` if the caller has just seen entries in the member's log.
     """
     if not has_log and query_member(address, timeout=timeout).last_index == 0:
         raise RaftProbeError(f"The Raft log at {address} is empty and has no membership yet; try again later")
@@ -71,12 +71,12 @@ def trigger_election(address: str, *, timeout: float = 1.0, has_log: bool = Fals
 
 
 def retrigger_election(address: str, term: int, *, timeout: float = 1.0) -> None:
-    """Have a member stand for election once more, whose first requests for votes were lost.
+    """Make a candidate start another election, after its first vote requests were lost.
 
-    hashicorp/raft sends each request once, also over a connection that the other side has closed since, and a candidate
-    does not stand again before its election time-out. It follows again as soon as somebody asks for a vote in a newer
-    ``term``. It refuses that vote, because the request names an empty log. A leader, and a member that hears from one,
-    keep their term, and are not asked to stand: the request is in nobody's name.
+    hashicorp/raft sends each request once, even over a connection that the peer has closed, and a candidate does not
+    retry before its election timeout. A vote request with a newer ``term`` turns it back into a follower. It denies
+    that vote, because the request names an empty log. A leader, or a member in contact with one, keeps its term because
+    the request has no sender ID, and is not asked to start an election.
     """
     answer = _call(address, _REQUEST_VOTE, {"ID": "", "Addr": "", "Term": term}, timeout)
     if answer.get("Term") == term:
@@ -84,9 +84,9 @@ def retrigger_election(address: str, term: int, *, timeout: float = 1.0) -> None
 
 
 def has_leader(address: str, leader_id: str, leader_address: str, *, timeout: float = 1.0) -> bool:
-    """Tell whether the member at ``address`` hears from this leader, or from none; it stays as it is.
+    """Return whether the member at ``address`` follows this leader, or no leader. Its state does not change.
 
-    It is asked whether it would vote for that one. A member with a leader would vote for nobody else.
+    This sends a pre-vote for that leader. A member that has a leader would vote for no other candidate.
     """
     question: dict[str, str | int] = {
         "ID": leader_id,
@@ -98,9 +98,9 @@ def has_leader(address: str, leader_id: str, leader_address: str, *, timeout: fl
 
 
 def has_no_leader(address: str, node_id: str, *, timeout: float = 1.0) -> bool:
-    """Tell whether the member at ``address`` neither leads nor hears from a leader; it stays as it is.
+    """Return whether the member at ``address`` neither is nor follows a leader. Its state does not change.
 
-    ``node_id``: that of any member, since a stranger would get no vote.
+    ``node_id`` is the ID of any member, because a non-member would never get a vote.
     """
     return has_leader(address, node_id, "", timeout=timeout)
 
@@ -158,7 +158,7 @@ def _encode_text(value: str) -> bytes:
 
 
 def _read_value(take: Callable[[int], bytes]) -> str | int | None:
-    """Read one value: a text, a number, yes or no, or None; ValueError for what no answer has in it."""
+    """Read one msgpack string, integer, boolean or nil. Raise ValueError for types that no response contains."""
     (kind,) = take(1)
     if kind <= 0x7F:
         return int(kind)

@@ -1,10 +1,10 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read what a member's Raft directory holds: last index and newest block of the log, and any snapshots.
+"""Read a member's Raft directory: the last index and newest block of the log, and any snapshots.
 
-The log is a bbolt file, and may be large. Only the pages are read that lead to the newest entries. The node may run
-meanwhile: nothing is locked, and what it wrote during a read is read again.
+The log is a bbolt file and may be large, so only the pages that lead to the newest entries are read. The node may be
+running: nothing is locked, and a read that overlaps with a write is repeated.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ _BUCKET = struct.Struct("<QQ")
 _MAX_META_END = (1 << 16) + _PAGE.size + _META.size
 _IS_BRANCH, _IS_LEAF = 0x01, 0x02
 _MAX_DEPTH = 32
-# A page holds at least two entries whole, and an entry one block.
+# A page holds at least two whole entries, and an entry holds one block.
 _MAX_PAGE_BYTES = 256 << 20
-# hashicorp/raft writes an entry as a msgpack map, its keys in order; type 0 is a command, and ev-node's commands are
-# blocks: protobuf with the height as its first field, JSON in old versions.
+# hashicorp/raft encodes an entry as a msgpack map with sorted keys. Type 0 is a command, and ev-node's commands are
+# blocks: protobuf with the height as the first field, or JSON in old versions.
 _COMMAND = b"\xa4Type\x00"
-_TIME = re.compile(  # after the height: two heights of the DA layer, and the hash
+_TIME = re.compile(  # the height is followed by two DA heights and the hash
     rb"\x08[\x80-\xff]{0,9}[\x00-\x7f](?:\x10[\x80-\xff]{0,9}[\x00-\x7f])?(?:\x18[\x80-\xff]{0,9}[\x00-\x7f])?"
     rb"\x22\x20.{32}\x28([\x80-\xff]{0,9}[\x00-\x7f])",
     re.DOTALL,
@@ -48,7 +48,7 @@ _TERM = re.compile(rb"\xa4Term(?:([\x00-\x7f])|\xcc(.)|\xcd(..)|\xce(.{4})|\xcf(
 _MAX_TERM_BYTES = 32
 _ATTEMPTS = 5
 _TICKS_NS = 50_000_000
-"""Several ticks of any kernel."""
+"""Several clock ticks on any kernel."""
 _HEIGHT = re.compile(
     rb"\xa4Data(?:[\xa0-\xbf]|[\xc4\xd9].|[\xc5\xda]..|[\xc6\xdb]....)"
     rb"(?:\x08(?P<varint>[\x80-\xff]{0,9}[\x00-\x7f])|\{\"height\":(?P<json>\d{1,20}))",
@@ -61,37 +61,37 @@ class RaftStoreError(HaError):
 
 
 class LogTail(t.NamedTuple):
-    """The end of a Raft log: the entries of its newest term, and the newest block."""
+    """The tail of a Raft log: the entries of its newest term, and its newest block."""
 
     term: int = 0
     first_index: int = 0
-    """Of the newest term's first entry, which its leader wrote when it was elected."""
+    """Index of the newest term's first entry, which the leader wrote when it was elected."""
     last_index: int = 0
     has_block: bool = False
-    """Whether the newest term has a block. Then ``first_index`` is unknown."""
+    """Whether the newest term has a block. If so, ``first_index`` is unknown."""
     height: int = 0
-    """Height of the newest block; 0 where the log has none."""
+    """Height of the newest block; 0 if the log has none."""
 
 
 def last_index(path: TrustedPath) -> int:
-    """Return the greatest index in a ``raft-log.db``; 0 where there is no file or no entry."""
+    """Return the highest index in a ``raft-log.db``; 0 if it is missing or empty."""
     return next((int.from_bytes(key, "big") for key, _entry in _read_newest_first(path)), 0)
 
 
 def newest_block(path: TrustedPath) -> int:
-    """Return the height of the newest block in a ``raft-log.db``, committed or not; 0 where there is none."""
+    """Return the height of the newest block in a ``raft-log.db``, committed or not; 0 if there is none."""
     return next((height for height, _time in blocks(path)), 0)
 
 
 def blocks(path: TrustedPath) -> Iterator[tuple[int, int]]:
-    """Yield height and time, in nanoseconds since 1970, of each block in a ``raft-log.db``, the newest first."""
+    """Yield the height and the Unix time in nanoseconds of each block in a ``raft-log.db``, newest first."""
     for _key, entry in _read_newest_first(path):
         if entry.endswith(_COMMAND):
             yield _parse_height(path, entry), _parse_time_ns(entry)
 
 
 def read_tail(path: TrustedPath) -> LogTail:
-    """Return what a ``raft-log.db`` has at its end, also while the node writes it.
+    """Return the tail of a ``raft-log.db``, even while the node is writing to it.
 
     Raises RaftStoreError if the node writes faster than the log can be read.
     """
@@ -100,7 +100,7 @@ def read_tail(path: TrustedPath) -> LogTail:
         try:
             newest = _read_tail(path)
         except RaftStoreError:
-            # A page that was replaced meanwhile looks like a damaged one.
+            # A page that was overwritten during the read looks corrupt.
             if last_transaction(path) == before:
                 raise
             continue
@@ -110,19 +110,19 @@ def read_tail(path: TrustedPath) -> LogTail:
 
 
 def last_transaction(path: TrustedPath) -> int:
-    """Return the number of the last transaction in a ``raft-log.db``; 0 where there is no file.
+    """Return the ID of the last transaction in a ``raft-log.db``; 0 if the file is missing.
 
-    The pages of a transaction stay as they are until the next one is complete. So what was read between two equal
-    numbers is what the log held.
+    The pages of a transaction do not change until the next one has committed. So a read is consistent if this ID is the
+    same before and after it.
     """
     with _open_log(path) as log:
         return _read_meta(os.pread(log.fileno(), _MAX_META_END, 0))[2] if log else 0
 
 
 def last_write(path: str) -> tuple[int, int, int] | None:
-    """Return file, size and time of a ``raft-log.db``, which are others after the next write; None if it was just now.
+    """Return the inode, size and mtime of a ``raft-log.db``, as a cheap change marker for frequent polling.
 
-    For a caller that looks many times a second. Writes within one tick of the kernel's clock get the same time.
+    Returns None if the file was written just now, because writes within one kernel tick get the same mtime.
     """
     try:
         status = os.stat(path)
@@ -183,12 +183,12 @@ def snapshots(raft_dir: str) -> list[str]:
 
 
 def holds_blocks(raft_dir: TrustedPath) -> bool:
-    """Tell whether the directory holds more than a sealed membership: entries after the first, or a snapshot."""
+    """Return whether the directory has more than a sealed membership: entries after the first, or a snapshot."""
     return last_index(join(raft_dir, LOG)) > 1 or bool(snapshots(raft_dir))
 
 
 def _read_newest_first(path: TrustedPath) -> Iterator[tuple[bytes, bytes]]:
-    """Yield key and value of each log entry, the newest first."""
+    """Yield the key and value of each log entry, newest first."""
     # Python closes a generator that is not read to its end, and the file with it.
     # pylint: disable-next=contextmanager-generator-missing-cleanup
     with _open_log(path) as log:
@@ -198,7 +198,7 @@ def _read_newest_first(path: TrustedPath) -> Iterator[tuple[bytes, bytes]]:
 
 @contextlib.contextmanager
 def _open_log(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
-    """Open a log, None where there is none or an empty one; what is no log raises RaftStoreError."""
+    """Open a log, or yield None if it is missing or empty. Raise RaftStoreError if it is not a valid log."""
     try:
         with open_regular(path) as log:
             yield log if os.fstat(log.fileno()).st_size else None
@@ -215,12 +215,12 @@ def _read_entries(fd: int) -> Iterator[tuple[bytes, bytes]]:
     if bucket is None:
         return
     (page, _sequence) = _BUCKET.unpack_from(bucket)
-    # A bucket this small lives inside its parent's value, as a page of its own after the header.
+    # A small bucket is stored inline in its parent's value, as a page that follows the header.
     yield from _walk_leaves(fd, size, page, 0, visited) if page else _read_leaf_items(bucket[_BUCKET.size :])
 
 
 def _read_meta(data: bytes) -> tuple[int, int, int]:
-    """Return page size, root page and transaction of the newer of the two meta pages."""
+    """Return the page size, root page and transaction ID from the newer of the two meta pages."""
     best = (-1, 0, 0)
     sizes = [1 << power for power in range(9, 17)]
     for offset in (0, *sizes):
@@ -235,7 +235,7 @@ def _read_meta(data: bytes) -> tuple[int, int, int]:
 
 
 def _walk_leaves(fd: int, size: int, number: int, depth: int, visited: set[int]) -> Iterator[tuple[bytes, bytes]]:
-    """Yield key and value of each item below a page, the greatest key first."""
+    """Yield the key and value of each item below a page, highest key first."""
     if depth > _MAX_DEPTH or number in visited:
         raise ValueError("the page tree is too deep or has a cycle")
     visited.add(number)
@@ -245,7 +245,7 @@ def _walk_leaves(fd: int, size: int, number: int, depth: int, visited: set[int])
     if not flags & _IS_BRANCH:
         yield from _read_leaf_items(os.pread(fd, min((overflow + 1) * size, os.fstat(fd).st_size), number * size))
         return
-    # Without the keys, so that only one large page is in memory at a time.
+    # Skip the keys, so that only one large page is in memory at a time.
     page = os.pread(fd, _PAGE.size + count * _BRANCH.size, number * size)
     for index in reversed(range(count)):
         _pos, _ksize, child = _BRANCH.unpack_from(page, _PAGE.size + index * _BRANCH.size)

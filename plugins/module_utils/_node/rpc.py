@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Query a node over its RPC address (Connect unary JSON and plain HTTP, no authentication).
+"""Client for a node's RPC (Connect unary JSON and plain HTTP, no authentication).
 
-Replies are proto3 JSON: uint64 are strings, bytes are standard base64, and zero or empty fields are left out, so an
-absent ``lastBlockHeight`` is height 0.
+Replies are proto3 JSON: uint64 values are strings, bytes are standard base64, and zero or empty fields are omitted, so
+a missing ``lastBlockHeight`` means height 0.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ _MAX_TEXT_LENGTH = 500
 
 
 class RpcError(HaError):
-    """A node did not give the answer asked for.
+    """A node did not return the expected response.
 
-    ``kind``: those of ``HttpError`` (``refused``: the node is down or has no role yet; ``empty``: what a node without
-    Raft does on /raft/node), ``not_found``, and ``http`` for any other error answer.
+    ``kind``: one of those of ``HttpError`` (``refused``: the node is down or has no role yet; ``empty``: how a node
+    without Raft responds to /raft/node), ``not_found``, or ``http`` for any other error response.
     """
 
     def __init__(self, kind: str, message: str) -> None:
@@ -64,7 +64,7 @@ class NodeClient:
     """Client for a node's RPC. Each request has a new connection, since a node closes its listener when it stops."""
 
     def __init__(self, address: str, *, timeout: float = 2.0, total: float = math.inf) -> None:
-        """``address`` is host:port; a request may take ``timeout`` seconds, all requests together ``total``."""
+        """``address`` is host:port. ``timeout`` limits each request, and ``total`` all requests together."""
         self.address = address
         url = f"http://{join_address(*split_address(address))}"
         self._server = http_client.Server(url, timeout=timeout, total=total)
@@ -80,11 +80,11 @@ class NodeClient:
 
     @_validate_reply
     def block(self, height: int) -> dict[str, t.Any]:
-        """Return a block as ``height``, ``time_ns``, ``parent`` (hex), ``header`` (whole), ``txs`` (list of bytes).
+        """Return a block's ``height``, ``time_ns``, ``parent`` (hex), signed ``header`` and ``txs`` (bytes).
 
-        Height 0 asks for the newest. The answer has no hash of its own: see ``head_hash`` and a child's ``parent``.
+        Height 0 requests the newest block. The response lacks the block's own hash: see ``hash_of``.
         """
-        # Megabytes of JSON, which a busy host needs some time to write and to read.
+        # The response can be megabytes of JSON, which takes a while on a busy host.
         block = self._call(_STORE + "GetBlock", {"height": str(height)}, times=3).get("block", {})
         signed = block.get("header", {})
         header = signed.get("header", {})
@@ -118,7 +118,7 @@ class NodeClient:
 
     @_validate_reply
     def metadata(self, key: str) -> int | None:
-        """Return a metadata value of eight little-endian bytes as a number, None where the node has none."""
+        """Return a little-endian uint64 metadata value, or None if the key does not exist."""
         try:
             value = self._call(_STORE + "GetMetadata", {"key": key}).get("value", "")
         except RpcError as exc:
@@ -147,7 +147,7 @@ class NodeClient:
 
     @_validate_reply
     def raft_node(self) -> dict[str, t.Any] | None:
-        """Return ``is_leader`` and ``node_id``; None where Raft is off (the node closes without an answer)."""
+        """Return ``is_leader`` and ``node_id``; None if Raft is off (the node then closes the connection)."""
         try:
             member = self._parse(self._request("/raft/node"), "/raft/node")
         except RpcError as exc:
@@ -185,14 +185,14 @@ class NodeClient:
             raise RpcError("bad_answer", f"{path} answered {status} with JSON that is not an object")
         if status != 200:
             error_text = str(parsed.get("message") or parsed.get("code"))
-            # A block that does not exist is answered with 500 and the text of the store, not with 404.
+            # For a missing block, the node returns 500 with the store's error text, not 404.
             missing = parsed.get("code") == "not_found" or "key not found" in error_text
             raise RpcError("not_found" if missing else "http", f"{path} answered {status}: {printable(error_text)}")
         return parsed
 
 
 def _parse_uint64(value: t.Any) -> int:
-    """Return an uint64, which is a text in JSON; one that is left out is 0."""
+    """Parse a uint64, which proto3 JSON encodes as a string. An omitted value is 0."""
     if value is None:
         return 0
     if not _NUMBER.fullmatch(str(value)):
@@ -201,19 +201,19 @@ def _parse_uint64(value: t.Any) -> int:
 
 
 def _parse_text(value: t.Any) -> str | None:
-    """Return a name or a hash. Those of many blocks are kept, so none may be as long as a whole reply."""
+    """Validate a name or a hash. Its length is limited, because those of many blocks are kept in memory."""
     if value is not None and not (isinstance(value, str) and len(value) <= _MAX_TEXT_LENGTH):
         raise ValueError(f"{str(value)[:40]!r} is not a valid name or hash")
     return value
 
 
 def to_hex(value: str | None) -> str | None:
-    """Turn standard base64 into hex; None stays None."""
+    """Convert standard base64 to hex. None stays None."""
     return base64.b64decode(value).hex() if value else None
 
 
 def bare_hex(value: str | None) -> str | None:
-    """Return hex in lower case without the ``0x`` that nodes and execution clients put before it."""
+    """Return hex in lower case, without the ``0x`` prefix that nodes and execution clients add."""
     if not value:
         return None
     text = value.lower()

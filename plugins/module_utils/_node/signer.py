@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prove that a passphrase opens a signer, without loading the key into this process."""
+"""Verify that a passphrase decrypts a signer file, without loading the key into this process."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ if t.TYPE_CHECKING:
 
 
 class SignerError(HaError):
-    """A signer file is missing, broken, not the chain's, or its passphrase does not open it."""
+    """A signer file is missing, malformed or not the chain's, or its passphrase does not decrypt it."""
 
 
 class Signer(t.NamedTuple):
     """A signer file, and what is needed to check it.
 
-    ``expected_address`` is Base64, None accepts any. ``rights`` are those of the user in its unit, by default those of
-    the user database.
+    ``expected_address`` is Base64; None accepts any address. ``rights`` is the account with the groups of its unit, by
+    default with those of the user database.
     """
 
     binary: str
@@ -45,7 +45,7 @@ class Signer(t.NamedTuple):
 def address_of(content: bytes | None, path: str) -> str:
     """Return the signer's address (Base64 of the SHA-256 of its public key), which needs no passphrase.
 
-    ``path`` is for the message of a failure.
+    ``path`` is used in error messages.
     """
     if content is None:
         raise SignerError(f"The signing key {path} does not exist. Copy the chain's signer.json there")
@@ -66,10 +66,10 @@ def verify_passphrase(
     run: UserRunner = run_as,
     home_for: t.Callable[[str], AbstractContextManager[str]] = temporary_home,
 ) -> str:
-    """Return the address of a signer that its passphrase opens, and that is the expected one.
+    """Verify that the signer has the expected address and that its passphrase decrypts it. Return the address.
 
-    ``keys export`` of the node's own binary decrypts the key. It prints it, so both its streams go to /dev/null and
-    only the exit code is read. It runs as the service user, which proves the permissions too.
+    The node's own ``keys export`` decrypts the key. That command prints the key, so its output goes to /dev/null and
+    only the exit code is read. It runs as the service account, which also verifies the file permissions.
     """
     user = signer.rights or account(signer.user, None)
     path = signer.path
@@ -87,7 +87,7 @@ def verify_passphrase(
     if not passphrase.strip():
         raise SignerError(f"{signer.passphrase_file} is empty. Copy the signing key's passphrase there")
     with home_for(signer.user) as scratch:
-        # A link: the key file is not copied, and the service user has to be able to read the real one.
+        # Use a symlink: the key file is not copied, and the service account must be able to read the real one.
         as_account(user, lambda: _link_signer(path, os.path.join(scratch, "config")))
         flag = f"--evnode.signer.passphrase_file={signer.passphrase_file}"
         command = [signer.binary, "keys", "export", "--home", scratch, flag]

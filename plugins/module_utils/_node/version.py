@@ -48,12 +48,12 @@ def read(binary: str, user: str, account: Account, run: UserRunner = run_as) -> 
 
 
 def is_newer(version: str) -> bool:
-    """Tell whether a version is newer than the tested ones; False for a text that is not a version."""
+    """Return whether a version is newer than the tested ones; False if it is not a valid version."""
     return _VERSION.fullmatch(version) is not None and _sort_key(version) > _sort_key(NEWEST_TESTED)
 
 
 def is_older(version: str) -> bool:
-    """Tell whether a version is older than the tested ones; False for a text that is not a version."""
+    """Return whether a version is older than the tested ones; False if it is not a valid version."""
     return _VERSION.fullmatch(version) is not None and _sort_key(version) < _sort_key(OLDEST_TESTED)
 
 

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which files of a store belong to the chain, and how an archive of them from another host gets into a store.
+"""Select the files of a store that belong to the chain, and extract an archive of them from another host.
 
-The archive is not trusted: the service account of the other host decides what is in it. So it is read with the store as
-the root directory and with the rights of the store's account: no name and no link leads out of the store.
+The archive is untrusted, because the other host's service account controls its content. So it is extracted as the
+store's account, chrooted into the store: no name or link can escape it.
 """
 
 from __future__ import annotations
@@ -29,23 +29,23 @@ if t.TYPE_CHECKING:
     from .._system.wait import Clock
 
 CHECKPOINT_DIR = ".evnode-checkpoint"
-"""Where the checkpoint lies in the store: on the same disk, and writable for the account."""
+"""The checkpoint's directory inside the store: on the same disk, and writable by the account."""
 
 NEVER_COPIED = (
     *("LOCK", "lock", "mdbx.lck", "*.ipc", "lost+found", CHECKPOINT_DIR),
     *("node_key.json", "evnode.yaml", "signer.json", "jwt.hex", "jwtsecret", "discovery-secret", "known-peers.json"),
 )
-"""Locks, secrets and what else belongs to one host, at any depth: never sent, written or removed.
+"""Locks, secrets and other host-specific files, at any depth. They are never sent, written or removed.
 
-``lost+found`` is there where a store is a file system of its own, and only root can read it.
+``lost+found`` exists if a store has its own file system, and only root can read it.
 """
 
 FILE_LIST = ".evnode-names"
-"""First file in an archive of what has changed: size and name of every file in the store, each ended by NUL."""
+"""The first file in an incremental archive: the size and name of every file in the store, NUL-terminated."""
 
-# As much as a pipe holds.
+# The capacity of a pipe.
 _BUFFER_BYTES = 1 << 16
-# Limits on the memory that a source can make this host use. 32 MiB are the names of half a million files.
+# Limits on the memory that a source can make this host use. 32 MiB holds the names of half a million files.
 _MAX_FILE_LIST_BYTES, _MAX_MEMORY_BYTES = 32 << 20, 1 << 30
 _IDLE_TIMEOUT_S = 600
 
@@ -55,7 +55,7 @@ class StoreError(HaError):
 
 
 class Directory(t.NamedTuple):
-    """The store of a unit, and its account; ``excluded`` are patterns of more names that belong to one host only."""
+    """A unit's data directory and account. ``excluded`` has patterns for additional host-specific files."""
 
     unit: str
     path: str
@@ -69,12 +69,12 @@ class Directory(t.NamedTuple):
 
     @property
     def kept(self) -> tuple[str, ...]:
-        """All names that are neither sent nor removed."""
+        """The patterns of all files that are neither sent nor removed."""
         return (*NEVER_COPIED, *self.excluded)
 
 
 class Stream:
-    """Reads an archive within a time limit and no faster than ``bandwidth`` (0: any) allows, and counts the bytes."""
+    """Reads an archive with a timeout and a ``bandwidth`` limit (0: unlimited), and counts the bytes."""
 
     def __init__(self, descriptor: int, limit: float, bandwidth: float = 0, clock: Clock = SYSTEM_CLOCK) -> None:
         self.bytes = 0
@@ -100,7 +100,7 @@ class Stream:
 
 
 def receive(stream: Stream, kept: Sequence[str], *, changed: bool) -> int | None:
-    """Call ``update`` with limited memory, and return None if the archive is not complete."""
+    """Call ``update`` with a memory limit. Return None if the archive is incomplete."""
     resource.setrlimit(resource.RLIMIT_DATA, (_MAX_MEMORY_BYTES, _MAX_MEMORY_BYTES))
     try:
         return update(stream, kept, changed=changed)
@@ -109,7 +109,7 @@ def receive(stream: Stream, kept: Sequence[str], *, changed: bool) -> int | None
 
 
 def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
-    """Make the current directory equal to the archive, except for what is ``kept``, and return the bytes read."""
+    """Synchronize the current directory with the archive, except for ``kept``. Return the number of bytes read."""
     with tarfile.open(fileobj=t.cast("t.IO[bytes]", stream), mode="r|", bufsize=_BUFFER_BYTES) as files:
         files.copybufsize = _BUFFER_BYTES  # type: ignore[attr-defined]
         sizes = _read_sizes(files) if changed else {}
@@ -125,7 +125,7 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
             if member.isdir():
                 os.makedirs(name or ".", exist_ok=True)
                 continue
-            if changed and name not in sizes:  # removed after it had been sent
+            if changed and name not in sizes:  # deleted on the source after it was archived
                 continue
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(name)
@@ -143,7 +143,7 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
 
 
 def _read_sizes(files: tarfile.TarFile) -> dict[str, int]:
-    """Return the size of each file that the store has, from the first file of an archive of what has changed."""
+    """Return the size of each file in the source's store, from the first file of an incremental archive."""
     member = files.next()
     if member is None or member.name != FILE_LIST:
         raise tarfile.ReadError("the file list is missing")
@@ -159,7 +159,7 @@ def _read_sizes(files: tarfile.TarFile) -> dict[str, int]:
 
 
 def _remove_stale_files(folder: str, sizes: Mapping[str, int], kept: Sequence[str]) -> None:
-    """Remove the files that are not in ``sizes``; where that is empty, the directories too."""
+    """Remove the files that are not in ``sizes``. If it is empty, remove the directories too."""
     for entry in list(os.scandir(folder or ".")):
         name = os.path.join(folder, entry.name)
         if is_kept(entry.name, kept):
@@ -167,12 +167,12 @@ def _remove_stale_files(folder: str, sizes: Mapping[str, int], kept: Sequence[st
         if entry.is_dir(follow_symlinks=False):
             _remove_stale_files(name, sizes, kept)
             if not sizes:
-                with contextlib.suppress(OSError):  # there are files left in it
+                with contextlib.suppress(OSError):  # the directory is not empty
                     os.rmdir(name)
         elif name not in sizes or not entry.is_file(follow_symlinks=False):
             os.unlink(name)
 
 
 def is_kept(path: str, kept: Sequence[str]) -> bool:
-    """Tell whether a file, or a directory above it, belongs to one host only."""
+    """Return whether a file, or a directory above it, is host-specific."""
     return any(fnmatch.fnmatchcase(name, pattern) for name in path.split("/") for pattern in kept)

@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Make a checkpoint of a node's store on the same disk, with the node stopped only for the files that change.
+"""Create a checkpoint of a node's store on the same disk, stopping the node only for the files that keep changing.
 
-Most files are copied before the stop; during it only those that have changed since. The copy runs in a transient unit,
-so it goes on if the Ansible run ends. If its process dies, ExecStopPost= starts the node, and if that fails too, the
-timer of the pause does. The node's own files are only read.
+Most files are copied before the stop, and only those that have changed since are copied during it. The copy runs in a
+transient unit, so it continues if the Ansible run is interrupted. If its process dies, ExecStopPost= starts the node,
+and if that fails too, the pause timer does. The node's own files are only read.
 """
 
 from __future__ import annotations
@@ -37,20 +37,20 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 _STOPPED = ("inactive", "failed")
-# Disk space that stays free for the node, which goes on writing.
+# Disk space to leave free for the node, which keeps writing.
 _RESERVED_BYTES = 256 << 20
-# Margin for time stamps: those of files are up to 10 ms old, and the clock may be set.
+# Margin for timestamps: those of files lag by up to 10 ms, and the clock may be adjusted.
 _MARGIN_NS = 2 * 10**9
-# Time limits for the copy before the stop, and for the start of the node after it.
+# Timeouts for the copy before the stop, and for the node's start after it.
 _COPY_TIMEOUT_S, _START_TIMEOUT_S = 3600, 300
 
 
 def take(
     stores: Sequence[Directory], limit: int, *, client: Client | None = None, directory: TrustedPath, run: Runner = _run
 ) -> float:
-    """Make the checkpoint in a transient unit and return for how many seconds the node was stopped, at most ``limit``.
+    """Create the checkpoint in a transient unit. Return how many seconds the node was stopped, at most ``limit``.
 
-    The node's store comes first. ``folder`` has the files of its server, which are older than the first copy.
+    The node's store must come first. ``directory`` has the files of its server, which predate the first copy.
     """
     unit = stores[0].unit
     try:
@@ -61,7 +61,7 @@ def take(
         ) from None
     program = join(directory, "checkpoint")
     write_atomic(program, pack("_store_copy.checkpoint"), mode=0o600)
-    # "-": if the process has ended the pause itself, this unit does not exist any more.
+    # The prefix "-" ignores failure: if the process has already ended the pause, this unit no longer exists.
     way_back = f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
     task_file, result_file = with_suffix(program, ".task"), with_suffix(program, ".result")
     service, argv = incomplete_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
@@ -85,7 +85,7 @@ def take(
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Make the checkpoint that a task file describes, and write the downtime or the error to a result file."""
+    """Create the checkpoint that a task file describes, and write the downtime or the error to a result file."""
     task_file, result_file = map(from_unit, arguments)
     stores, since, limit, client = json.loads(read_bytes(task_file) or b"")
     remove_files([task_file])
@@ -100,9 +100,9 @@ def main(arguments: Sequence[str]) -> None:
 def make(
     stores: Sequence[Directory], since: int, limit: int, client: Client | None = None, *, run: Runner = _run
 ) -> float:
-    """Make the checkpoint in this process and return for how many seconds the unit was stopped.
+    """Create the checkpoint in this process, and return how many seconds the unit was stopped.
 
-    Files that are older than ``since`` (ns) have been copied already.
+    Files older than ``since`` (ns) have already been copied.
     """
     unit = stores[0].unit
 
@@ -112,7 +112,7 @@ def make(
             for store in stores
         ]
 
-    # The second copy has only what changed during the first one, so it takes as long as the copy during the stop.
+    # The second pass copies only what changed during the first, so it predicts how long the copy during the stop takes.
     for _turn in range(2):
         stamp = time.time_ns() - _MARGIN_NS
         seconds = sum(each(_copy_while_running, _COPY_TIMEOUT_S))
@@ -137,7 +137,7 @@ def make(
     finally:
         pause.resume(unit, client=client, run=run)
     seconds = time.monotonic() - begin
-    # Without its names nobody can read a checkpoint.
+    # Publish the file list last: a checkpoint cannot be read without it.
     each(
         lambda store, _since: os.rename(
             *(os.path.join(store.path, CHECKPOINT_DIR, name) for name in ("new", FILE_LIST))
@@ -163,7 +163,7 @@ def _copy_while_running(store: Directory, since: int) -> float:
 
 
 def _copy_changed(store: Directory, since: int) -> None:
-    """Copy the changed files, and list sizes and names of all files."""
+    """Copy the changed files, and write the list of the sizes and names of all files."""
     failure = _copy(store, since)
     if failure:
         raise StoreError(f"Cannot create a local checkpoint of {store.path}: {failure}")
@@ -172,7 +172,7 @@ def _copy_changed(store: Directory, since: int) -> None:
 
 
 def _copy(store: Directory, since: int) -> str:
-    """Copy the changed files into the checkpoint and return why that failed, empty if it did not."""
+    """Copy the changed files into the checkpoint. Return the error, or None on success."""
     os.chdir(store.path)
     target = os.path.join(CHECKPOINT_DIR, "files")
     os.makedirs(target, mode=0o700, exist_ok=True)
@@ -183,12 +183,12 @@ def _copy(store: Directory, since: int) -> str:
 
 
 def _walk_files(store: Directory, since: int = 0) -> Iterator[tuple[str, os.stat_result]]:
-    """Return the files of the chain that have changed since a time, with their names below the store."""
+    """Yield the chain's files that have changed since a given time, with their paths relative to the store."""
     for folder, folders, names in os.walk(store.path, followlinks=True):
         folders[:] = [name for name in folders if not is_kept(name, store.kept)]
         for name in names:
             path = os.path.join(folder, name)
-            with contextlib.suppress(FileNotFoundError):  # a running node removes files all the time
+            with contextlib.suppress(FileNotFoundError):  # a running node deletes files constantly
                 status = os.stat(path)
                 is_changed = max(status.st_mtime_ns, status.st_ctime_ns) >= since
                 if is_changed and stat.S_ISREG(status.st_mode) and not is_kept(name, store.kept):

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Connections for copying stores: only root on a reader's host can reach sshd.
+"""Connections for the store copy, restricted so that only root on a reader's host can reach sshd.
 
-sshd limits the number of connections that have not logged in yet, so idle connections could lock the readers out. Only
-root can bind a source port below 1024, which excludes the other accounts of a reader's host too.
+sshd limits the number of unauthenticated connections, so idle connections could lock the readers out. Only root can
+bind a source port below 1024, which also excludes the other accounts on a reader's host.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ def connect(address: str, port: int, source_address: str, *, timeout: float = 10
 
 
 def create_server(address: str, port: int) -> socket.socket:
-    """Return a socket that listens at ``port``, or at a free port if that is 0."""
+    """Return a socket that listens on ``port``, or on a free port if that is 0."""
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     return socket.create_server((address, port), family=family, backlog=1024)
 
@@ -46,7 +46,7 @@ def listen(address: str, port: int, readers: Sequence[str], sshd: Sequence[str])
     allowed = {str(ipaddress.ip_address(reader)) for reader in readers}
     with create_server(address, port) as listener:
         while True:
-            with contextlib.suppress(OSError):  # accept(2) reports errors of a connection that has ended already
+            with contextlib.suppress(OSError):  # accept(2) also reports errors of connections that are already closed
                 connection, peer = listener.accept()
                 with connection:
                     if peer[0] in allowed and peer[1] in root_port.PORTS:

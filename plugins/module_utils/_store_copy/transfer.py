@@ -2,13 +2,13 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copy a directory from host to host, through a temporary ssh server.
+"""Copy a directory between hosts, through a temporary SSH server.
 
-Both ends run with the rights of the account that owns the files. The receiving end can write only to the directory,
-whatever the other end sends.
+Both ends run as the account that owns the files. The receiver can write only to the target directory, whatever the
+sender sends.
 
-A running node changes its files during the copy. So everything is copied while it runs, and then a checkpoint of what
-has changed since.
+A running node changes its files during the copy. So everything is copied first while it runs, followed by a checkpoint
+of what has changed since.
 """
 
 from __future__ import annotations
@@ -47,15 +47,15 @@ if t.TYPE_CHECKING:
 
 RUN_DIR = TrustedPath("/run")
 _STOPPED = ("inactive", "failed")
-# tar's exit code where files changed or vanished while it read them.
+# tar's exit code if files changed or vanished while it read them.
 _TAR_FILES_CHANGED = 1
-# Time limit for writing what is left when all data have come.
+# Timeout for finishing the writes after all data has been received.
 _WRITE_TIMEOUT_S = 600
 _MAX_LOG_BYTES = 4096
 
 
 class Source(t.NamedTuple):
-    """The address of the ssh server that serves a directory, the account to log in as, and the expected host key."""
+    """The address of the SSH server that serves a directory, the account to log in as, and the expected host key."""
 
     address: str
     port: int
@@ -64,7 +64,7 @@ class Source(t.NamedTuple):
 
 
 def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
-    """Return the store of the node, and that of its execution client if a unit is named, as configured on this host."""
+    """Return the data directories on this host of the node and, if a unit is given, of its execution client."""
     stores = [Directory(node["unit"], locate(node["db_path"]), node["user"], node["group"])]
     if client:
         unit = _client_unit.read(client)
@@ -73,7 +73,7 @@ def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
 
 
 def make_key(path: TrustedPath, *, run: Runner = _run) -> str:
-    """Create a one-time key at ``path``, replacing an existing one, and return its public half."""
+    """Create a one-time key at ``path``, replacing an existing one, and return its public key."""
     make_dirs(parent(path), mode=0o700)
     remove_key(path)
     done = run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "evnode-copy", "-f", path])
@@ -86,7 +86,7 @@ def remove_key(path: TrustedPath) -> None:
     remove_files(with_suffix(path, suffix) for suffix in ("", ".pub", ".hosts", ".connect"))
 
 
-# --- the host that is copied from ------------------------------------------------------------------------------------
+# --- source host -----------------------------------------------------------------------------------------------------
 
 
 def serve(
@@ -100,9 +100,9 @@ def serve(
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
 ) -> Source:
-    """Let ``readers`` (public key and address of each) copy the directory from ``port`` (0: a free one).
+    """Serve the directory on ``port`` (0: any free port) to ``readers``, given as (public key, address).
 
-    It ends by itself after ``lifetime`` seconds, and removes the checkpoint.
+    The server stops after ``lifetime`` seconds, and removes the checkpoint.
     """
     sshd = shutil.which("sshd", path=f"{os.environ.get('PATH', '')}:/usr/sbin:/sbin:/usr/local/sbin")
     if not sshd:
@@ -113,7 +113,7 @@ def serve(
     folder, service = server_directory(directory.unit), _service_of(directory.unit)
     cleanup = write_cleanup(directory, state_dir)
     host_key = _write_server_files(directory, readers, run)
-    # This host may connect too, to check that sshd answers.
+    # This host may connect too, to check that sshd responds.
     addresses = ",".join([address, *(reader for _key, reader in readers)])
     listen = [sys.executable, "-I", f"{folder}/listen", "listen", address, str(port), addresses]
     properties = {
@@ -162,14 +162,14 @@ rm -rf -- {shlex.join([server_directory(directory.unit), path])}
 
 
 def _write_server_files(directory: Directory, readers: Sequence[tuple[str, str]], run: Runner) -> str:
-    """Write what the server needs, and return its public host key."""
+    """Write the server's files, and return its public host key."""
     account, folder = directory.account, server_directory(directory.unit)
     make_dirs(folder, mode=0o755)
     host_key = make_key(join(folder, "host_key"), run=run)
     os.chown(f"{folder}/host_key", 0, account.gid)
     # sshd rejects a key that belongs to its own user and is readable by the group.
     os.chmod(f"{folder}/host_key", 0o640 if account.uid else 0o600)
-    # In this file the account has a shell, which sshd needs to run a command.
+    # This private passwd file gives the account a shell, which sshd needs to run a command.
     passwd = f"{directory.user}:x:{account.uid}:{account.gid}::{folder}:/bin/sh\n"
     if account.uid == 0:
         passwd += _privilege_separation_entry()
@@ -212,7 +212,7 @@ def render_send_script(directory: Directory) -> str:
     )
 
 
-# As root, sshd insists on privilege separation. And root's store may be below another user's home directory.
+# As root, sshd requires privilege separation. Root's store may also be below another user's home directory.
 _ROOT_SSHD_CAPABILITIES = "CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_KILL CAP_DAC_READ_SEARCH"
 _SSHD = """\
 HostKey {folder}/host_key
@@ -224,8 +224,8 @@ LoginGraceTime 20
 ClientAliveInterval 5
 ClientAliveCountMax 3
 """
-# What has changed is found by time stamps. A write through a memory map moves the stamp of its file only where the page
-# was clean, so the pages are written out after the time was taken and before anything is read.
+# Changes are detected by timestamps. A write through a memory map updates the file's timestamp only if the page was
+# clean, so dirty pages are flushed after the start time is taken and before anything is read.
 _SEND = """\
 cd -- {path} || exit
 tar='tar --create --format=gnu --sparse --file=-'
@@ -244,7 +244,7 @@ exit 2
 """
 
 
-# --- the host that is copied to --------------------------------------------------------------------------------------
+# --- target host -----------------------------------------------------------------------------------------------------
 
 
 def copy(
@@ -259,16 +259,17 @@ def copy(
     bandwidth: float = 0,
     run: Runner = _run,
 ) -> int:
-    """Make this host's directory equal to the source's and return how many bytes were received.
+    """Synchronize this host's directory with the source's, and return the number of bytes received.
 
-    ``address`` is the one of this host that the source lets in: a host may have several.
-    First everything is copied, and then with ``changed`` the checkpoint of what has changed since. From the first byte
-    until the end of the checkpoint the directory is marked as incomplete, and no node starts on it.
+    ``address`` is the local address that the source accepts; a host may have several.
+
+    Call it once to copy everything, then with ``changed`` to copy the checkpoint of what has changed since. From the
+    first byte until the end of the checkpoint, the directory is marked as incomplete, and no node starts on it.
     """
     _require_stopped(directory, run)
     incomplete_copy.mark(state_dir, directory.path)
     with tempfile.TemporaryFile() as log:
-        # The source decides how much ssh writes to the log.
+        # The source controls how much ssh writes to the log.
         argv = [
             "prlimit",
             f"--fsize={MAX_OUTPUT}",
@@ -300,7 +301,7 @@ def _require_stopped(directory: Directory, run: Runner) -> None:
 
 
 def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:
-    """Write an archive into the directory and nowhere else, and return its size, None if it is not complete."""
+    """Extract an archive, confined to the directory. Return its size, or None if it is incomplete."""
     stream = store_files.Stream(archive.fileno(), limit, bandwidth)
     try:
         with archive:
@@ -317,7 +318,7 @@ def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth
 
 
 def _ssh_command(source: Source, address: str, key: TrustedPath, command: str) -> list[str]:
-    """Return a command line that goes by nothing but its options: not by this host's configuration of ssh."""
+    """Return an ssh command line that depends only on its options, not on this host's SSH configuration."""
     write_atomic(with_suffix(key, ".connect"), pack("_store_copy.listener"), mode=0o600)
     write_atomic(with_suffix(key, ".hosts"), f"source {source.host_key}\n".encode(), mode=0o600)
     connect = shlex.join([sys.executable, "-I", f"{key}.connect", "connect", source.address, str(source.port), address])

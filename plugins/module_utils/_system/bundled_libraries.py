@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Give a program the dynamic loader and the libraries of the container image that it came with.
+"""Bundle a binary with the dynamic loader and the shared libraries of its container image.
 
-They lie in a directory beside it, and the program names them. So it runs as any other program of the host, with the
-host's files and paths, and nobody who starts it, or looks for its store, has to know of them.
+They are installed in a directory next to the binary, which is patched to use them. It then runs like any other binary
+on the host, with the host's files and paths. Code that starts it or looks for its data needs no special case.
 """
 
 from __future__ import annotations
@@ -29,18 +29,18 @@ if t.TYPE_CHECKING:
 
 _LIBRARY_DIR = "evnode-libs"
 _RPATH = f"$ORIGIN/{_LIBRARY_DIR}".encode()
-"""Where the loader looks for libraries: beside the program."""
+"""The library search path: a directory next to the binary."""
 _MAX_TOTAL_BYTES = 256 << 20
-# Program headers and the loader's path lie at the beginning of a program.
+# The ELF program headers and the loader's path are at the start of a binary.
 _HEAD_BYTES = 4096
-# Kinds of program headers in an ELF file, and tags of its dynamic section.
+# ELF program header types, and tags of the dynamic section (elf(5)).
 _PT_LOAD, _PT_DYNAMIC, _PT_INTERP = 1, 2, 3
 _DT_STRTAB, _DT_SONAME, _DT_RPATH, _DT_DEBUG, _DT_RUNPATH = 5, 14, 15, 21, 29
 _HEADER, _ENTRY = struct.Struct("<IIQQQQQ"), struct.Struct("<QQ")
 
 
 class LibrariesError(HaError):
-    """The libraries of a program cannot be copied, or it cannot name them."""
+    """The libraries of a binary cannot be copied, or the binary cannot be patched to use them."""
 
 
 class _Header(t.NamedTuple):
@@ -52,25 +52,25 @@ class _Header(t.NamedTuple):
 
 
 def loader_of(pid: int) -> str:
-    """Return the dynamic loader of a running program; empty for a static one, which runs on every host."""
+    """Return the dynamic loader of a running process; empty for a static binary, which runs on any host."""
     with open(f"/proc/{pid}/exe", "rb") as program:
         return loader_in(program.read(_HEAD_BYTES))
 
 
 def loader_in(content: bytes | mmap.mmap) -> str:
-    """Return the dynamic loader that the beginning of a program names; empty if it names none."""
+    """Return the dynamic loader named in the ELF headers; empty if there is none."""
     header = next((header for header in _read_headers(content) if header.kind == _PT_INTERP), None)
     path = content[header.offset : header.offset + header.size] if header else b""
     return path.partition(b"\0")[0].decode("utf-8", "replace")
 
 
 def library_dir(program: str) -> str:
-    """Return the directory for the libraries of a program."""
+    """Return the directory for the libraries of a binary."""
     return os.path.join(os.path.dirname(program), _LIBRARY_DIR)
 
 
 def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: TrustedPath) -> None:
-    """Write the program of a running process with its libraries."""
+    """Install the binary of a running process together with its libraries."""
     folder, loader = join(parent(program), _LIBRARY_DIR), loader_of(pid)
     libraries = {os.path.basename(loader): read_inside(rights, f"/proc/{pid}/root", loader) or b""}
     for library in _read_loaded_libraries(pid):
@@ -83,13 +83,13 @@ def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: Trus
     files.make_dirs(folder, mode=0o755)
     for name, library in libraries.items():
         if not name:
-            continue  # a file that no program looks for
+            continue  # without a SONAME, the loader never looks it up
         files.write_atomic(join(folder, os.path.basename(name)), _strip_rpath(library), mode=0o755)
     files.write_atomic(program, relocate(content, program), mode=0o755)
 
 
 def receive(program: str, gid: int) -> None:
-    """Unpack the libraries of a program that were copied to this host as an archive, if there are any."""
+    """Unpack the libraries of a binary, if they were copied to this host as an archive."""
     folder = library_dir(program)
     archive = folder + image_root.ARCHIVE
     if os.path.exists(archive) and exposure(archive, None) is None:
@@ -100,12 +100,12 @@ def receive(program: str, gid: int) -> None:
 
 
 def relocate(content: bytes | mmap.mmap, program: str) -> bytes:
-    """Return a program that will lie at the path ``program`` and uses the libraries beside it.
+    """Return the binary patched to run from the path ``binary``, with the libraries next to it.
 
-    The kernel reads the loader's path from the file, wherever it is there, and gets a new one at its end. What is in
-    memory at the old place becomes the path at which the loader looks for libraries.
+    The kernel reads the loader's path from any offset in the file, so the new path is appended. The old path's
+    location, which is mapped into memory, is reused for the library search path.
     """
-    # The kernel uses the first header of a kind.
+    # The kernel uses the first header of each type.
     headers = {header.kind: header for header in reversed([*_read_headers(content)])}
     old, dynamic = headers.get(_PT_INTERP), headers.get(_PT_DYNAMIC)
     entries = dict(_read_dynamic_entries(content, dynamic)) if dynamic else {}
@@ -129,12 +129,12 @@ def relocate(content: bytes | mmap.mmap, program: str) -> bytes:
 
 
 def _has_room(loader: _Header, file_size: int) -> bool:
-    """Tell whether the loader's path lies within the file, and is long enough to be replaced."""
+    """Return whether the loader's path lies within the file, and is long enough to be overwritten."""
     return len(_RPATH) < loader.size <= file_size - loader.offset
 
 
 def _strip_rpath(library: bytes) -> bytes:
-    """Return a library that names no directories of its own: with some, the loader would pass over the program's."""
+    """Return a library without its own search path, which would make the loader ignore the binary's."""
     new = bytearray(library)
     dynamic = next((header for header in _read_headers(library) if header.kind == _PT_DYNAMIC), None)
     for at, (tag, _value) in _read_dynamic_entries(library, dynamic) if dynamic else ():
@@ -154,14 +154,14 @@ def _read_headers(content: bytes | mmap.mmap) -> Iterator[_Header]:
 
 
 def _read_dynamic_entries(content: bytes | mmap.mmap, dynamic: _Header) -> Iterator[tuple[int, tuple[int, int]]]:
-    """Yield place, tag and value of each entry of a dynamic section."""
+    """Yield the offset, tag and value of each entry of a dynamic section."""
     for at in range(dynamic.offset, min(dynamic.offset + dynamic.size, len(content)) - _ENTRY.size + 1, _ENTRY.size):
         tag, value = _ENTRY.unpack_from(content, at)
         yield at, (tag, value)
 
 
 def _read_soname(content: bytes) -> str:
-    """Return the name under which programs look for a library; empty if it has none."""
+    """Return the SONAME of a library; empty if it has none."""
     headers = [*_read_headers(content)]
     dynamic = next((header for header in headers if header.kind == _PT_DYNAMIC), None)
     tags = {tag: value for _at, (tag, value) in _read_dynamic_entries(content, dynamic)} if dynamic else {}
@@ -174,7 +174,7 @@ def _read_soname(content: bytes) -> str:
 
 
 def _read_loaded_libraries(pid: int) -> Iterator[bytes]:
-    """Yield the libraries that a process has loaded."""
+    """Yield the content of each library that a process has loaded."""
     with open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace", newline="\n") as lines:
         fields = [line.rstrip("\n").split(maxsplit=5) for line in lines]
     for entry in fields:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Measure the disks that a node depends on. Files that are written for it are gone after the call."""
+"""Measure the disks that a node depends on. The probes leave no files behind."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _PAGE = b"\0" * 4096
 
 
 def free_bytes(path: str) -> int | None:
-    """Return the bytes that unprivileged users can still write at ``path``, which need not exist yet."""
+    """Return the bytes available to unprivileged users at ``path``, which need not exist yet."""
     stats = _statvfs(path)
     return None if stats is None else stats.f_bavail * stats.f_frsize
 
@@ -38,7 +38,7 @@ def free_bytes_if_separate(path: str, other: str) -> int | None:
 
 
 def free_inodes(path: str) -> int | None:
-    """Return the inodes left for unprivileged users at ``path``; None if the file system has no fixed number."""
+    """Return the inodes available to unprivileged users at ``path``; None if the file system has no inode limit."""
     stats = _statvfs(path)
     return None if stats is None or not stats.f_files else stats.f_favail
 
@@ -57,24 +57,24 @@ def _statvfs(path: str) -> os.statvfs_result | None:
 
 
 def is_mounted_with(path: str, flag: int) -> bool:
-    """Tell whether the file system of ``path`` has a flag of statvfs(3)."""
+    """Return whether the file system of ``path`` has this statvfs(3) flag."""
     stats = _statvfs(path)
     return stats is not None and bool(stats.f_flag & flag)
 
 
 def allocated_bytes(folder: str) -> int | None:
-    """Return the disk space of the files below a directory, without holes; None if there is no file."""
+    """Return the disk space allocated to the files below a directory; None if there are no files."""
     total, has_files = 0, False
     for directory, _folders, names in os.walk(folder):
         for name in names:
-            with contextlib.suppress(FileNotFoundError):  # a running node removes files all the time
+            with contextlib.suppress(FileNotFoundError):  # a running node deletes files constantly
                 total += os.lstat(os.path.join(directory, name)).st_blocks * 512
                 has_files = True
     return total if has_files else None
 
 
 def checkpoint_bytes(folder: str, age_s: float = 3600) -> int:
-    """Return the disk space that a copy of the files takes that were modified within the last hour, or ``age_s``."""
+    """Return the disk space needed to copy the files that were modified within the last ``age_s`` seconds."""
     recent, total = time.time() - age_s, 0
     for directory, _folders, names in os.walk(folder):
         for name in names:
@@ -85,7 +85,7 @@ def checkpoint_bytes(folder: str, age_s: float = 3600) -> int:
 
 
 def supports_reflinks(folder: str) -> bool:
-    """Tell whether a copy of a file in this directory takes no space until one of the two is written to."""
+    """Return whether this directory supports reflinks: copies that use no space until they are modified."""
     try:
         with contextlib.ExitStack() as stack:
             source, copy = (os.open(folder, os.O_TMPFILE | os.O_RDWR, 0o600) for _number in range(2))
@@ -105,9 +105,9 @@ def file_system_type(path: str, run: Runner = _run) -> str | None:
 
 
 def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> float | None:
-    """Return the second longest time of a synced write of 4 KiB to the disk of ``path``; None if it cannot be tried.
+    """Return the second-highest latency of a synced 4 KiB write at ``path``; None if it cannot be measured.
 
-    So one slow write is ignored. The file has no name (O_TMPFILE), which some file systems do not support.
+    One outlier is ignored. The probe uses O_TMPFILE, which some file systems do not support.
     """
     times: list[float] = []
     with contextlib.suppress(OSError):
@@ -125,7 +125,7 @@ def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> f
 
 
 def _nearest_existing(path: str) -> str:
-    """Return ``path``, or its nearest parent directory that exists."""
+    """Return ``path``, or its nearest existing ancestor."""
     while not os.path.exists(path) and path not in ("", "/"):
         path = os.path.dirname(path)
     return path or "/"

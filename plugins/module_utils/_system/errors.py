@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The base of every error that a module turns into its one-sentence failure."""
+"""The base class of the errors that modules report, and helpers for their messages."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ MIN_PYTHON = (3, 9)
 
 
 class HaError(Exception):
-    """Base of the errors that an operator reads: what was expected, what was found, what to do.
+    """An error for the operator. Its message states what was expected, what was found and what to do.
 
-    Each area subclasses it; only a module's ``main`` turns it into ``fail_json``.
+    Each package subclasses it. Only a module's ``main`` turns it into ``fail_json``.
     """
 
     @property
@@ -23,7 +23,7 @@ class HaError(Exception):
 
 
 def python_problem(version: tuple[int, ...] = sys.version_info[:3]) -> str:
-    """Return why this Python cannot run the collection's modules; empty if it can."""
+    """Return why this Python cannot run the collection's modules, or None if it can."""
     if version[:2] >= MIN_PYTHON:
         return ""
     least, current = (".".join(map(str, numbers)) for numbers in (MIN_PYTHON, version))
@@ -31,6 +31,6 @@ def python_problem(version: tuple[int, ...] = sys.version_info[:3]) -> str:
 
 
 def printable(text: str, max_length: int = 300) -> str:
-    """Return untrusted text as one line for a message: no control characters, and at most ``most`` characters."""
+    """Sanitize untrusted text for a message: one line, no control characters, truncated to ``max_length``."""
     line = "".join(char if char.isprintable() else " " for char in text.strip()[: max_length + 1])
     return line if len(line) <= max_length else f"{line[:max_length]}…"

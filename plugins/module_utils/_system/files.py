@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read and write files: atomic replacement, symbolic links that are switched, checksums.
+"""File helpers: atomic writes, atomic symlink switches and checksums.
 
 These functions use the privileges of the calling process, so they accept only a ``TrustedPath``.
 """
@@ -26,10 +26,10 @@ if t.TYPE_CHECKING:
 
 
 MAX_FILE_BYTES = 64 << 20
-"""Bytes of a file that is read into memory. Configurations, keys and tables of the kernel are far smaller."""
+"""Size limit for a file that is read into memory. Configurations, keys and /proc tables are far smaller."""
 MAX_BINARY_BYTES = 4 << 30
-"""Bytes of a file that is only hashed."""
-# Limits every mode: no file gets set-user-ID or the like, or write access for group and others.
+"""Size limit for a file that is only hashed."""
+# Applied to every mode: no file gets setuid, setgid or sticky bits, or write access for group and others.
 _MODE_MASK = 0o755
 
 
@@ -37,21 +37,21 @@ _Data = t.Union[bytes, mmap.mmap]
 
 
 class FileError(HaError):
-    """A file could not be read or written as asked."""
+    """A file could not be read or written."""
 
 
-# The directory of this process's descriptors, once it has changed its root directory: /proc may be missing there.
+# A descriptor of /proc/self/fd, kept for use after chroot(2): the new root may have no /proc.
 _proc_fd_dir: list[int] = []
 
 
 def pin_proc_fd_dir() -> None:
-    """Let ``open_plain`` work in this process after a change of its root directory."""
+    """Keep /proc/self/fd open, so that ``open_regular`` still works after this process has called chroot(2)."""
     _proc_fd_dir[:] = [os.open("/proc/self/fd", os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)]
 
 
 @contextlib.contextmanager
 def open_regular(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.BinaryIO]:
-    """Open a regular file for reading. Anything else is not opened: some devices act when they are."""
+    """Open a regular file for reading. Other file types are never opened: opening a device can have side effects."""
     place = os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))
     try:
         if not stat.S_ISREG(os.fstat(place).st_mode):
@@ -64,7 +64,7 @@ def open_regular(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.B
 
 
 def _reopen(place: int, path: str) -> int:
-    """Open for reading what a descriptor of O_PATH stands for, whatever is at its path by now."""
+    """Reopen an O_PATH descriptor for reading. This yields the same file even if its path has been replaced."""
     flags = os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY | os.O_CLOEXEC
     try:
         if _proc_fd_dir:
@@ -75,7 +75,7 @@ def _reopen(place: int, path: str) -> int:
 
 
 def read_bytes(path: TrustedPath, *, max_bytes: int = MAX_FILE_BYTES, follow_link: bool = True) -> bytes | None:
-    """Return the content of a plain file of at most ``most`` bytes, None where there is none; FileError otherwise."""
+    """Return the content of a regular file, or None if it is missing. Raise FileError above ``max_bytes``."""
     try:
         with open_regular(path, follow_link=follow_link) as handle:
             content = handle.read(max_bytes + 1)
@@ -89,7 +89,7 @@ def read_bytes(path: TrustedPath, *, max_bytes: int = MAX_FILE_BYTES, follow_lin
 
 
 def fsync_dir(path: TrustedPath) -> None:
-    """Make a rename in this directory survive a power cut (fsync(2), NOTES)."""
+    """Make a rename in this directory survive a power loss (see NOTES in fsync(2))."""
     fd = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
     try:
         os.fsync(fd)
@@ -98,12 +98,13 @@ def fsync_dir(path: TrustedPath) -> None:
 
 
 def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
-    """Put ``data`` at ``path`` with this mode and owner, by one rename; True if anything differed before.
+    """Atomically write ``data`` to ``path`` with this mode and owner. Return whether anything changed.
 
-    The temporary file is created 0600 and gets its final mode last, so a secret is never readable half-way. One that a
-    killed process has left beside ``path`` is removed.
-    A symbolic link at ``path`` is replaced, not followed. Set-user-ID and the like, and rights of others to write, are
-    left out.
+    The temporary file is created with mode 0600 and gets its final mode last, so a secret is never exposed during the
+    write. Temporary files that killed processes left next to ``path`` are removed.
+
+    A symlink at ``path`` is replaced, not followed. Special bits such as setuid, and write access for group and others,
+    are dropped from ``mode``.
     """
     remove_temp_files(path)
     if not needs_write(path, data, mode=mode, uid=uid, gid=gid):
@@ -127,7 +128,7 @@ def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None =
 
 
 def needs_write(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
-    """Tell whether ``write_atomic`` with the same arguments would change anything."""
+    """Return whether ``write_atomic`` with the same arguments would change anything."""
     expected = (os.geteuid() if uid is None else uid, os.getegid() if gid is None else gid, mode & _MODE_MASK)
     try:
         present = os.lstat(path)
@@ -140,7 +141,7 @@ def needs_write(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = 
 
 
 def switch_link(link: TrustedPath, target: str) -> bool:
-    """Point ``link`` at ``target`` by one rename(2) and fsync the directory; True if it pointed elsewhere."""
+    """Atomically point ``link`` at ``target`` and fsync the directory. Return whether the link changed."""
     if read_link(link) == target:
         return False
     try:
@@ -151,11 +152,11 @@ def switch_link(link: TrustedPath, target: str) -> bool:
 
 
 def _replace_atomically(path: TrustedPath, make: t.Callable[[str], None]) -> None:
-    """Have ``make`` create a temporary file beside ``path``, and rename it to ``path``."""
+    """Call ``create`` with a temporary path next to ``path``, then rename the result to ``path``."""
     folder = parent(path) or TrustedPath(".")
     temporary = join(folder, f".{os.path.basename(path)}.{os.getpid()}.new")
     try:
-        _unlink_if_exists(temporary)  # left by a killed process that had the same id
+        _unlink_if_exists(temporary)  # left by a killed process with the same PID
         make(temporary)
         os.rename(temporary, path)
     except BaseException:
@@ -166,9 +167,9 @@ def _replace_atomically(path: TrustedPath, make: t.Callable[[str], None]) -> Non
 
 
 def find_temp_files(path: TrustedPath) -> list[TrustedPath]:
-    """Return the temporary files that killed processes have left beside ``path``: they may hold a secret.
+    """Return the temporary files that killed processes left next to ``path``. They may contain a secret.
 
-    Their names contain the process id: with a shared name one process could rename the half-written file of another.
+    Their names include the PID: with a shared name, one process could rename another's partially written file.
     """
     folder, name = parent(path), os.path.basename(path)
     pattern = re.compile(rf"\.{re.escape(name)}\.\d+\.new")
@@ -181,12 +182,12 @@ def find_temp_files(path: TrustedPath) -> list[TrustedPath]:
 
 
 def remove_temp_files(path: TrustedPath) -> list[TrustedPath]:
-    """Remove ``unfinished(path)``, and return it."""
+    """Remove the files that ``find_temp_files`` finds, and return them."""
     return remove_files(find_temp_files(path))
 
 
 def read_link(link: str) -> str | None:
-    """Return where ``link`` points, or None where it is not a symbolic link."""
+    """Return the target of ``link``, or None if it is not a symlink."""
     try:
         return os.readlink(link)
     except OSError:
@@ -194,7 +195,7 @@ def read_link(link: str) -> str | None:
 
 
 def sha256_file(path: TrustedPath, *, max_bytes: int = MAX_BINARY_BYTES) -> str:
-    """Return the checksum of a plain file of at most ``most`` bytes; FileError where there is none."""
+    """Return the SHA-256 of a regular file. Raise FileError if it is missing or larger than ``max_bytes``."""
     digest, size = hashlib.sha256(), 0
     try:
         with open_regular(path) as handle:
@@ -211,12 +212,12 @@ def sha256_file(path: TrustedPath, *, max_bytes: int = MAX_BINARY_BYTES) -> str:
 
 
 def _strip_trailing_slash(path: TrustedPath) -> TrustedPath:
-    # With a slash at the end the kernel follows a link in spite of O_NOFOLLOW.
+    # With a trailing slash, the kernel follows a symlink despite O_NOFOLLOW.
     return TrustedPath(path.rstrip("/") or "/")
 
 
 def make_dirs(path: TrustedPath, *, mode: int, uid: int = 0, gid: int = 0) -> bool:
-    """Create a directory, and missing parents (0755, owned by the caller); True if it was created."""
+    """Create a directory and any missing parents (0755, owned by the caller). Return whether it was created."""
     path = _strip_trailing_slash(path)
     if os.path.isdir(path):
         return False
@@ -228,7 +229,7 @@ def make_dirs(path: TrustedPath, *, mode: int, uid: int = 0, gid: int = 0) -> bo
         try:
             name = os.path.basename(path)
             os.mkdir(name, 0o700, dir_fd=parent_fd)
-            # The owner of the parent directory can replace the new one by a link at any moment.
+            # The owner of the parent directory can replace the new directory with a symlink at any time.
             fd = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=parent_fd)
         finally:
             os.close(parent_fd)
@@ -254,7 +255,7 @@ def remove_empty_dir(path: TrustedPath) -> None:
 
 
 def rename(path: TrustedPath, new_path: TrustedPath) -> None:
-    """Rename a file or a directory, and replace what is at the new path."""
+    """Rename a file or directory, replacing whatever is at the new path."""
     os.rename(path, new_path)
 
 

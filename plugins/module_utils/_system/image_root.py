@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Run a program with the files of the container image that it came with, which the host may lack.
+"""Run a binary with the files of its container image, which the host may lack.
 
-They lie in a directory of their own, in which systemd starts the program (``RootDirectory=``). Data and configuration
-have the same paths there as on the host.
+The files are copied to a directory that becomes the unit's ``RootDirectory=``. Data and configuration have the same
+paths there as on the host.
 """
 
 from __future__ import annotations
@@ -33,9 +33,9 @@ if t.TYPE_CHECKING:
     from .unit_writer import Value
 
 MAX_IMAGE_BYTES = files.MAX_BINARY_BYTES
-"""Bytes of all files together. The largest images that rollups use have a quarter of it."""
+"""Limit for the total size of the files. The largest rollup images are a quarter of this."""
 ARCHIVE = ".tar"
-"""Ending of the archive from which a root directory is made on another host."""
+"""Suffix of the archive from which another host builds the root directory."""
 _COPY_TIMEOUT_S = 1800
 _OWNER = as_account.Account(0, 0)
 _KERNEL_MOUNTS = ("/dev", "/proc", "/sys")
@@ -55,17 +55,17 @@ _ESCAPED = re.compile(r"\\([0-7]{3})")
 
 
 def root_of(unit: str) -> TrustedPath:
-    """Return the directory with the files of a program that was moved into a unit."""
+    """Return the root directory of a binary that was moved from a container into this unit."""
     return join(LIBRARY_DIR, unit, "root")
 
 
 def staging_path(root: TrustedPath) -> TrustedPath:
-    """Return where a root directory is while it is written: with one half of the files no program would run."""
+    """Return the path at which a root directory is built. No binary could run from a partial one."""
     return with_suffix(root, ".new")
 
 
 class ImageRootError(HaError):
-    """The files of a program cannot be copied, or it does not run with them."""
+    """The files of an image cannot be copied, or the binary does not run with them."""
 
 
 class _Entry(t.NamedTuple):
@@ -73,25 +73,25 @@ class _Entry(t.NamedTuple):
     """Relative to the root directory."""
     status: os.stat_result
     target: str
-    """Of a symbolic link."""
+    """The target, if the entry is a symlink."""
 
 
-# --- what a running program needs ------------------------------------------------------------------------------------
+# --- inspecting the running process ----------------------------------------------------------------------------------
 
 
 def mount_points(pid: int) -> list[str]:
-    """Return where a process sees other file systems than its root directory, without those of the kernel."""
+    """Return the mount points that a process sees, except its root directory and the kernel's file systems."""
     with open(f"/proc/{pid}/mountinfo", encoding="utf-8", errors="surrogateescape", newline="\n") as lines:
         fields = [line.split(" ")[4] for line in lines]
     paths = (_ESCAPED.sub(lambda code: chr(int(code[1], 8)), field) for field in fields)
     return sorted({path for path in paths if path != "/" and not path.startswith(_KERNEL_MOUNTS)})
 
 
-# --- a copy of it ----------------------------------------------------------------------------------------------------
+# --- copying the image -----------------------------------------------------------------------------------------------
 
 
 def require_space(pid: int, rights: Account, skipped: Collection[str], root: str) -> None:
-    """Raise ProgramRootError if the files that a process sees do not fit into ``root``; ``skipped`` are left out."""
+    """Raise ImageRootError if the files that a process sees, except ``skipped``, do not fit into ``root``."""
     names = _excluded_paths(skipped)
     size = as_account.inside(
         rights,
@@ -99,7 +99,7 @@ def require_space(pid: int, rights: Account, skipped: Collection[str], root: str
         lambda: sum(entry.status.st_size for entry in _walk_entries(".", names)),
         limit=_COPY_TIMEOUT_S,
     )
-    # For a moment there are two copies.
+    # Two copies exist for a short time.
     most = min(MAX_IMAGE_BYTES, (disk.free_bytes(root) or 0) // 2)
     if size > most:
         raise ImageRootError(
@@ -111,9 +111,9 @@ def require_space(pid: int, rights: Account, skipped: Collection[str], root: str
 def copy(
     pid: int, rights: Account, skipped: Collection[str], root: TrustedPath, gid: int, *, host_names: Sequence[str] = ()
 ) -> None:
-    """Put the files that a process sees into ``root``, for root and one group; ``skipped`` are left out.
+    """Copy the files that a process sees, except ``skipped``, into ``root``, accessible to root and one group.
 
-    ``host_names`` are names that stand for this host there.
+    ``host_names`` resolve to localhost in the new root directory.
     """
     names = _excluded_paths(skipped)
     files.make_dirs(parent(root), mode=0o755)
@@ -130,7 +130,7 @@ def _excluded_paths(paths: Collection[str]) -> frozenset[str]:
 
 
 def _walk_entries(top: str, skipped: Collection[str] = ()) -> Iterator[_Entry]:
-    """Yield the files, directories and links below a directory in a fixed order, without what cannot be read."""
+    """Yield the readable files, directories and symlinks below a directory, in a stable order."""
     folders = [""]
     while folders:
         folder = folders.pop()
@@ -150,7 +150,7 @@ def _walk_entries(top: str, skipped: Collection[str] = ()) -> Iterator[_Entry]:
 
 
 def _pack(descriptor: int, skipped: Collection[str]) -> None:
-    """Write an archive of the current directory. Nothing is asked about accounts: that could run code of the image."""
+    """Archive the current directory. Account names are not looked up, because that could run code from the image."""
     linked: dict[tuple[int, int], str] = {}
     total = 0
     with os.fdopen(os.dup(descriptor), "wb") as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
@@ -169,7 +169,7 @@ def _pack(descriptor: int, skipped: Collection[str]) -> None:
                         # The container may have replaced the file with a pipe or a device since it was listed.
                         content = stack.enter_context(files.open_regular(TrustedPath(path), follow_link=False))
                     except (OSError, files.FileError):
-                        continue  # the program could not read it either
+                        continue  # the container could not read it either
                     member.size = os.fstat(content.fileno()).st_size
                     total += member.size
                     _require_within_limit(total)
@@ -196,10 +196,10 @@ def unpack(
     host_names: Sequence[str] = (),
     directories: Sequence[str] = _DEFAULT_DIRECTORIES,
 ) -> None:
-    """Put an archive of files into ``root``, in the place of what was there, for root and one group.
+    """Replace ``root`` with the content of an archive, accessible to root and one group.
 
-    The archive is not trusted: no name and no link in it leads out of the directory. ``folders`` are made where it has
-    none.
+    The archive is untrusted: no name or link in it can escape the directory. ``directories`` are created if the archive
+    lacks them.
     """
     new = staging_path(root)
     files.remove_tree(new, ignore_errors=True)
@@ -246,9 +246,9 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
 
 
 def fingerprint(root: str) -> str:
-    """Return a checksum of names, sizes and times in a root directory; empty if there is none.
+    """Return a checksum of the names, sizes and times in a root directory; empty if it does not exist.
 
-    Empty files and directories do not count: systemd makes some where it puts those of the host.
+    Empty files and directories are ignored, because systemd creates them as mount points for the host's files.
     """
     digest = hashlib.sha256()
     if not os.path.isdir(root):
@@ -260,15 +260,15 @@ def fingerprint(root: str) -> str:
     return digest.hexdigest()
 
 
-# --- the program in it -----------------------------------------------------------------------------------------------
+# --- running the binary ----------------------------------------------------------------------------------------------
 
 
 def unit_settings(
     root: str, writable: Sequence[str], readable: Sequence[str], *, own: Sequence[str] = ()
 ) -> list[tuple[str, Value]]:
-    """Return the settings of a unit whose program has this root directory, with the paths that it uses.
+    """Return the unit settings that run a binary in this root directory, with the host paths that it uses.
 
-    ``own`` are files below ``/etc`` that are not those of the host.
+    ``own`` lists the files below ``/etc`` that are not taken from the host.
     """
     if not root:
         return []
@@ -284,12 +284,12 @@ def unit_settings(
 def run_in_root(
     root: str, argv: Sequence[str], user: str, *, writable: Sequence[str] = (), limit: float = 60, run: Runner
 ) -> None:
-    """Run a program once in its root directory. If it fails, raise ProgramRootError with its last output."""
+    """Run a command once in a root directory. If it fails, raise ImageRootError with its last output."""
     properties = {
         name: value if isinstance(value, str) else value.written() for name, value in unit_settings(root, writable, ())
     }
     properties = {name: value for name, value in properties.items() if value}
-    # The output goes to the journal, which limits its size. The random name keeps it apart from that of earlier calls.
+    # The output goes to the journal, which limits its size. The random name separates it from earlier calls.
     name = f"evnode-call-{os.urandom(6).hex()}"
     transient = systemd.TransientUnit(name, argv, limit, {"User": user, "SyslogIdentifier": name, **properties})
     try:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The journal of the runs on a member: one JSON object per line, on disk before the call returns."""
+"""The run journal of a member: one JSON object per line, flushed to disk on every append."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _RESERVED = frozenset({"at", "run", "event"})
 
 
 def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
-    """Append one entry, fsync it, and return it; facts must be JSON and must not hold a secret."""
+    """Append one entry, fsync it and return it. ``facts`` must be JSON-serializable and contain no secrets."""
     entry = build_entry(path, run, event, facts)
     folder = parent(path)
     make_dirs(folder, mode=0o700)
@@ -30,10 +30,10 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
     try:
         fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600)
         try:
-            # A line that a power cut has truncated must not join with this one.
+            # Start a new line if a power loss truncated the previous one.
             start = b"" if new or _ends_with_newline(path) else b"\n"
             line = start + json.dumps(entry).encode() + b"\n"
-            # One write(2) on O_APPEND: two writers never mix their lines.
+            # A single write(2) with O_APPEND, so that concurrent writers never interleave.
             if os.write(fd, line) != len(line):
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
             os.fsync(fd)

@@ -11,15 +11,15 @@ import math
 import typing as t
 
 MAX_DEPTH = 32
-"""Deepest nesting of objects and lists. A block has five levels."""
+"""Maximum nesting of objects and lists. A block has five levels."""
 _MAX_VALUES = 1_000_000
-"""Limits the memory: an empty object takes 2 bytes of JSON and 70 of memory."""
+"""Bounds memory use: an empty object takes 2 bytes of JSON but 70 bytes of memory."""
 _MAX_DIGITS = 40
 
 
 def parse_json(body: bytes) -> t.Any:
-    """Return the value of a JSON text; ValueError where it is broken or beyond the limits."""
-    # Every value but the first follows one of these. Those inside strings count too.
+    """Parse a JSON document. Raise ValueError if it is malformed or exceeds the limits."""
+    # Every value but the first follows one of these characters. Occurrences inside strings count too.
     if sum(map(body.count, (b",", b"[", b"{"))) > _MAX_VALUES:
         raise ValueError(f"it has more than {_MAX_VALUES} values")
     try:

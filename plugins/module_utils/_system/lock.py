@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The run lock of a member: only the run that holds it may change the member.
 
-The lock file names the run, its start and the ssh connection of its controller. It is in /run, because a reboot also
-ends whatever the run was doing on the member.
+The lock file records the run, its start time and its controller's SSH connection. It is in /run, because a reboot also
+stops whatever the run was doing on the member.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
 _FLOCK_TIMEOUT_S = 30
-"""Most seconds to wait for another process that uses the lock file, which takes some milliseconds."""
+"""How long to wait for another process that is using the lock file. That normally takes milliseconds."""
 
 
 class LockError(HaError):
@@ -34,7 +34,7 @@ class LockError(HaError):
 
 
 class LockResult(t.NamedTuple):
-    """``mine``: whether the caller holds the lock now. ``holder``: the other run that has or had it, empty if none."""
+    """``mine``: whether the caller now holds the lock. ``holder``: the other run that holds or held it, if any."""
 
     mine: bool
     holder: dict[str, t.Any]
@@ -48,10 +48,10 @@ def acquire(
     proc: TrustedPath = PROC,
     clock: Clock = SYSTEM_CLOCK,
 ) -> LockResult:
-    """Take the lock for a run, unless another run holds it whose controller is still connected to this host.
+    """Acquire the lock for a run, unless another run holds it and its controller is still connected to this host.
 
     ``requester`` has ``run``, ``controller`` (an identifier that is unique to one process on one controller), ``user``
-    and ``host``. With ``over`` the lock is taken even if the other run's controller is still connected.
+    and ``host``. With ``over``, the lock is taken over even if the other run's controller is still connected.
     """
     with _flock(path, clock):
         held = read(path)
@@ -66,7 +66,7 @@ def acquire(
 
 
 def release(path: TrustedPath, requester: Mapping[str, t.Any]) -> bool:
-    """Release the lock; False if the caller does not hold it."""
+    """Release the lock. Return False if the caller does not hold it."""
     with _flock(path):
         if not _is_same_run(read(path), requester):
             return False
@@ -83,7 +83,7 @@ def read(path: TrustedPath) -> dict[str, t.Any]:
 
 
 def connection_of(pid: int, proc: TrustedPath = PROC) -> str:
-    """Return the ssh connection of a process as in SSH_CONNECTION: client, port, server, port. Empty if it is local.
+    """Return a process's SSH_CONNECTION (client, port, server, port), or an empty string if it runs locally.
 
     sudo removes the variable, so the environments of the parent processes are searched as well.
     """
@@ -99,32 +99,32 @@ def connection_of(pid: int, proc: TrustedPath = PROC) -> str:
 
 
 def is_local_controller(controller: str, proc: TrustedPath = PROC) -> bool:
-    """Tell whether the process that a controller's identifier names runs on this host, in a container too."""
+    """Return whether the controller process with this identifier runs on this host, possibly in a container."""
     fields = controller.split()
     boot_id = (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), max_bytes=64) or b"").decode().strip()
     if len(fields) != 4 or fields[1] != boot_id:
         return False
     for pid in filter(str.isdigit, os.listdir(proc)):
         has_start_time = stat_fields(f"{proc}/{pid}/stat")[19:20] == fields[3:]
-        # The last number is the process id in the innermost container.
+        # The last number is the PID in the innermost container.
         if has_start_time and status(pid, proc).get("NSpid", "").split()[-1:] == fields[2:3]:
             return True
     return False
 
 
 def is_connected(connection: str, proc: TrustedPath = PROC) -> bool:
-    """Tell whether the client's end of an ssh connection is connected to this host."""
+    """Return whether this SSH connection is still established."""
     fields = connection.split()
     if len(fields) != 4 or not fields[1].isdigit():
         return False
-    # The client's port is enough to tell connections apart; its address can be written in three forms.
+    # The client's port identifies the connection well enough. Its address can be written in three forms.
     port = int(fields[1])
     return any(connected.state == ESTABLISHED and connected.peer_port == port for connected in tcp_sockets(proc))
 
 
 def _is_holder_active(held: Mapping[str, t.Any], proc: TrustedPath) -> bool:
     connection = str(held.get("connection") or "")
-    # Without an ssh connection nothing shows that the run has ended, so it counts as active.
+    # Without an SSH connection there is no way to detect that the run has ended, so it counts as active.
     return is_connected(connection, proc) if connection else True
 
 

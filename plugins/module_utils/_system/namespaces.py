@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Enter namespaces(7) of Linux with this thread, and leave them again."""
+"""Enter and leave Linux namespaces(7) on the calling thread."""
 
 from __future__ import annotations
 
@@ -25,9 +25,10 @@ class NamespaceError(HaError):
 
 @contextlib.contextmanager
 def unshare(kind: str, purpose: str) -> Iterator[None]:
-    """Have this thread in a new namespace, ``net`` or ``pid``; with ``pid`` only the processes that it starts.
+    """Run the context in a new ``net`` or ``pid`` namespace. A ``pid`` namespace applies only to new children.
 
-    The first process in a ``pid`` namespace is its init: the kernel ends all others when it ends, wherever they went.
+    The first process in a ``pid`` namespace is its init. When it exits, the kernel kills all others, even if they have
+    detached.
     """
     with open(f"/proc/self/ns/{kind}", "rb") as before:
         _call_libc("unshare", f"{purpose} cannot be created", _FLAGS[kind])

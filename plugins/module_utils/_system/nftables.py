@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Close ports with nftables: those of clients while no node could keep a transaction, and Raft's to other hosts."""
+"""Manage nftables rules: close client ports while no node can accept transactions, and restrict the Raft port."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if t.TYPE_CHECKING:
 
 
 _PREFIX = "evnode_ha_"
-# Messages of nft for a table that does not exist, and for a kernel without nftables.
+# What nft prints if the table does not exist, or if the kernel has no nftables.
 _NO_TABLE_ERRORS = ("No such file or directory", "not supported")
 
 
@@ -31,19 +31,19 @@ class NftablesError(HaError):
 
 
 def table_name(prefix: str, unit: str) -> str:
-    """Return the name of an nftables table that no other unit has."""
+    """Return an nftables table name that is unique to this unit."""
     return f"{prefix}{re.sub('[^A-Za-z0-9]', '_', unit)[:40]}_{hashlib.sha256(unit.encode()).hexdigest()[:8]}"
 
 
 def intake_table(unit: str) -> str:
-    """Return the name of the table that closes a unit's intake."""
+    """Return the name of the table that closes a unit's intake (client) ports."""
     return table_name(_PREFIX, unit)
 
 
 def replace_table_script(table: str, rules: Sequence[str]) -> str:
-    """Return an nft script that makes the table with these rules for incoming packets, and replaces an existing one.
+    """Return an nft script that creates or replaces a table with these input rules.
 
-    The script is one transaction: no packet meets a part of the rules.
+    The script is a single transaction, so no packet is matched against a partial rule set.
     """
     return (
         f"add table inet {table}\ndelete table inet {table}\nadd table inet {table}\n"
@@ -53,18 +53,18 @@ def replace_table_script(table: str, rules: Sequence[str]) -> str:
 
 
 def load_rules(script: str, *, run: Runner = _run) -> None:
-    """Run an nft script. IntakeError if nft refuses it."""
+    """Run an nft script. Raise NftablesError if nft rejects it."""
     done = run(["nft", "-f", "-"], stdin=script)
     if done.rc != 0:
         raise NftablesError(f"nft could not load the firewall rules: {done.stderr.strip()}")
 
 
 def delete_table(table: str, *, run: Runner = _run) -> None:
-    """Delete a table if it exists. IntakeError if nft fails for another reason."""
+    """Delete a table if it exists. Raise NftablesError on any other failure."""
     try:
         done = run(delete_table_command(table))
     except ProcessError:
-        return  # a host without nft has closed nothing
+        return  # without nft, no port was closed
     if done.rc != 0 and not any(reason in done.stderr for reason in _NO_TABLE_ERRORS):
         raise NftablesError(
             f"nft could not open the ports again: {done.stderr.strip()}; run {' '.join(delete_table_command(table))}"
@@ -72,9 +72,9 @@ def delete_table(table: str, *, run: Runner = _run) -> None:
 
 
 def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run: Runner = _run) -> None:
-    """Reject TCP connections to these ports with a reset, established ones too; loopback stays open.
+    """Reject new and established TCP connections to these ports with a reset. Loopback stays open.
 
-    A node that reaches its execution client at the private address of its own host, ``client_url``, goes on.
+    If ``client_url`` uses the host's own private address, the node can still reach its execution client there.
     """
     listed = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
@@ -99,8 +99,8 @@ def delete_table_command(table: str) -> list[str]:
 
 
 def open_intake(table: str, *, run: Runner = _run) -> None:
-    """Undo ``close_intake`` if the intake is closed. IntakeError if nft fails for another reason."""
-    # Version 1.0.0 kept 14 characters of the unit's name, and no more.
+    """Undo ``close_intake``, if the ports are closed. Raise NftablesError if nft fails."""
+    # Version 1.0.0 named the table after the first 14 characters of the unit name only.
     former = table.rpartition("_")[0][: len(_PREFIX) + 14]
     for name in (former, table):
         delete_table(name, run=run)

@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find the processes that have a file of a directory open, by device and inode.
+"""Find the processes that have a file below a directory open, by device and inode.
 
-A file has another name in a container, in a unit with a root directory of its own, and after its directory was renamed.
-stat(2) on an open file waits for its file system, without a limit where a server does not answer. So only files on the
-file system of the directory are asked, which the ids of their mounts show.
+Paths are unreliable: they differ in a container, in a unit with its own root directory, and after a rename. stat(2) on
+an open file blocks indefinitely if its file server does not respond. So only files on the directory's own file system
+are examined, which are identified by their mount IDs.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _MOUNT_ID = re.compile(rb"^mnt_id:\s*(\d+)", re.MULTILINE)
 
 
 def find_holders(folders: Iterable[str], *, pids: Iterable[int] | None = None, proc: TrustedPath = PROC) -> list[int]:
-    """Return the processes, except this one, that have one of the directories or a file in it open."""
+    """Return the other processes that have one of the directories, or a file below it, open."""
     mounts = _Mounts(proc)
     contents: dict[bytes, set[tuple[int, int]]] = {}
     for folder in folders:
@@ -55,7 +55,7 @@ def _is_in(file: tuple[bytes, str], contents: dict[bytes, set[tuple[int, int]]])
 
 
 def _walk_inodes(folder: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, int]]]:
-    """Yield the directory and all that is in it: the device of its mount, and its own device and inode."""
+    """Yield (device of the mount, (device, inode)) for the directory and everything below it."""
     try:
         top = os.open(os.path.realpath(folder), os.O_RDONLY | os.O_DIRECTORY)
     except OSError:
@@ -74,17 +74,17 @@ def _walk_inodes(folder: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[in
 
 def _stat_entries(names: Iterable[str], directory: int) -> Iterator[os.stat_result]:
     for name in names:
-        with contextlib.suppress(OSError):  # a running node removes files all the time
+        with contextlib.suppress(OSError):  # a running node deletes files constantly
             yield os.stat(name, dir_fd=directory, follow_symlinks=False)
 
 
 def _list_open_files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:
-    """Yield the device of each open file of a process, and a path at which stat(2) finds it."""
+    """Yield the device of each open file of a process, and a path to pass to stat(2)."""
     base = f"{mounts.proc}/{pid}"
     try:
         names = os.listdir(f"{base}/fd")
     except OSError:
-        return  # it has ended
+        return  # the process has exited
     for name in names:
         device = mounts.device(mounts.id_of(f"{base}/fdinfo/{name}"), str(pid))
         if device:
@@ -92,7 +92,7 @@ def _list_open_files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:
 
 
 class _Mounts:
-    """The devices of all mounts, as ``major:minor``. Ids are unique over all mount namespaces."""
+    """The devices of all mounts, as ``major:minor``. Mount IDs are unique across mount namespaces."""
 
     def __init__(self, proc: TrustedPath) -> None:
         self.proc = proc
@@ -108,7 +108,7 @@ class _Mounts:
         return found[1] if found else b""
 
     def device(self, mount_id: bytes, pid: str) -> bytes:
-        """Return the device of a mount; empty where neither the process nor this one has it."""
+        """Return the device of a mount; empty if neither that process nor this one sees the mount."""
         for process in (pid, "self"):
             if mount_id in self._devices:
                 break
@@ -123,7 +123,7 @@ class _Mounts:
                 return
             table = read_bytes(join(base, "mountinfo")) or b""
         except (OSError, FileError):
-            return  # it has exited
+            return  # the process has exited
         self._read.add(namespace)
         for line in filter(None, table.split(b"\n")):  # a mount point may contain a carriage return
             fields = line.split(b" ", 3)

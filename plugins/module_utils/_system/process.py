@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Run commands with a limit on their time and their output."""
+"""Run commands with a timeout and a limit on their output."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
 MAX_OUTPUT = 16 << 20
-"""How much a command may write, both streams together."""
+"""Maximum bytes of output, stdout and stderr together."""
 _KILL_TIMEOUT_S = 5.0
 
 
 class ProcessError(HaError):
-    """A command could not be run, did not end in time, or wrote more than is read."""
+    """A command could not be run, timed out, or exceeded the output limit."""
 
 
 class Result(t.NamedTuple):
@@ -38,7 +38,7 @@ class Result(t.NamedTuple):
 
 
 class Runner(t.Protocol):
-    """How the utilities run commands; tests pass recorded answers instead."""
+    """The interface for running commands. Tests substitute recorded results."""
 
     def __call__(self, argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
         """Run ``argv`` for at most ``timeout`` seconds."""
@@ -52,7 +52,7 @@ def run(argv: Sequence[str], *, timeout: float = 60, stdin: str | None = None) -
         "PATH": ":".join(filter(None, [os.environ.get("PATH"), SEARCH_PATH])),
         "LC_ALL": "C",
         "LANG": "C",
-        # systemd 247 colours its errors even on a pipe, and they end up in messages.
+        # systemd 247 colors its errors even on a pipe, and they end up in messages.
         "SYSTEMD_COLORS": "0",
         "SYSTEMD_LOG_COLOR": "0",
     }
@@ -73,10 +73,10 @@ def run_bounded(
     contained: bool = False,
     **popen_options: t.Any,
 ) -> Result:
-    """Run ``argv`` in a process group of its own, which is killed at the end, at the deadline and at too much output.
+    """Run ``argv`` in its own process group, which is killed on exit, on timeout, or at the output limit.
 
-    With ``contained`` so is every process that it has started, also one that has left the group. ``popen_options`` go
-    to ``Popen``, whose exceptions are not caught.
+    With ``contained``, descendants that have left the group are killed too. ``popen_options`` are passed to ``Popen``,
+    whose exceptions propagate.
     """
     deadline = time.monotonic() + timeout
     stream = subprocess.PIPE if keep_output else subprocess.DEVNULL
@@ -92,7 +92,7 @@ def run_bounded(
     except OverflowError:
         raise ProcessError(f"{' '.join(argv[:3])} wrote more than {MAX_OUTPUT} bytes") from None
     finally:
-        # Before the process is reaped: until then the id of its process group is not reused.
+        # Kill before reaping: until then, the process group ID cannot be reused.
         with contextlib.suppress(OSError):
             os.killpg(process.pid, signal.SIGKILL)
         for pipe in (process.stdout, process.stderr):
@@ -104,17 +104,17 @@ def run_bounded(
 
 
 def new_pid_namespace() -> contextlib.AbstractContextManager[None]:
-    """Have the kernel end all that a program has started when the program ends; only root can do so.
+    """Return a context whose child process takes all its descendants with it when it exits. Requires root.
 
-    The program is to be started within. It has the process id 1, and so no signal ends it that it does not handle,
-    but SIGKILL.
+    Start the process inside the context. It gets PID 1, so it ignores every signal that it does not handle, except
+    SIGKILL.
     """
     return namespaces.unshare("pid", "A PID namespace") if os.geteuid() == 0 else contextlib.nullcontext()
 
 
 @contextlib.contextmanager
 def _stdin_file(text: str | None) -> Iterator[t.Any]:
-    """Yield the text as a file in memory: a pipe would have to be written to while the output is read."""
+    """Yield the text as an in-memory file. A pipe would have to be fed while the output is being read."""
     if text is None:
         yield subprocess.DEVNULL
         return
@@ -148,9 +148,9 @@ def _read_output(process: subprocess.Popen[bytes], deadline: float) -> tuple[byt
 
 
 def terminate_group(process: subprocess.Popen[bytes], timeout: float) -> None:
-    """Ask a program and its process group to end, and after some seconds end what is left; collect the program."""
+    """Send SIGTERM to a process group, then SIGKILL after at most ``timeout`` seconds, and reap the process."""
     if process.returncode is not None:
-        return  # it was collected, so another process may have its id
+        return  # already reaped, so its PID may have been reused
     with contextlib.suppress(OSError):
         os.killpg(process.pid, signal.SIGTERM)
     with contextlib.suppress(TimeoutError, ChildProcessError):
@@ -163,7 +163,7 @@ def terminate_group(process: subprocess.Popen[bytes], timeout: float) -> None:
 
 @contextlib.contextmanager
 def capped_output_file() -> Iterator[t.BinaryIO]:
-    """Yield a file in memory for the output of a program, which cannot write more than ``MAX_OUTPUT`` to it."""
+    """Yield an in-memory file for a process's output, capped at ``MAX_OUTPUT`` bytes."""
     with open(os.memfd_create("output", os.MFD_CLOEXEC | os.MFD_ALLOW_SEALING), "w+b", buffering=0) as file:
         file.truncate(MAX_OUTPUT)
         fcntl.fcntl(file, fcntl.F_ADD_SEALS, fcntl.F_SEAL_GROW | fcntl.F_SEAL_SHRINK)
@@ -171,20 +171,20 @@ def capped_output_file() -> Iterator[t.BinaryIO]:
 
 
 def read_capped_output(file: t.BinaryIO) -> bytes:
-    """Return what programs have written to a ``limited_file``."""
-    size = file.tell()  # they share its position
+    """Return what child processes have written to a ``capped_output_file``."""
+    size = file.tell()  # the children share the file offset
     return os.pread(file.fileno(), size, 0)
 
 
 def reap(pid: int) -> None:
-    """Collect a child that was killed. One that the kernel cannot end yet is left, and not waited for any longer."""
+    """Reap a killed child. Give up after a timeout if the kernel cannot terminate it yet."""
     with contextlib.suppress(TimeoutError, ChildProcessError):
         _wait_for_exit(pid, time.monotonic() + _KILL_TIMEOUT_S)
         os.waitpid(pid, 0)
 
 
 def _wait_for_exit(pid: int, deadline: float) -> None:
-    """Wait until a process has ended, and leave it to be reaped."""
+    """Wait until a process has exited, without reaping it."""
     pause = 0.0005
     while os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:
         if time.monotonic() >= deadline:

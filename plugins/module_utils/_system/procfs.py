@@ -38,9 +38,9 @@ class Executable(t.NamedTuple):
 
 
 class TcpSocket(t.NamedTuple):
-    """A TCP socket of this network namespace: its state as two hex digits, both ports, its inode, and both addresses.
+    """A TCP socket of this network namespace, as listed in /proc/net/tcp.
 
-    The addresses are the kernel's: hexadecimal, in words of 32 bits whose bytes have the order of this machine.
+    ``state`` is two hex digits. The addresses are in the kernel's format: hexadecimal 32-bit words in host byte order.
     ``uid`` is the account that opened the socket.
     """
 
@@ -54,12 +54,12 @@ class TcpSocket(t.NamedTuple):
 
     @property
     def ip(self) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
-        """The address; one of IPv4 also where the socket is of IPv6."""
+        """The local address. An IPv4-mapped IPv6 address is returned as IPv4."""
         return _parse_ip(self.address)
 
     @property
     def peer_ip(self) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
-        """The address of the other end, as ``ip``."""
+        """The remote address, converted like ``ip``."""
         return _parse_ip(self.peer_address)
 
 
@@ -70,7 +70,7 @@ def _parse_ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
 
 
 def tcp_sockets(proc: TrustedPath = PROC) -> Iterator[TcpSocket]:
-    """Yield every TCP socket, of IPv4 and IPv6."""
+    """Yield every IPv4 and IPv6 TCP socket."""
     for table in ("tcp", "tcp6"):
         for line in (read_bytes(join(proc, "net", table)) or b"").decode("utf-8", "replace").split("\n")[1:]:
             fields = line.split()
@@ -81,7 +81,7 @@ def tcp_sockets(proc: TrustedPath = PROC) -> Iterator[TcpSocket]:
 
 
 def listening_sockets(proc: TrustedPath = PROC) -> dict[int, set[str]]:
-    """Return the TCP ports that something listens on, with the inodes of the sockets."""
+    """Return the listening TCP ports, with the inodes of their sockets."""
     inodes: dict[int, set[str]] = {}
     for sock in tcp_sockets(proc):
         if sock.state == LISTEN:
@@ -90,19 +90,19 @@ def listening_sockets(proc: TrustedPath = PROC) -> dict[int, set[str]]:
 
 
 def find_socket_holders(inodes: Collection[str], proc: TrustedPath = PROC) -> Iterator[tuple[int, str]]:
-    """Yield the processes that have one of these sockets open, with its inode."""
+    """Yield (PID, inode) for each process that has one of these sockets open."""
     names = {f"socket:[{inode}]": inode for inode in inodes}
     for pid in filter(str.isdigit, os.listdir(proc) if names else ()):
         found = set()
-        with contextlib.suppress(OSError):  # of another account, or it has ended
+        with contextlib.suppress(OSError):  # another account's process, or it has exited
             found = {read_link(f"{proc}/{pid}/fd/{number}") for number in os.listdir(f"{proc}/{pid}/fd")}
         yield from ((int(pid), names[name]) for name in sorted(names.keys() & found))
 
 
 def listening_sockets_of(pid: int | str, proc: TrustedPath = PROC) -> list[TcpSocket]:
-    """Return the sockets at which a process listens, in its own network namespace."""
+    """Return the listening sockets of a process, in its own network namespace."""
     inodes = set()
-    with contextlib.suppress(OSError):  # it has ended
+    with contextlib.suppress(OSError):  # the process has exited
         for name in os.listdir(f"{proc}/{pid}/fd"):
             inodes.add(read_link(f"{proc}/{pid}/fd/{name}"))
     return [
@@ -115,17 +115,17 @@ def listening_sockets_of(pid: int | str, proc: TrustedPath = PROC) -> list[TcpSo
 def executable(pid: int | str, proc: TrustedPath = PROC) -> Executable:
     """Return the binary of a process; its path is empty if the process has exited."""
     link = read_link(f"{proc}/{pid}/exe") or ""
-    # Only at the end: elsewhere it is part of a name, and removing it would turn ".. (deleted)" into "..".
+    # Strip only a suffix: elsewhere it is part of a name, and removing it would turn ".. (deleted)" into "..".
     return Executable(link.removesuffix(_DELETED), link.endswith(_DELETED))
 
 
 def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
-    """Tell whether the file of a running program has been replaced since its start."""
+    """Return whether the binary of a running process has been replaced since it started."""
     return executable(pid, proc).is_deleted
 
 
 def status(pid: int | str, proc: TrustedPath = PROC) -> dict[str, str]:
-    """Return the fields of ``/proc/PID/status``; none if the process has exited."""
+    """Return the fields of ``/proc/PID/status``; empty if the process has exited."""
     try:
         content = read_bytes(join(proc, str(pid), "status")) or b""
     except FileError:
@@ -146,17 +146,17 @@ def credentials(pid: int | str, proc: TrustedPath = PROC) -> Credentials | None:
 
 
 def stat_fields(path: str) -> list[str]:
-    """Return the fields of a process's ``stat`` after its name, the state first; none if the process does not exist."""
+    """Return the fields of a process's ``stat`` that follow its name, state first; empty if it does not exist."""
     try:
         with open(path, encoding="utf-8", errors="replace") as handle:
             return handle.read().rpartition(")")[2].split()
     except OSError:
-        # Also if the process ended during the read.
+        # Also if the process exited during the read.
         return []
 
 
 def children_of(proc: TrustedPath = PROC) -> dict[int, list[int]]:
-    """Return the processes that each process has started."""
+    """Return the child PIDs of each process."""
     children: dict[int, list[int]] = {}
     for name in os.listdir(proc):
         fields = stat_fields(f"{proc}/{name}/stat") if name.isdigit() else []
@@ -166,7 +166,7 @@ def children_of(proc: TrustedPath = PROC) -> dict[int, list[int]]:
 
 
 def walk_process_tree(pid: int, children: Mapping[int, Sequence[int]]) -> Iterator[int]:
-    """Yield a process and all below it."""
+    """Yield a process and all its descendants."""
     yield pid
     for child in sorted(children.get(pid, ())):
         yield from walk_process_tree(child, children)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Source ports that show that a connection was opened by root."""
+"""Privileged source ports, which prove that root opened a connection."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ import random
 import socket
 
 PORTS = range(600, 1024)
-"""Linux gives ports below 1024 to root only, and its NAT replaces a port of this range by another one of it."""
+"""Only root can bind ports below 1024 on Linux, and its NAT maps a port in this range to another in this range."""
 
 
 def bind(address: str) -> socket.socket:
-    """Return a TCP socket at ``address``, an IP address of this host, with a free source port of ``PORTS``.
+    """Return a TCP socket bound to the local IP ``address`` and a free port in ``PORTS``.
 
-    A port that /etc/services gives to a service is not used: that service may be started meanwhile.
+    Ports listed in /etc/services are skipped, because their service may start at any time.
     """
     for port in random.sample(PORTS, len(PORTS)):
         if _has_service(port):

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The rights with which systemd runs a unit on this host.
+"""Determine the user and groups with which systemd runs a unit on this host.
 
-No other code makes the account of a node, and a test looks for it: without the groups that only the unit gives it, a
-file that the node can replace would look as if only root could.
+No other code may construct a node's account, and a test enforces that. Without the unit's supplementary groups, a file
+that the node can replace would appear to be writable only by root.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ if t.TYPE_CHECKING:
 
     from .process import Runner
 
-# Only there where systemd is the init system (sd_booted(3)). Elsewhere no unit gives anybody a group.
+# Exists only if systemd is the init system (sd_booted(3)). Otherwise no unit adds any groups.
 _BOOTED = "/run/systemd/system"
 
 
 def service_account(node: Mapping[str, t.Any], *, may_be_missing: bool = False, run: Runner = _run) -> Account:
-    """Return the rights of a node by its ``unit``, ``user`` and ``group``, as a profile has them.
+    """Return the account of a node, from the ``unit``, ``user`` and ``group`` in its profile.
 
-    A missing account raises AccountError, or is NOBODY with ``may_be_missing``.
+    If the account does not exist, raise AccountError, or return NOBODY with ``may_be_missing``.
     """
     is_loaded = node["unit"] and os.path.isdir(_BOOTED)
     groups = show(f"{node['unit']}.service", ["SupplementaryGroups"], run=run) if is_loaded else {}
@@ -46,7 +46,7 @@ def unit_account(unit: str, *, run: Runner = _run) -> Account:
 def with_groups(
     user: str | None, group: str | None, properties: Mapping[str, str], *, may_be_missing: bool = False
 ) -> Account:
-    """Return the rights of a user in a group, and in those of the property ``SupplementaryGroups``."""
+    """Return the account for a user and group, plus the groups in the property ``SupplementaryGroups``."""
     rights = account(user, group, may_be_missing=may_be_missing)
     added = group_ids(properties.get("SupplementaryGroups", "").split()) if rights.uid != NOBODY.uid else []
     return rights._replace(groups=tuple(dict.fromkeys([*rights.groups, *added])))

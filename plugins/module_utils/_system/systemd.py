@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Wrappers for systemd: properties, start, stop and log of a unit, and transient units with a time limit."""
+"""systemd helpers: read properties and logs, start and stop units, and run transient units with a time limit."""
 
 from __future__ import annotations
 
@@ -22,25 +22,25 @@ if t.TYPE_CHECKING:
     from .process import Runner
 
 
-# systemctl's exit code, as for an init script of a program that is not installed.
+# systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5
 
 
 class UnitError(HaError):
-    """systemd refused, or a unit is not in the state it should be in."""
+    """A systemd command failed, or a unit is in an unexpected state."""
 
 
 def show(unit: str, properties: Sequence[str], *, run: Runner = _run) -> dict[str, str]:
-    """Return the named properties of a unit; one that systemd does not know is absent.
+    """Return the named properties of a unit. Those that systemd does not know are omitted.
 
-    Properties that may stand several times (``ExecStart``, ``EnvironmentFiles``) are joined by newlines.
+    The values of repeatable properties (``ExecStart``, ``EnvironmentFiles``) are joined with newlines.
     """
     (values,) = show_each([unit], properties, run=run)
     return values
 
 
 def show_each(units: Sequence[str], properties: Sequence[str], *, run: Runner = _run) -> list[dict[str, str]]:
-    """Return the named properties of several units, see ``show``, in their order."""
+    """Like ``show``, for several units. The results are in the order of ``units``."""
     done = run(["systemctl", "show", "--no-pager", f"--property={','.join(properties)}", "--", *units])
     if done.rc != 0:
         raise UnitError(f"systemctl show {', '.join(units)} failed: {done.stderr.strip() or done.stdout.strip()}")
@@ -55,7 +55,7 @@ def show_each(units: Sequence[str], properties: Sequence[str], *, run: Runner = 
 
 
 def all_properties(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
-    """Return all properties of a unit as systemd has parsed them: a command line is a list."""
+    """Return all properties of a unit as typed D-Bus values. A command line, for example, is a list."""
     escaped = "".join(char if re.fullmatch(r"[A-Za-z0-9]", char) else f"_{ord(char):02x}" for char in unit)
     bus_object = ["org.freedesktop.systemd1", f"/org/freedesktop/systemd1/unit/{escaped}"]
     done = run(["busctl", "--json=short", "call", *bus_object, "org.freedesktop.DBus.Properties", "GetAll", "s", ""])
@@ -75,15 +75,15 @@ def active_state(unit: str, *, run: Runner = _run) -> str:
 
 
 def start(*units: str, timeout: float = 90, run: Runner = _run) -> None:
-    """Start units and wait until systemd calls them started (for Type=simple: executed, not ready)."""
+    """Start units and wait until systemd reports them started (for Type=simple: executed, not ready)."""
     _run_systemctl(["systemctl", "start", "--", *units], ", ".join(units), timeout, run)
 
 
 def stop(*units: str, timeout: float = 90, run: Runner = _run) -> None:
-    """Stop units and wait until their processes are gone.
+    """Stop units and wait until their processes have exited.
 
-    A unit that is not loaded has none: systemd unloads a transient unit when it ends, which may be right before the
-    stop.
+    A unit that is not loaded counts as stopped: systemd unloads a transient unit when it exits, which may happen just
+    before this call.
     """
     _run_systemctl(["systemctl", "stop", "--", *units], ", ".join(units), timeout, run, accepted=(0, _NOT_LOADED))
 
@@ -93,16 +93,16 @@ def restart(*units: str, timeout: float = 90, run: Runner = _run) -> None:
 
 
 def enable(*units: str, run: Runner = _run) -> None:
-    """Start units at boot, and reload systemd.
+    """Enable units, and reload systemd.
 
-    The reload is not optional: from systemd 255 on, enabling any unit sets NeedDaemonReload on all units until the
-    next reload, and the handover refuses a node whose unit has that flag.
+    The reload is required: since systemd 255, enabling any unit sets NeedDaemonReload on all units until the next
+    reload, and the handover refuses a node whose unit has that flag.
     """
     _run_systemctl(["systemctl", "enable", "--quiet", "--", *units], ", ".join(units), 90, run)
 
 
 def disable(*units: str, run: Runner = _run) -> None:
-    """Stop units, and no longer start them at boot; ``daemon_reload`` has to follow once their files are removed."""
+    """Stop and disable units. Call ``daemon_reload`` after removing their files."""
     if units:
         _run_systemctl(
             ["systemctl", "disable", "--quiet", "--now", "--no-reload", "--", *units], ", ".join(units), 90, run
@@ -110,7 +110,7 @@ def disable(*units: str, run: Runner = _run) -> None:
 
 
 def reset_failed(unit: str, *, run: Runner = _run) -> None:
-    """Reset failures and start counts, so that a start limit reached before does not prevent a start."""
+    """Reset the failed state and the start counter, so that an earlier start limit does not prevent a start."""
     run(["systemctl", "reset-failed", "--", unit])
 
 
@@ -126,7 +126,7 @@ def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
 
 def read_process_output(identifier: str, *, run: Runner = _run) -> list[str]:
     """Return the last lines logged under a ``SyslogIdentifier=``, which leaves out systemd's own messages."""
-    run(["journalctl", "--sync"])  # the program may have exited before journald has read its output
+    run(["journalctl", "--sync"])  # the process may exit before journald has read its output
     done = run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--lines=100", f"--identifier={identifier}"])
     return done.stdout.splitlines() if done.rc == 0 else []
 
@@ -159,11 +159,11 @@ def _name_options(unit: str) -> list[str]:
 
 
 def launch(transient: TransientUnit, *, wait: bool = False, run: Runner = _run) -> None:
-    """Start the unit and return once its program is executed; an earlier unit of that name is stopped first.
+    """Start a transient unit and return once its command is executed. A unit of the same name is stopped first.
 
-    With ``wait``, return when the program has exited, and raise UnitError if it failed. It continues if this process
-    dies. Pass its input and output through files: ``systemd-run --pipe`` sends descriptors to PID 1, and the SELinux
-    policy of RHEL does not let PID 1 receive them.
+    With ``wait``, return when the command has exited, and raise UnitError if it failed. It keeps running if this
+    process dies. Pass its input and output through files: ``systemd-run --pipe`` sends descriptors to PID 1, and the
+    SELinux policy of RHEL does not let PID 1 receive them.
     """
     if active_state(transient.unit, run=run) not in ("inactive", "failed"):
         stop(transient.unit, run=run)
@@ -187,9 +187,9 @@ def launch(transient: TransientUnit, *, wait: bool = False, run: Runner = _run) 
 
 
 def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -> None:
-    """Have systemd run a command after some seconds, even if the caller is gone, unless ``unit``.timer is stopped.
+    """Schedule a command with a systemd timer. It runs even if the caller exits, unless ``unit``.timer is stopped.
 
-    It serves to undo a temporary change: armed before the change is made, it limits it from the first moment.
+    Use it to undo a temporary change. Arm it before making the change, so that the change is always time-limited.
     """
     done = run(
         [
@@ -209,26 +209,26 @@ def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _ru
 
 
 def stop_and_reset(unit: str, *, timeout: float = 60, run: Runner = _run) -> None:
-    """Stop the unit if it runs, and reset its failures; the unit need not exist."""
+    """Stop the unit if it is running, and reset its failed state. The unit need not exist."""
     if active_state(unit, run=run) not in ("inactive", "failed"):
         stop(unit, timeout=timeout, run=run)
     reset_failed(unit, run=run)
 
 
 def log_summary(unit: str, *, run: Runner = _run) -> str:
-    """Return the last lines of the unit's log, for an error message."""
+    """Summarize the end of the unit's log, for an error message."""
     return error_summary(unit_log(unit, lines=100, run=run))
 
 
 def last_exit_summary(unit: str, *, run: Runner = _run) -> str:
-    """Return what the unit's program wrote last before it ended, also if systemd has started it again since."""
+    """Summarize what the unit logged before its last exit, even if systemd has restarted it since."""
     log = unit_log(unit, lines=200, run=run)
     ends = [number for number, line in enumerate(log) if line.startswith(f"{unit}: Main process exited")]
     return error_summary(log[: ends[-1]] if ends else log)
 
 
 def error_summary(log: Sequence[str]) -> str:
-    """Return the line with the error in a program's log, without the usage text after it, or else the last lines."""
+    """Return the last error line of a log, without the usage text that follows it, or else the last three lines."""
     lines = [line for line in log if line.strip()]
     errors = [line for line in lines if line.startswith(("Error:", "Fatal:"))]
     return " | ".join(printable(line) for line in errors[-1:] or lines[-3:]) or "no output"
@@ -236,7 +236,7 @@ def error_summary(log: Sequence[str]) -> str:
 
 @contextlib.contextmanager
 def isolated_network(address: str) -> Iterator[None]:
-    """Enter a new network namespace without links, where ``address`` is local; processes started there stay in it."""
+    """Enter a new network namespace with only a loopback interface, which has ``address``. Children stay in it."""
     with namespaces.unshare("net", "An isolated network namespace"):
         for step in (["link", "set", "lo", "up"], ["address", "add", address, "dev", "lo"]):
             done = _run(["ip", *step])
@@ -247,7 +247,7 @@ def isolated_network(address: str) -> Iterator[None]:
 
 @contextlib.contextmanager
 def network_of(pid: int) -> Iterator[None]:
-    """Enter the network namespace of a process, with this thread."""
+    """Enter the network namespace of a process, on the calling thread."""
     with open("/proc/self/ns/net", "rb") as back, open(f"/proc/{pid}/ns/net", "rb") as network:
         namespaces.enter("net", network.fileno(), "The network namespace of a process")
         try:

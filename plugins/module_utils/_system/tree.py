@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Walk a directory tree that an account controls, and give it to another account.
+"""Safely walk and chown a directory tree that another account controls.
 
-The account may put something else under a name at any moment. So every entry is opened without following a link, and
-what is asked and changed concerns what was opened. A directory is changed before its entries are read: from then on its
-former owner can put nothing into it.
+That account can replace any entry at any time. So every entry is opened without following symlinks, and is inspected
+and changed through its descriptor. A directory is chowned before it is listed, so that its former owner can no longer
+add entries.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ if t.TYPE_CHECKING:
     from collections.abc import Collection, Iterator
 
 _MAX_DEPTH = 100
-# Opened so, an entry needs no right to read it, and a device or a pipe does not notice.
+# With these flags, opening needs no read permission and has no effect on a device or a pipe.
 _OPEN_ENTRY = os.O_PATH | os.O_NOFOLLOW | os.O_CLOEXEC
-# acl(5) as the kernel stores it. What is created in a directory inherits the second one.
+# The extended attributes that store acl(5). New entries of a directory inherit the second.
 _ACL_XATTRS = ("system.posix_acl_access", "system.posix_acl_default")
 _NO_ACL_ERRORS = (errno.ENODATA, errno.EOPNOTSUPP)
 # ioctl_iflags(2): files that chattr(1) has made immutable or append-only.
@@ -38,11 +38,11 @@ _GET_FLAGS, _IMMUTABLE_FLAGS = 0x80086601, 0x10 | 0x20
 
 
 class TreeError(HaError):
-    """A directory tree has an entry that cannot be moved with it, or given away."""
+    """A directory tree has an entry that cannot be moved or chowned with it."""
 
 
 class Entry(t.NamedTuple):
-    """``fd`` is opened with O_PATH, and valid until the next entry is asked for; a directory's is, until its end."""
+    """``fd`` is an O_PATH descriptor, valid until the next entry is requested or a directory's subtree is done."""
 
     path: str
     fd: int
@@ -50,13 +50,13 @@ class Entry(t.NamedTuple):
 
     @property
     def open_path(self) -> str:
-        """A path that leads to what was opened, also after something else was put in its place."""
+        """A path to the opened file, which stays valid even if the entry is replaced."""
         return f"/proc/self/fd/{self.fd}"
 
 
 @contextlib.contextmanager
 def open_parent(path: str) -> Iterator[tuple[int, str]]:
-    """Open the directory that holds ``path``, without following a link on the way; yield it with the last name.
+    """Open the parent directory of ``path`` without following any symlink, and yield it with the base name.
 
     It is opened with O_PATH, for calls that take a ``dir_fd``.
     """
@@ -73,9 +73,9 @@ def open_parent(path: str) -> Iterator[tuple[int, str]]:
 
 
 def walk(path: str) -> Iterator[Entry]:
-    """Yield a directory and everything below it, each directory before its entries are read.
+    """Yield a directory and everything below it. Each directory is yielded before it is listed.
 
-    ``lost+found``, which root has in every ext4 file system, is left out.
+    Root's ``lost+found``, which every ext4 file system has, is skipped.
     """
     with open_parent(path) as (folder, name):
         yield from _walk(folder, name, path, _MAX_DEPTH)
@@ -85,7 +85,7 @@ def _walk(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
     try:
         fd = os.open(name, _OPEN_ENTRY, dir_fd=folder)
     except FileNotFoundError:
-        return  # a running node removes files all the time
+        return  # a running node deletes files constantly
     try:
         status = os.fstat(fd)
         if name == "lost+found" and levels == _MAX_DEPTH - 1 and status.st_uid == 0:
@@ -107,7 +107,7 @@ def _walk(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
 
 
 def find_unsuitable_entry(path: str, owners: Collection[int] = ()) -> str:
-    """Return what ``hand_over`` would refuse in a directory tree, with the remedy; empty if it would accept all.
+    """Describe the first entry that ``chown_tree`` would refuse, with a remedy; None if there is none.
 
     ``owners`` are the accounts whose entries are accepted, by default the owner of ``path``.
     """
@@ -120,11 +120,11 @@ def find_unsuitable_entry(path: str, owners: Collection[int] = ()) -> str:
 
 
 def chown_tree(path: str, uid: int, gid: int, *, former: Collection[int] = (), keeps_unsuitable: bool = False) -> None:
-    """Give a directory tree to an account, and take it from all others. TreeError names an entry that is refused.
+    """Chown a directory tree to an account, and revoke all other access. Raise TreeError for an unsuitable entry.
 
-    An entry of a third account would give the new one what is not the tree's. ``former`` are the accounts whose entries
-    are accepted, by default the owner of ``path``; an interrupted call left entries of both. With ``keeps_unsuitable``
-    entries that would be refused stay as they are.
+    Chowning an entry of a third account would give the new owner something that does not belong to the tree. ``former``
+    are the accounts whose entries are accepted, by default the owner of ``path``; an interrupted call leaves entries of
+    both owners. With ``keeps_unsuitable``, unsuitable entries are skipped instead.
     """
     examiner = _EntryChecker(path, {*former, uid} if former else ())
     for entry in walk(path):
@@ -136,25 +136,25 @@ def chown_tree(path: str, uid: int, gid: int, *, former: Collection[int] = (), k
 
 
 def _chown_entry(entry: Entry, uid: int, gid: int) -> None:
-    """Make the account the owner, before the former owner's lists are removed: an owner could set them again."""
+    """Change the owner first and remove the ACLs afterwards: the former owner could otherwise set them again."""
     status = entry.status
     if (status.st_uid, status.st_gid) != (uid, gid):
         os.chown(entry.open_path, uid, gid)
     if stat.S_ISLNK(status.st_mode):
-        return  # it has neither a mode nor a list
+        return  # a symlink has neither a mode nor an ACL
     mode = stat.S_IMODE(status.st_mode)
-    # With a list, the rights of the group are the limit of its entries, and not the group's own.
+    # With an ACL, the group bits are the ACL mask, not the permissions of the group.
     rights = mode & (stat.S_IRWXU if _remove_acls(entry) else stat.S_IRWXU | stat.S_IRWXG)
     if rights != mode:
         os.chmod(entry.open_path, rights)
 
 
 def _remove_acls(entry: Entry) -> bool:
-    """Remove the access control lists of a file or directory; True if there was one for itself."""
+    """Remove the ACLs of a file or directory. Return whether it had an access ACL."""
     had_lists = []
     for name in _ACL_XATTRS if stat.S_ISDIR(entry.status.st_mode) else _ACL_XATTRS[:1]:
         try:
-            os.getxattr(entry.open_path, name)  # to remove one where there is none succeeds, too
+            os.getxattr(entry.open_path, name)  # removexattr also succeeds if there is no ACL
             os.removexattr(entry.open_path, name)
             had_lists.append(name)
         except OSError as exc:
@@ -164,7 +164,7 @@ def _remove_acls(entry: Entry) -> bool:
 
 
 class _EntryChecker:
-    """Finds entries that cannot be moved with a tree, or would give its next owner more than the tree."""
+    """Detects entries that cannot be moved with a tree, or would give its new owner access beyond the tree."""
 
     def __init__(self, top: str, owners: Collection[int] = ()) -> None:
         self._top, self._owners = top, owners
@@ -172,7 +172,7 @@ class _EntryChecker:
         self._device: int | None = None
 
     def trouble(self, entry: Entry) -> str:
-        """Return what is wrong with an entry and what to do about it, empty if nothing is. The top comes first."""
+        """Return what is wrong with an entry and its remedy, or None. Pass the top directory first."""
         path, status = entry.path, entry.status
         if self._device is None:
             self._device = status.st_dev
@@ -197,7 +197,7 @@ class _EntryChecker:
 
 
 def _mount_points() -> frozenset[str]:
-    """Return the paths of all mounts; those of files, too, on the same file system or another one."""
+    """Return all mount points, including bind mounts of files and within one file system."""
     table = (read_bytes(TrustedPath("/proc/self/mountinfo")) or b"").split(b"\n")
     return frozenset(
         os.fsdecode(re.sub(rb"\\(\d{3})", lambda match: bytes([int(match[1], 8)]), line.split(b" ", 5)[4]))
@@ -207,7 +207,7 @@ def _mount_points() -> frozenset[str]:
 
 
 def _immutable_problem(entry: Entry) -> str:
-    """Return why not even root can change an entry; empty if it can, or if the file system does not tell."""
+    """Return why not even root can change an entry; None if it can, or if the file system has no such flags."""
     if not stat.S_ISDIR(entry.status.st_mode) and not stat.S_ISREG(entry.status.st_mode):
         return ""
     with contextlib.suppress(OSError):

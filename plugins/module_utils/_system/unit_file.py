@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read units, environment files, and the command lines in them, as systemd does; ``unit_writer`` writes them."""
+"""Parse units, environment files and their command lines as systemd does. ``unit_writer`` writes them."""
 
 from __future__ import annotations
 
@@ -17,18 +17,19 @@ if t.TYPE_CHECKING:
 ARGUMENTS_VARIABLE = "EVNODE_HA_ARGS"
 
 _BRACED = re.compile(r"\$\$|\$\{([^}]*)\}")
-# The states of systemd's parser (src/basic/env-file.c): up to a value, in one with quotes, in one without.
+# The states of systemd's parser (src/basic/env-file.c): before a value, in a quoted value, in an unquoted value.
 _ASSIGNED = re.compile(r"(?:[ \t\n\r]|[#;][^\n\r]*)*(?P<name>(?:.[^=\n\r]*)?)(?P<equals>=?)")
 _QUOTED = re.compile(r"""[ \t]*(?:'([^']*)(?:'|\Z)|"((?:\\[\s\S]|[^"\\])*)(?:"|\\?\Z))""")
 _UNQUOTED = re.compile(r"[ \t]*((?:[ \t]*(?:\\(?:[\s\S]|\Z)|[^\\\n\r \t]))*)[ \t]*")
-# Of the value of a $VARIABLE: blanks, a quoted part, one escaped character, anything else. An open quote ends with it.
+# One token of a $VARIABLE's value: whitespace, a quoted part, an escaped character, or plain text. An unclosed quote
+# extends to the end of the value.
 _WORD_PART = re.compile(
     r"""([ \t\n\r]+)|'((?:\\[\s\S]|[^'\\])*)(?:'|\\?\Z)|"((?:\\[\s\S]|[^"\\])*)(?:"|\\?\Z)"""
     r"""|\\([\s\S]|\Z)|([^ \t\n\r'"\\]+)"""
 )
 _ESCAPED = re.compile(r"\\([\s\S]|\Z)")
 VARIABLE_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
-"""What systemd accepts as the name of a variable."""
+"""The variable names that systemd accepts."""
 
 
 class UnitFileError(HaError):
@@ -36,7 +37,7 @@ class UnitFileError(HaError):
 
 
 def split_variable(text: str) -> list[str]:
-    """Split as systemd splits the value of an unbraced ``$VARIABLE``: quotes count, a backslash keeps one character."""
+    """Split the value of an unbraced ``$VARIABLE`` as systemd does, honoring quotes and backslash escapes."""
     arguments: list[str] = []
     parts: list[str] | None = None
     for part in _WORD_PART.finditer(text):
@@ -53,7 +54,7 @@ def split_variable(text: str) -> list[str]:
 
 
 def expand(arguments: Sequence[str], environment: Mapping[str, str]) -> list[str]:
-    """Replace variables as systemd does: ``${X}`` stays one word, a word that begins with ``$X`` is split on blanks."""
+    """Expand variables as systemd does: ``${X}`` stays one word, and a word that starts with ``$X`` is split."""
     expanded: list[str] = []
     for word in arguments:
         if word[:1] == "$" and word[1:2] not in ("{", "$"):
@@ -66,11 +67,11 @@ def expand(arguments: Sequence[str], environment: Mapping[str, str]) -> list[str
 
 
 def service_settings(text: str) -> list[tuple[str, str]]:
-    """Return name and value of each line in the [Service] sections of unit files, continued lines joined."""
+    """Return the name and value of each [Service] setting in unit files, with continuation lines joined."""
     settings: list[tuple[str, str]] = []
     section, continued = "", ""
     for line in text.replace("\r", "\n").split("\n"):
-        # Comments between continued lines do not end them (systemd.syntax(7)).
+        # A comment does not end a line continuation (systemd.syntax(7)).
         if line.lstrip()[:1] in ("#", ";"):
             continue
         if line.endswith("\\"):
@@ -86,14 +87,14 @@ def service_settings(text: str) -> list[tuple[str, str]]:
 
 
 def list_values(settings: Sequence[tuple[str, str]], name: str) -> list[str]:
-    """Return the values of a setting that may be repeated, since the last empty one, which resets the list."""
+    """Return the values of a repeatable setting. An empty value resets the list."""
     values = [value for key, value in settings if key == name]
     resets = [index for index, value in enumerate(values, 1) if not value]
     return values[max(resets, default=0) :]
 
 
 def separate_commands(value: str) -> list[str]:
-    """Return the commands in the value of an ``Exec*=`` setting, which a word ``;`` separates."""
+    """Split the value of an ``Exec*=`` setting into commands, at each standalone ``;``."""
     commands, start = [], 0
     for part in _WORD_PART.finditer(value):
         neighbours = value[max(part.start() - 1, 0) : part.start()] + value[part.end() : part.end() + 1]
@@ -104,15 +105,15 @@ def separate_commands(value: str) -> list[str]:
 
 
 def is_true(value: str) -> bool:
-    """Tell whether systemd takes a setting's value for yes."""
+    """Return whether systemd parses this value as true."""
     return value.lower() in ("1", "yes", "y", "true", "t", "on")
 
 
 def parse_environment_file(text: str) -> dict[str, str]:
-    """Return the variables that systemd takes from an ``EnvironmentFile=``.
+    """Return the variables that systemd reads from an ``EnvironmentFile=``.
 
-    Quotes count only where a value begins, or right after another quoted part; elsewhere they belong to the value. A
-    quoted value goes on over line ends. Lines that systemd does not accept as a variable are ignored, as systemd does.
+    Quotes are special only at the start of a value, or directly after another quoted part; elsewhere they are literal.
+    A quoted value may span lines. Invalid assignments are ignored, as in systemd.
     """
     variables: dict[str, str] = {}
     position = 0
@@ -142,7 +143,7 @@ def _unescape_quoted(escaped: re.Match[str]) -> str:
 
 
 def read_arguments_file(text: str) -> list[str]:
-    """Return the arguments in an ``args.env``; UnitFileError where the variable is missing."""
+    """Return the arguments in an ``args.env``. Raise UnitFileError if the variable is missing."""
     variables = parse_environment_file(text)
     if ARGUMENTS_VARIABLE not in variables:
         raise UnitFileError(f"the arguments file does not set {ARGUMENTS_VARIABLE}; run the config stage again")

@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Write what systemd reads: units, drop-ins, properties of transient units, and environment files.
+"""Render what systemd reads: units, drop-ins, properties of transient units, and environment files.
 
-No other code writes such text, and a test looks for it. Callers pass names and values. Many values come from a running
-process, whose account chose them: with a line break in one, that account would write settings of its own into a unit
-that runs as root. So control characters are refused here, except in the values of environment files, where a key may
-have several lines.
+No other code may write such text, and a test enforces that. Callers pass names and values. Many values come from a
+running process, so its account controls them: with a line break, it could inject settings into a unit that runs as
+root. Control characters are therefore refused, except in the values of environment files, where a key may span several
+lines.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ class Variable(t.NamedTuple):
 
 
 class Command(t.NamedTuple):
-    """A command for ``Exec*=`` that systemd runs exactly so; the program has to be an absolute path.
+    """An ``Exec*=`` command that systemd runs exactly as given. The binary must be an absolute path.
 
-    ``prefix``: the special characters in front of the program. ``arguments_from``: a variable whose value systemd
-    splits into further arguments.
+    ``prefix``: systemd's special executable prefixes. ``arguments_from``: a variable whose value systemd splits into
+    further arguments.
     """
 
     arguments: Sequence[str | Variable]
@@ -47,7 +47,7 @@ class Command(t.NamedTuple):
     def written(self) -> str:
         program, *others = self.arguments
         if not str(program).startswith("/"):
-            # systemd would look for it in directories, or take its first character for a prefix such as +.
+            # systemd would search its path for it, or parse its first character as a prefix such as +.
             raise UnitFileError(f"{str(program)[:200]!r} is not the absolute path of a binary")
         words = [self.prefix + _quote_word(_escape_specifiers(str(program)))]
         for word in others:
@@ -57,7 +57,7 @@ class Command(t.NamedTuple):
 
 
 class Words(t.NamedTuple):
-    """A list of words, each of them quoted where it needs to be."""
+    """A list of words, quoted as needed."""
 
     words: Iterable[str]
 
@@ -66,7 +66,7 @@ class Words(t.NamedTuple):
 
 
 class Units(t.NamedTuple):
-    """A list of names of units, in which a backslash is a character like others."""
+    """A list of unit names. A backslash in them is literal."""
 
     names: Iterable[str]
 
@@ -88,13 +88,13 @@ class Verbatim(t.NamedTuple):
 
 
 Value = t.Union[str, Command, Words, Units, Verbatim]
-"""A ``str`` is one literal text or path: systemd replaces nothing in it."""
+"""A ``str`` is a literal text or path: systemd expands nothing in it."""
 
 
 def unit(sections: Mapping[str, Sequence[tuple[str, Value]]], *, comments: Sequence[str] = ()) -> str:
-    """Return the text of a unit or a drop-in; a setting with an empty value resets what other files say.
+    """Return the text of a unit or drop-in. A setting with an empty value resets that of other files.
 
-    ``comments`` are whole lines. Raises UnitFileError for a value that systemd would not read back as it is.
+    ``comments`` are whole lines. Raises UnitFileError for a value that systemd would not read back unchanged.
     """
     for comment in comments:
         _refuse_control_characters(comment, "the comment")
@@ -112,7 +112,7 @@ def transient_properties(settings: Mapping[str, str]) -> list[str]:
 
 
 def transient_command(arguments: Sequence[str]) -> list[str]:
-    """Return a command for ``systemd-run``, in which systemd then replaces no variable."""
+    """Escape a command for ``systemd-run``, so that systemd expands no variables in it."""
     return [argument.replace("$", "$$") for argument in arguments]
 
 
@@ -130,15 +130,15 @@ def environment_file(variables: Mapping[str, str]) -> str:
 
 
 def variables_from(assignments: Iterable[str]) -> dict[str, str]:
-    """Return the variables in a list of ``NAME=value``; the last value of a name counts."""
+    """Parse a list of ``NAME=value`` assignments. The last value of a name wins."""
     return {name: value for name, _equals, value in (item.partition("=") for item in assignments)}
 
 
 def arguments_file(arguments: Sequence[str]) -> str:
-    """Return the text of an ``args.env``: the node's arguments, as systemd splits them, and a setting of its library.
+    """Return the text of an ``args.env``: the node's arguments, quoted for systemd, and one libp2p setting.
 
-    libp2p would connect from the port at which it listens. After a loss of power or network, the others still have such
-    a connection open. Then both ends dial at the same time, and a new leader waits for this member for 10 s.
+    By default libp2p dials from its listening port. After a power or network loss, the peers still have such a
+    connection open. Both ends then dial at the same time, and a new leader waits 10 s for this member.
 
     Raises UnitFileError for an argument with a control character.
     """
@@ -151,7 +151,7 @@ def _format_line(name: str, value: Value, *, literal: bool = True) -> str:
         raise UnitFileError(f"{name[:40]!r} is not a valid name for a systemd setting, so the unit cannot be written")
     text = (_escape_specifiers(value) if literal else value) if isinstance(value, str) else value.written()
     _refuse_control_characters(text, f"{name}=")
-    # systemd strips blanks, and joins a line that ends with a backslash with the next one.
+    # systemd strips whitespace, and treats a trailing backslash as a line continuation.
     if text != text.strip() or text.endswith("\\"):
         raise UnitFileError(
             f"The value of {name}= must not start or end with whitespace, or end with a backslash: {text[-80:]!r}. "
@@ -172,12 +172,12 @@ def _refuse_control_characters(text: str, name: str) -> None:
 
 
 def _escape_specifiers(text: str) -> str:
-    """Write text so that systemd expands no specifier in it."""
+    """Escape text so that systemd expands no specifiers in it."""
     return text.replace("%", "%%")
 
 
 def _quote_word(word: str) -> str:
-    """Write one word, in which specifiers are escaped, so that a list of words has it unchanged."""
+    """Quote one word, whose specifiers are already escaped, for use in a list of words."""
     escaped = word.replace("\\", "\\\\")
     if escaped and not any(char in escaped for char in " \t'\"\\;"):
         return escaped
@@ -187,7 +187,7 @@ def _quote_word(word: str) -> str:
 
 
 def _quote_in_variable(argument: str) -> str:
-    """Write one argument so that ``split_variable`` returns it unchanged."""
+    """Quote one argument so that ``split_variable`` returns it unchanged."""
     if _CONTROL_CHARACTER.search(argument):
         name = argument.partition("=")[0]
         raise UnitFileError(f"the argument {name[:40]!r} contains a control character; correct the unit's command line")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Poll until a condition is true; the clock is a parameter, so that tests need no sleeping."""
+"""Poll until a condition is true. The clock is a parameter, so that tests need not sleep."""
 
 from __future__ import annotations
 
@@ -16,25 +16,25 @@ T = t.TypeVar("T")
 
 
 class Clock(t.Protocol):
-    """The part of the time module that waiting needs."""
+    """The part of the ``time`` module that polling needs."""
 
     def monotonic(self) -> float:
-        """Seconds of a clock that never goes back."""
+        """Return the seconds of a monotonic clock."""
 
     def sleep(self, seconds: float) -> None:
-        """Let time pass."""
+        """Sleep for this many seconds."""
 
 
 SYSTEM_CLOCK: Clock = t.cast(Clock, time)
 
 
 def boot_clock() -> float:
-    """Return the seconds since boot, with time in suspend: limits have to run out on a suspended host too."""
+    """Return the seconds since boot, including time in suspend: timeouts must expire on a suspended host too."""
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
 class WaitResult(t.NamedTuple):
-    """What a wait ended with; ``last`` is the newest probe result, on a time-out too."""
+    """The result of a wait. ``last`` is the last probe result, also after a timeout."""
 
     ok: bool
     last: t.Any
@@ -50,9 +50,9 @@ def wait_until(
     interval: float,
     clock: Clock = SYSTEM_CLOCK,
 ) -> WaitResult:
-    """Probe at once, then every ``interval`` seconds, until done or ``timeout`` seconds are over.
+    """Probe immediately, then every ``interval`` seconds, until done or until ``timeout`` expires.
 
-    The last probe happens at the limit itself, so a condition that becomes true just before it counts.
+    The last probe runs at the deadline, so a condition that becomes true just before it still counts.
     """
     start = clock.monotonic()
     attempts = 0
