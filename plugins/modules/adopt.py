@@ -99,41 +99,41 @@ _UNFINISHED = (record.ADOPTING, record.RETURNING)
 
 
 def _move(params: dict[str, t.Any]) -> dict[str, t.Any]:
-    """Start the move, or the one that an earlier run has begun, and return how it has ended."""
+    """Start the move, or resume one that an earlier run started, and return its outcome."""
     directory = record.record_directory(STATE_DIR, params["unit"])
     adoption = record.load(directory)
     if adoption and adoption.phase in _UNFINISHED:
         move.resume(adoption)
     elif params["state"] == "adopted":
-        plan = _plan(params)
+        plan = _build_plan(params)
         with unit_files.claim(directory, prepare.written_paths(plan)):
             adoption = prepare.prepare(plan, directory)
             move.record(directory, adoption)
         move.resume(adoption)
     else:
-        adoption = _reversed(params["unit"], adoption, params["plan"]["run"])
+        adoption = _prepare_undo(params["unit"], adoption, params["plan"]["run"])
         move.begin(directory, adoption)
-    ended = move.follow(directory, move.max_duration_s(adoption))
-    return {"phase": ended.phase, "reason": ended.reason, "pause_s": ended.pause_s, "old": ended.old.name}
+    outcome = move.follow(directory, move.max_duration_s(adoption))
+    return {"phase": outcome.phase, "reason": outcome.reason, "pause_s": outcome.pause_s, "old": outcome.old.name}
 
 
 def _check(params: dict[str, t.Any]) -> None:
-    """Refuse what ``_move`` would refuse, and change nothing."""
+    """Raise the errors that ``_move`` would raise, without changing anything."""
     directory = record.record_directory(STATE_DIR, params["unit"])
     adoption = record.load(directory)
     if adoption and adoption.phase in _UNFINISHED:
         return
     if params["state"] == "adopted":
-        prepare.check(_plan(params), directory)
+        prepare.check(_build_plan(params), directory)
     else:
-        _reversed(params["unit"], adoption, params["plan"]["run"])
+        _prepare_undo(params["unit"], adoption, params["plan"]["run"])
 
 
-def _plan(params: dict[str, t.Any]) -> prepare.Plan:
+def _build_plan(params: dict[str, t.Any]) -> prepare.Plan:
     return prepare.from_options(params["unit"], params["plan"], params["variables"])
 
 
-def _reversed(unit: str, adoption: record.Adoption | None, run: str) -> record.Adoption:
+def _prepare_undo(unit: str, adoption: record.Adoption | None, run: str) -> record.Adoption:
     if adoption is None:
         raise record.AdoptError(f"There is no record that --tags adopt created {unit}.service: nothing to undo.")
     if current(CONFIG_DIR, unit) not in (ABSENT, "single"):

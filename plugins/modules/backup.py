@@ -90,7 +90,7 @@ from ..module_utils._backup import create
 from ..module_utils._member.member import Client
 from ..module_utils._system.errors import HaError
 
-# Eleven days. Sockets take little more than twice that.
+# Eleven days. Socket timeouts overflow at a little more than twice that.
 _MAX_TIMEOUT_S = 10**6
 
 

@@ -159,7 +159,7 @@ SPEC: dict[str, dict[str, t.Any]] = {
 }
 
 
-def settings_of(params: dict[str, t.Any]) -> Settings:
+def build_settings(params: dict[str, t.Any]) -> Settings:
     """Convert the module's options to the settings of the handover. Raises HaError if they contradict each other."""
     node = profile_of(params["member"], params.pop("profile"), params["members"])
     settings = {name: value for name, value in params.items() if name != "key"}
@@ -171,7 +171,7 @@ def settings_of(params: dict[str, t.Any]) -> Settings:
         )
     if len(params["key"]) < 32:
         raise HaError("The one-time key is too short: it must have at least 32 characters")
-    # A slow chain takes longer to make the last block, and a lazy chain may have no transactions for it.
+    # A slow chain takes longer to produce the last block, and a lazy chain may have no transactions for it.
     idle = max(0.0, node["longest_interval_s"] - node["block_time_s"])
     settings["limits"] = {"freeze": 30 + 3 * node["block_time_s"] + node["scrape_interval_s"] + idle}
     settings.update(lazy=idle > 0, intake_required=bool(settings["intake_ports"]))
@@ -222,7 +222,7 @@ def listen_addresses(node: dict[str, t.Any], *, of_sequencer: str, of_member: st
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC)
     try:
-        settings = settings_of(dict(module.params))
+        settings = build_settings(dict(module.params))
         started = launch.start(settings, module.params["key"])
         module.exit_json(changed=started, receipt=launch.follow(settings))
     except HaError as exc:

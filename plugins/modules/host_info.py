@@ -123,16 +123,16 @@ from ..module_utils._system.procfs import listening_sockets
 from ..module_utils._system.service_account import service_account
 from ..module_utils._system.systemd import isolated_network
 
-_LIFETIME = 30.0
+_LISTENER_LIFETIME_S = 30.0
 
 
-def _open(address: str, ports: list[int]) -> list[int]:
-    """Listen on the free ports and return them; none if that fails, as the address may belong to another host."""
-    taken = listening_sockets()
-    free = [port for port in ports if port not in taken]
+def _open_free_ports(address: str, ports: list[int]) -> list[int]:
+    """Listen on the free ports and return them. Return none on failure: the address may belong to another host."""
+    in_use = listening_sockets()
+    free = [port for port in ports if port not in in_use]
     with contextlib.suppress(HaError):
         if free:
-            listen(address, free, _LIFETIME, python=sys.executable)
+            listen(address, free, _LISTENER_LIFETIME_S, python=sys.executable)
         return free
     return []
 
@@ -144,7 +144,7 @@ def _unused_port() -> int:
         return int(probe.getsockname()[1])
 
 
-def _wanted(params: dict[str, t.Any]) -> HostQuery:
+def _build_query(params: dict[str, t.Any]) -> HostQuery:
     node = params["profile"]
     profile_values = {name: node.get(name) for name in ("home", "db_path", "binary", "user", "group", "jwt_file")}
     client = (node.get("execution") or {}).get("eth_url")
@@ -156,11 +156,11 @@ def _wanted(params: dict[str, t.Any]) -> HostQuery:
     param_values = {name: params[name] for name in ("address", "unit", "raft_dir", "ports", "client_unit", "run_key")}
     role = params["role"] if node.get("home") else None
     values = {**param_values, **profile_values, "execution_rpc": client, "environment_files": files}
-    # None of these is one of the trusted paths.
+    # None of these values sets one of the trusted paths.
     return HostQuery(**values, role=role, node=node)  # type: ignore[unchecked-path]
 
 
-def _prove(node: dict[str, t.Any]) -> dict[str, str | None]:
+def _verify_signer(node: dict[str, t.Any]) -> dict[str, str | None]:
     key = node["signer"]["path"]
     try:
         signer = Signer(
@@ -177,7 +177,7 @@ def _prove(node: dict[str, t.Any]) -> dict[str, str | None]:
 
 
 def _isolation_problem() -> str:
-    """Return why this host cannot create a network without links, in which the cluster's membership is written."""
+    """Return why this host cannot create the isolated network namespace that sealing needs; empty if it can."""
     try:
         with isolated_network("192.0.2.1"):
             return ""
@@ -207,26 +207,27 @@ def main() -> None:
         module.fail_json(msg=problem)
     began = time.time()
     try:
-        # A listener of an earlier run may still be open. A host without systemd has none, and gets a verdict for that.
+        # A listener of an earlier run may still be open. A host without systemd has none, and a preflight check reports
+        # that.
         with contextlib.suppress(HaError):
             close()
-        host, node = collect(_wanted(module.params)), module.params["profile"]
+        host, node = collect(_build_query(module.params)), module.params["profile"]
         host["kernel"]["socket_destroy"] = can_destroy_sockets()
         if module.params["role"] and host["tools"]["ip"]:
             host["isolation_problem"] = _isolation_problem()
         if module.params["role"] == "sequencer" and node.get("rpc_address"):
-            with contextlib.suppress(RpcError):  # preflight has a verdict for a node that does not answer
+            with contextlib.suppress(RpcError):  # a preflight check reports a node that does not respond
                 host["running_peer_id"] = NodeClient(node["rpc_address"]).net_info()["id"]
         if module.params["signer"]:
-            host.update(_prove(node))
+            host.update(_verify_signer(node))
         if (node.get("signer") or {}).get("kms"):
             host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
         host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]
         ports = list(dict.fromkeys([*module.params["open_ports"], *host["copy_ports"]]))
-        host["opened"] = [] if module.check_mode else _open(module.params["address"], ports)
+        host["opened"] = [] if module.check_mode else _open_free_ports(module.params["address"], ports)
     except HaError as exc:
         module.fail_json(msg=exc.message)
-    # Together with the controller's times they bound the clock difference, however long the module took.
+    # Together with the controller's timestamps, these bound the clock skew however long the module took.
     host["clock"].update(began=began, ended=time.time())
     module.exit_json(changed=False, host=host)
 

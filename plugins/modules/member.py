@@ -277,13 +277,13 @@ def main() -> None:
     params["profile"] = profile_of(params["name"], params["profile"], params["cluster"].get("members") or [])
     try:
         # No option of this module sets one of the member's trusted paths.
-        plan = Member(**params, client=Client(**client) if client else None)  # type: ignore[unchecked-path]
-        done = step(plan, module.check_mode)
+        member = Member(**params, client=Client(**client) if client else None)  # type: ignore[unchecked-path]
+        result = step(member, module.check_mode)
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
-    for warning in done.warnings:
+    for warning in result.warnings:
         module.warn(warning)
-    module.exit_json(changed=bool(done.changes), changes=done.changes, diff=done.diffs, **done.returned)
+    module.exit_json(changed=bool(result.changes), changes=result.changes, diff=result.diffs, **result.returned)
 
 
 if __name__ == "__main__":

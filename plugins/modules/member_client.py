@@ -117,7 +117,7 @@ from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import STATE_DIR, UNITS
 
 
-def _source_of(text: str) -> client_source.Source:
+def _decode_source(text: str) -> client_source.Source:
     return client_source.from_json(json.loads(base64.b64decode(text)))
 
 
@@ -131,7 +131,7 @@ def _read_source(params: dict[str, t.Any], target: install.Target) -> dict[str, 
     return {"source": source.as_json(), "copied": source.copied, "reason": ""}
 
 
-def _look(source: client_source.Source, target: install.Target) -> dict[str, t.Any]:
+def _inspect_target(source: client_source.Source, target: install.Target) -> dict[str, t.Any]:
     needed = install.is_needed(source, target)
     refused: list[Refusal | None] = []
     if needed:
@@ -165,15 +165,17 @@ def main() -> None:
     try:
         if params["state"] == "read":
             client_state = (
-                _look(_source_of(params["source"]), target) if params["source"] else _read_source(params, target)
+                _inspect_target(_decode_source(params["source"]), target)
+                if params["source"]
+                else _read_source(params, target)
             )
             module.exit_json(changed=False, **client_state)
         if params["state"] == "absent":
             changes = install.remove(target, check=check)
         elif params["state"] == "prepared":
-            changes = install.prepare(_source_of(params["source"]), target, check=check)
+            changes = install.prepare(_decode_source(params["source"]), target, check=check)
         else:
-            changes = install.install(_source_of(params["source"]), target, check=check)
+            changes = install.install(_decode_source(params["source"]), target, check=check)
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(changed=bool(changes), changes=changes)

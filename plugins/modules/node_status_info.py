@@ -221,7 +221,7 @@ def main() -> None:
         last = receipt.get("n")
         handover_heights = [last, last + 1] if last and newest and not module.params["health"] else []
         connection = {name: module.params[name] for name in ("rpc_address", "raft_address", "execution_rpc", "timeout")}
-        questions = StatusQuery(
+        query = StatusQuery(
             unit=unit,
             heights=[*heights, *handover_heights],
             newest=newest,
@@ -234,13 +234,13 @@ def main() -> None:
             overrides=module.params["overrides"],
             **connection,
         )
-        silent = find_unresponsive(module.params["endpoints"])
-        earlier, status = wait_for_blocks(questions, module.params["grow_by"], module.params["grow_timeout"])
+        unresponsive = find_unresponsive(module.params["endpoints"])
+        earlier, status = wait_for_blocks(query, module.params["grow_by"], module.params["grow_timeout"])
         if unit and module.params["block_source"]:
             status["block_source"] = block_source(unit)
     except HaError as exc:
         module.fail_json(msg=exc.message)
-    module.exit_json(changed=False, status=status, earlier=earlier, receipt=receipt, hanging=silent)
+    module.exit_json(changed=False, status=status, earlier=earlier, receipt=receipt, hanging=unresponsive or "")
 
 
 if __name__ == "__main__":

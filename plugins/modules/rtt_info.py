@@ -161,8 +161,8 @@ def main() -> None:
     try:
         # In a handover members connect from privileged ports, so the check does the same.
         ports = connect(targets(peers, params["ports"]), timeout=2.0, as_root=os.geteuid() == 0)
-        for answer in ports:
-            answer["rehearsal"] = module.check_mode
+        for result in ports:
+            result["rehearsal"] = module.check_mode
         ports += find_used_ports(max(1, params["port"] - 1)) if params["ports"] else []
         ports += request(endpoint_targets(params["endpoints"]), timeout=2.0, reply_s=5.0)
         options = {name: params[name] for name in ("count", "interval", "timeout")}

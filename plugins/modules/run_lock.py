@@ -95,12 +95,12 @@ from ..module_utils._system.paths import (
 from ..module_utils._system.trusted_path import join
 
 
-def _moved(unit: str, mode: str) -> str:
-    """Return why the mode that this run has read is no longer valid, empty if it is."""
+def _find_conflict(unit: str, mode: str) -> str | None:
+    """Return why the mode that this run has read is stale, or that a handover is in progress; None if neither."""
     now = current(CONFIG_DIR, unit)
     if now != (mode if mode in MODES else ABSENT):
         return f"the mode of this host has changed from {mode} to {now} since this run started; run the playbook again"
-    return busy(join(STATE_DIR, unit))
+    return busy(join(STATE_DIR, unit)) or None
 
 
 def main() -> None:
@@ -124,22 +124,22 @@ def main() -> None:
         "user": str(controller.get("user") or "somebody"),
         "host": str(controller.get("host") or "somewhere"),
     }
-    answer = {"changed": False, "runs_controller": is_local_controller(this_run["controller"])}
+    result = {"changed": False, "runs_controller": is_local_controller(this_run["controller"])}
     if module.check_mode:
-        module.exit_json(**answer)
+        module.exit_json(**result)
     try:
         if params["state"] == "absent":
             if os.path.exists(path):  # release() would create the directory
                 release(path, this_run)
-            module.exit_json(**answer)
-        taken = acquire(path, this_run, over=params["take_over"])
-        if taken.mine:
+            module.exit_json(**result)
+        lock = acquire(path, this_run, over=params["take_over"])
+        if lock.mine:
             clean_up(join(STATE_DIR, params["unit"]), params["unit"])
-        trouble = _moved(params["unit"], params["mode"]) if taken.mine and params["mode"] else ""
+        conflict = _find_conflict(params["unit"], params["mode"]) if lock.mine and params["mode"] else None
     except HaError as exc:
         module.fail_json(msg=exc.message)
-    if not taken.mine:
-        holder = taken.holder
+    if not lock.mine:
+        holder = lock.holder
         module.fail_json(
             msg=(
                 f"The run lock on this host is held by run {holder.get('run')} of {holder.get('user')} on "
@@ -148,12 +148,12 @@ def main() -> None:
             ),
             holder=holder,
         )
-    if trouble:
+    if conflict:
         release(path, this_run)
-        module.fail_json(msg=f"Nothing was changed by this run: {trouble}")
-    if taken.holder:
-        module.warn("Took over the run lock from run {run} of {user} on {host}.".format(**taken.holder))
-    module.exit_json(**answer)
+        module.fail_json(msg=f"Nothing was changed by this run: {conflict}")
+    if lock.holder:
+        module.warn("Took over the run lock from run {run} of {user} on {host}.".format(**lock.holder))
+    module.exit_json(**result)
 
 
 if __name__ == "__main__":

@@ -237,39 +237,39 @@ def main() -> None:
     )
     check = module.check_mode
     if module.params["state"] == "read":
-        module.exit_json(changed=False, files=_read(module))
+        module.exit_json(changed=False, files=_read_files(module))
     adding = module.params["state"] == "present"
     requested = [file for file in module.params["files"] if file["present"]]
     files, diffs = [], []
     try:
         # In check mode an earlier task of the same run may be the one that creates the account.
         service = service_account(module.params, may_be_missing=check)
-        secrets = [_secret(request, check=check) for request in requested]
+        secrets = [_build_secret(request, check=check) for request in requested]
         if module.params["store"] and not check:
             ensure_member_path(module.params["store"], service)
         for request, secret_at in zip(requested, secrets):
             path = request["path"]
             rights = rights_for(path, service)
             owned = secret_at if rights.uid == os.geteuid() else functools.partial(secret_at, owner=rights)
-            work = put if adding else remove if request["signs"] else remove_leftovers
-            done = Change(*with_account(rights, path, functools.partial(_apply, work, owned, check)))
+            action = put if adding else remove if request["signs"] else remove_leftovers
+            change = Change(*with_account(rights, path, functools.partial(_apply, action, owned, check)))
             if adding and request["environment_file"] and selinux.is_enabled():
                 relabel = functools.partial(selinux.ensure_label, path, selinux.READ, check=check)
                 if as_account(rights, relabel):
-                    done = Change(True, done.before, f"{done.after}, SELinux type {selinux.READ.new_type}")
-            files.append({"path": path, "changed": done.changed})
-            if done.changed:
+                    change = Change(True, change.before, f"{change.after}, SELinux type {selinux.READ.new_type}")
+            files.append({"path": path, "changed": change.changed})
+            if change.changed:
                 headers = {"before_header": path, "after_header": path}
-                diffs.append({**headers, "before": f"{done.before}\n", "after": f"{done.after}\n"})
+                diffs.append({**headers, "before": f"{change.before}\n", "after": f"{change.after}\n"})
     except HaError as exc:
         module.fail_json(msg=exc.message)
     module.exit_json(changed=any(file["changed"] for file in files), files=files, diff=diffs)
 
 
-def _read(module: AnsibleModule) -> list[dict[str, t.Any]]:
+def _read_files(module: AnsibleModule) -> list[dict[str, t.Any]]:
     """Return the contents of the files, or fail with the reason for each that cannot be read."""
     files: list[dict[str, t.Any]] = []
-    unread = []
+    errors = []
     if not module.no_log:
         module.fail_json(msg="This task returns secrets, so it requires no_log: true. Add that to the task.")
     try:
@@ -280,20 +280,22 @@ def _read(module: AnsibleModule) -> list[dict[str, t.Any]]:
         try:
             content = read_file(rights_for(path, service), path, max_bytes=MAX_FILE_BYTES)
         except HaError as exc:
-            unread.append(exc.message)
+            errors.append(exc.message)
             continue
         text = base64.b64encode(content or b"").decode()
         files.append({"path": path, "present": content is not None, "content": text})
-    if unread:
-        module.fail_json(msg=". ".join(unread))
+    if errors:
+        module.fail_json(msg=". ".join(errors))
     return files
 
 
-def _apply(work: t.Callable[..., Change], secret_at: t.Callable[..., Secret], check: bool, path: TrustedPath) -> Change:
-    return work(secret_at(path), check=check)
+def _apply(
+    action: t.Callable[..., Change], secret_at: t.Callable[..., Secret], check: bool, path: TrustedPath
+) -> Change:
+    return action(secret_at(path), check=check)
 
 
-def _secret(request: dict[str, t.Any], *, check: bool) -> t.Callable[..., Secret]:
+def _build_secret(request: dict[str, t.Any], *, check: bool) -> t.Callable[..., Secret]:
     """Validate a request, and return its ``Secret`` as a function of the path."""
     return functools.partial(
         Secret,

@@ -139,7 +139,7 @@ def main() -> None:
     )
     try:
         if params["state"] == "read":
-            module.exit_json(changed=False, **_read(member, params["run_key"].encode()))
+            module.exit_json(changed=False, **_read_checksums(member, params["run_key"].encode()))
         content = decode(params["content"])
         if params["secret"] == "jwt":
             changes = rotate_jwt.rotate(member, content, check=module.check_mode)
@@ -150,7 +150,7 @@ def main() -> None:
     module.exit_json(changed=bool(changes), changes=changes)
 
 
-def _read(member: Member, run_key: bytes) -> dict[str, t.Any]:
+def _read_checksums(member: Member, run_key: bytes) -> dict[str, t.Any]:
     """Return keyed checksums, which can be compared within this run and reveal nothing about a weak secret."""
     profile, account = member.profile, service_account(member.profile)
     has_key = (profile.get("signer") or {}).get("type") == "file" and bool(profile.get("passphrase_file"))

@@ -105,15 +105,15 @@ from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import RUNTIME_DIR, STATE_DIR
 from ..module_utils._system.trusted_path import join
 
-# Eleven days. Sockets take little more than twice that.
-_LONGEST_S = 10**6
-# More than the checkpoint takes at most, for which the servers are there as well.
-_CHECKPOINT_S = 7200
+# Eleven days. Socket timeouts overflow at a little more than twice that.
+_MAX_TIMEOUT_S = 10**6
+# The servers also have to outlive the checkpoint, which takes less than this.
+_MAX_CHECKPOINT_S = 7200
 
 
-def _step(params: dict[str, t.Any]) -> dict[str, t.Any]:
+def _run_step(params: dict[str, t.Any]) -> dict[str, t.Any]:
     """Run the requested step, and return the values that other hosts need for theirs."""
-    node, state, limit = params["profile"], params["state"], min(params["limit"] or _LONGEST_S, _LONGEST_S)
+    node, state, limit = params["profile"], params["state"], min(params["limit"] or _MAX_TIMEOUT_S, _MAX_TIMEOUT_S)
     unit = node["unit"]
     client = Client(**params["client"]) if params["client"] else None
     key, state_dir = join(RUNTIME_DIR, unit, "copy_key"), join(STATE_DIR, unit)
@@ -130,7 +130,7 @@ def _step(params: dict[str, t.Any]) -> dict[str, t.Any]:
         readers = [(str(public), str(address)) for address, public in params["readers"].items()]
         address, ports = params["address"], [params["port"] and params["port"] + number for number in range(2)]
         # A joiner copies one store after the other, and all of them twice.
-        lifetime = 2 * len(stores) * limit + _CHECKPOINT_S
+        lifetime = 2 * len(stores) * limit + _MAX_CHECKPOINT_S
         served = [
             transfer.serve(store, readers, address, port, lifetime, state_dir) for store, port in zip(stores, ports)
         ]
@@ -171,7 +171,7 @@ def main() -> None:
         },
     )
     try:
-        module.exit_json(changed=True, **_step(module.params))
+        module.exit_json(changed=True, **_run_step(module.params))
     except (HaError, OSError, ValueError) as exc:
         module.fail_json(msg=str(exc))
 

@@ -34,7 +34,7 @@ class ClientKind(t.NamedTuple):
     """A type of client: the directory of its databases below the data directory, and its host-specific files."""
 
     word: str
-    folder: str
+    subdirectory: str
     host_files: tuple[str, ...]
 
 
@@ -100,19 +100,19 @@ def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
             "install the execution client as that unit"
         )
     kind = _require_kind(unit, raw["binary"])
-    folder = data_dir(raw["arguments"])
-    if folder != data_dir(raw["arguments_by_root"]):
+    directory = data_dir(raw["arguments"])
+    if directory != data_dir(raw["arguments_by_root"]):
         files = ", ".join(file["path"] for file in raw["unit_settings"]["exposed_files"])
         raise ClientUnitError(
             f"{unit}.service takes --datadir from {files}, which accounts other than root can write. Put it into "
             "ExecStart= of the unit, and run systemctl daemon-reload"
         )
-    if not folder or not os.path.isabs(folder):
+    if not directory or not os.path.isabs(directory):
         raise ClientUnitError(
-            f"The command line of {unit}.service needs --datadir with an absolute path, but has {folder or 'none'}. "
+            f"The command line of {unit}.service needs --datadir with an absolute path, but has {directory or 'none'}. "
             "Add it there"
         )
-    root = os.path.normpath(os.path.join(folder, kind.folder))
+    root = os.path.normpath(os.path.join(directory, kind.subdirectory))
     account = raw["account"]
     return ClientUnit(
         unit,
@@ -120,7 +120,7 @@ def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
         account["user"],
         account["group"] or account["user"],
         kind.word,
-        folder,
+        directory,
         root,
         list(kind.host_files),
         as_account(discovery.rights_of(account), lambda: disk.allocated_bytes(root)) or 0,
@@ -145,13 +145,13 @@ def resolve_path(unit: str, raw: t.Mapping[str, t.Any], flag: str, value: str) -
     )
 
 
-def kind_of(program: str) -> ClientKind | None:
+def kind_of(binary: str) -> ClientKind | None:
     """Identify the client by the name of its binary."""
-    return next((kind for kind in _KINDS if kind.word in os.path.basename(program)), None)
+    return next((kind for kind in _KINDS if kind.word in os.path.basename(binary)), None)
 
 
-def _require_kind(unit: str, program: str) -> ClientKind:
-    kind, name = kind_of(program), os.path.basename(program)
+def _require_kind(unit: str, binary: str) -> ClientKind:
+    kind, name = kind_of(binary), os.path.basename(binary)
     if kind:
         return kind
     raise UnknownClientError(

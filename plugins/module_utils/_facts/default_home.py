@@ -45,10 +45,10 @@ def from_help(binary: str, user: str, user_home: str, run: UserRunner) -> str | 
     """
     try:
         with temporary_home(user) as scratch:
-            done = run([binary, "start", "--help"], user, home=scratch, timeout=10)
+            result = run([binary, "start", "--help"], user, home=scratch, timeout=10)
     except (AsUserError, OSError):
         return None
-    match = _DEFAULT.search(done.stdout + done.stderr) if done.rc == 0 else None
+    match = _DEFAULT.search(result.stdout + result.stderr) if result.rc == 0 else None
     if not match:
         return None
     default = os.path.normpath(match[1])

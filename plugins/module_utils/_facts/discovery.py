@@ -127,12 +127,12 @@ def read(
     argv, by_root = list(command["argv"]), list(command["argv_by_root"])
     yaml_source: str | None = None
     if mode == _mode.LOST or (managed_unit and mode in _mode.MODES):
-        folder = _original_directory(config_dir, unit, mode)
-        saved = read_bytes(join(folder, "args.env"))
+        directory = _original_directory(config_dir, unit, mode)
+        saved = read_bytes(join(directory, "args.env"))
         if saved is not None:
             argv = [argv[0] if argv else "", *unit_file.read_arguments_file(saved.decode("utf-8", "replace"))]
             by_root = argv
-            yaml_source = os.path.join(folder, "evnode.yaml")
+            yaml_source = os.path.join(directory, "evnode.yaml")
     configured_directory = properties["WorkingDirectory"].lstrip("-!") or "/"
     working_directory = str(account["home"] or "/") if configured_directory == "~" else configured_directory
     node_pid = wrapper.node_process(properties["MainPID"], host.proc) if properties["MainPID"] else None
@@ -154,8 +154,8 @@ def read(
             proc=host.proc,
         )
         # A path that only the process reports is refused, unless the inventory confirms it.
-        program = node.binary or executable(node_pid, host.proc).reported_path
-        argv, by_root = [program, *node.arguments], [program, *node.arguments_by_root]
+        node_binary = node.binary or executable(node_pid, host.proc).reported_path
+        argv, by_root = [node_binary, *node.arguments], [node_binary, *node.arguments_by_root]
         working_directory = node.working_directory
     binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
     arguments = argv[1:]
@@ -275,10 +275,10 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str
 
 def _read_file_facts(binary: str, home: str, running: TrustedPath | None, account: Account) -> dict[str, t.Any]:
     """Return facts about a node's binary, genesis and key. ``running`` is the path of its process's executable."""
-    named = with_rights_for(binary, account, _sha256) if binary else None
+    checksum = with_rights_for(binary, account, _sha256) if binary else None
     return {
-        "binary_sha256": named,
-        "running_sha256": _running_sha256(running, binary, named),
+        "binary_sha256": checksum,
+        "running_sha256": _running_sha256(running, binary, checksum),
         "binary_executable": as_account(account, lambda: os.access(binary, os.X_OK)) if binary else None,
         "genesis": _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), account))
         if home
@@ -287,7 +287,7 @@ def _read_file_facts(binary: str, home: str, running: TrustedPath | None, accoun
     }
 
 
-def _running_sha256(running: TrustedPath | None, binary: str, named: str | None) -> str | None:
+def _running_sha256(running: TrustedPath | None, binary: str, checksum: str | None) -> str | None:
     """Return the checksum of the running binary, or only its size if that already differs from the unit's binary.
 
     The file is read as root, and the account can run a file of any size.
@@ -296,9 +296,9 @@ def _running_sha256(running: TrustedPath | None, binary: str, named: str | None)
         if not running:
             return None
         size = os.stat(running).st_size
-        if named and os.path.samefile(running, binary):
-            return named
-        return _sha256(running) if named and size == os.stat(binary).st_size else f"{size} bytes"
+        if checksum and os.path.samefile(running, binary):
+            return checksum
+        return _sha256(running) if checksum and size == os.stat(binary).st_size else f"{size} bytes"
     except OSError:
         return None
 
@@ -328,12 +328,12 @@ def rights_of(account: Mapping[str, t.Any]) -> Account:
 def _check_access(path: str, account: Account) -> dict[str, bool]:
     """Return whether a file exists, whether the account can read it, and whether all accounts can (``open``)."""
 
-    def opens(reader: Account) -> bool:
+    def can_read(reader: Account) -> bool:
         return as_account(reader, lambda: os.access(path, os.R_OK))
 
     present = with_rights_for(path, account, os.path.exists)
     # Only root can test another account's access.
-    return {"present": present, "readable": opens(account), "open": os.geteuid() == 0 and opens(NOBODY)}
+    return {"present": present, "readable": can_read(account), "open": os.geteuid() == 0 and can_read(NOBODY)}
 
 
 def _read_peer_id(path: str, account: Account) -> str | None:
@@ -427,11 +427,11 @@ def _read_command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> di
         environment.update(variables)
         by_root.update(variables if exposure is None else dict.fromkeys(variables, unknown))
     lines = _exec_lines(unit, "ExecStart")
-    program, argv, flags = lines[0][:3] if lines else ("", [], [])
+    binary, argv, flags = lines[0][:3] if lines else ("", [], [])
 
     def expanded(variables: Mapping[str, str]) -> list[str]:
         arguments = argv[1:] if "no-env-expand" in flags else unit_file.expand(argv[1:], variables)
-        return [program, *arguments] if program else []
+        return [binary, *arguments] if binary else []
 
     return {
         "argv": expanded(environment),
@@ -461,12 +461,12 @@ def _exposed_root_commands(
     Such a file is either the binary of a command or an environment file: all commands of a unit get its variables,
     including LD_PRELOAD.
     """
-    programs = _root_commands(unit, unit_text)
-    exposures = {command: trust.exposure(program, rights_of(account)) for command, program in programs.items()}
+    binaries = _root_commands(unit, unit_text)
+    exposures = {command: trust.exposure(binary, rights_of(account)) for command, binary in binaries.items()}
     return [
-        *({**file, "commands": list(programs)} for file in exposed_files if programs),
+        *({**file, "commands": list(binaries)} for file in exposed_files if binaries),
         *(
-            {"path": programs[command], **exposure._asdict(), "commands": [command]}
+            {"path": binaries[command], **exposure._asdict(), "commands": [command]}
             for command, exposure in exposures.items()
             if exposure
         ),
@@ -479,9 +479,9 @@ def _root_commands(unit: Mapping[str, t.Any], unit_text: str) -> dict[str, str]:
     settings = dict(unit_file.service_settings(unit_text))
     all_by_root = unit_file.is_true(settings.get("PermissionsStartOnly", ""))
     return {
-        f"{name}={program}": program
+        f"{name}={binary}": binary
         for name in _CONTROL_COMMANDS
-        for program, _argv, flags, *_more in _exec_lines(unit, name)
+        for binary, _argv, flags, *_more in _exec_lines(unit, name)
         if all_by_root or {"privileged", "no-setuid"} & set(flags)
     }
 
@@ -490,12 +490,12 @@ def _starts_node_directly(
     argv: Sequence[str], node_pid: int, main_pid: int, account: Mapping[str, t.Any], proc: TrustedPath
 ) -> bool:
     """Return whether the unit starts the node without a wrapper, even if its binary has changed since the start."""
-    program = _which(argv[0])
-    if node_pid != main_pid or wrapper.is_script(program, rights_of(account)):
+    binary = _which(argv[0])
+    if node_pid != main_pid or wrapper.is_script(binary, rights_of(account)):
         return False
     running = executable(node_pid, proc).reported_path
     names_node = _node_flags.parse(argv[1:]).subcommand in _node_flags.SUBCOMMANDS
-    return names_node or os.path.basename(running) == os.path.basename(program)
+    return names_node or os.path.basename(running) == os.path.basename(binary)
 
 
 def _describe_wrapper(
@@ -643,16 +643,16 @@ def _read_yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) 
     }
 
 
-def _is_below(path: str, folder: str | None) -> bool:
+def _is_below(path: str, directory: str | None) -> bool:
     """Return whether a path is below an account's home directory. A system directory does not count as a home."""
-    return bool(folder) and not is_system_dir(str(folder)) and f"{path}/".startswith(f"{folder}/")
+    return bool(directory) and not is_system_dir(str(directory)) and f"{path}/".startswith(f"{directory}/")
 
 
 def _which(name: str) -> str:
     if os.path.isabs(name):
         return name
-    for folder in ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"):
-        path = os.path.join(folder, name)
+    for directory in ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"):
+        path = os.path.join(directory, name)
         if os.access(path, os.X_OK):
             return path
     return name
@@ -681,10 +681,10 @@ def _run_binary(request: Mapping[str, t.Any], arguments: list[str], run: UserRun
 
 def _read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] | None:
     """Return the type of each ``--evnode`` setting in the binary's help; None if it lists none."""
-    done = _run_binary(request, ["start", "--help"], run)
-    if done is None or done.rc != 0:
+    result = _run_binary(request, ["start", "--help"], run)
+    if result is None or result.rc != 0:
         return None
-    return {key: kind or "bool" for key, kind in _SETTING.findall(done.stdout + done.stderr)} or None
+    return {key: kind or "bool" for key, kind in _SETTING.findall(result.stdout + result.stderr)} or None
 
 
 def _parse_genesis(data: bytes | None) -> dict[str, t.Any] | None:
@@ -756,8 +756,8 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> di
     def is_alive(reply: dict[str, t.Any] | RpcError) -> bool:
         return isinstance(reply, dict) and reply["newest"] is not None and time.time() - reply["newest"] < stale
 
-    patience = float(request.get("patience_s") or 0)
-    reply = wait_until(state, is_alive, timeout=patience, interval=0.2, clock=clock).last
+    timeout = float(request.get("patience_s") or 0)
+    reply = wait_until(state, is_alive, timeout=timeout, interval=0.2, clock=clock).last
     if isinstance(reply, RpcError):
         facts["reason"] = reply.message
         return facts
@@ -771,7 +771,7 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> di
         facts["leads"] = (client.raft_node() or {}).get("is_leader") if request.get("is_member") else None
         facts["pruned_height"] = client.metadata(_PRUNED_HEIGHT_KEY)
         # Members are read in every stage, without waiting, and their block interval is not used.
-        oldest = max(reply["height"] - (_RECENT_BLOCKS if patience else 0), (facts["pruned_height"] or 0) + 1)
+        oldest = max(reply["height"] - (_RECENT_BLOCKS if timeout else 0), (facts["pruned_height"] or 0) + 1)
         blocks = [client.block(height) for height in range(oldest, reply["height"] + 1)]
         facts["interval_s"] = _median_interval(blocks)
         facts["block_bytes"] = sum(len(tx) for block in blocks for tx in block["txs"]) // max(len(blocks), 1)
@@ -786,5 +786,5 @@ def _median_interval(blocks: Sequence[Mapping[str, t.Any]]) -> float | None:
     if len(blocks) <= _RECENT_BLOCKS:
         return None
     times: list[int] = [block["time_ns"] for block in blocks]
-    steps = sorted(later - earlier for earlier, later in zip(times, times[1:]))
-    return round(steps[len(steps) // 2] / 1e9, 3)
+    intervals = sorted(later - earlier for earlier, later in zip(times, times[1:]))
+    return round(intervals[len(intervals) // 2] / 1e9, 3)

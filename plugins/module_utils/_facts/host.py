@@ -95,16 +95,20 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
     identity = {"unit": request.unit, "user": request.user, "group": request.group}
     account = service_account(identity, may_be_missing=True, run=run)
 
-    def read(path: str, work: t.Callable[[TrustedPath], t.Any]) -> t.Any:
-        return as_account.with_rights_for(path, account, work)
+    def read(path: str, action: t.Callable[[TrustedPath], t.Any]) -> t.Any:
+        return as_account.with_rights_for(path, account, action)
 
-    unread: list[HaError] = []
+    errors: list[HaError] = []
 
-    def look_into(folder: str | None, work: t.Callable[[TrustedPath], t.Any]) -> t.Any:
+    def inspect(directory: str | None, action: t.Callable[[TrustedPath], t.Any]) -> t.Any:
         try:
-            return as_account.with_account(as_account.rights_in(folder, account), folder, work) if folder else None
+            return (
+                as_account.with_account(as_account.rights_in(directory, account), directory, action)
+                if directory
+                else None
+            )
         except HaError as exc:
-            unread.append(exc)
+            errors.append(exc)
             return None
 
     # A missing tool is reported once, by its own check. The facts that depend on it are unknown.
@@ -134,37 +138,37 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         "reboot_pending": os.path.exists(_REBOOT_REQUIRED),
         "clock": {"synchronized": is_clock_synchronized()},
         "architecture": platform.machine(),
-        "sync_ms": look_into(request.raft_dir, disk.slowest_sync_ms),
+        "sync_ms": inspect(request.raft_dir, disk.slowest_sync_ms),
         "selinux": is_selinux_enforcing(),
         "selinux_missing_rules": missing_rules(request.binary, request.node.get("member_environment_files") or ()),
         "upgrades": find_auto_upgrades(run),
         "tools": installed,
         "distribution_family": tools.distribution_family(),
         "kernel": {
-            "rename_exchange": look_into(request.db_path and _existing_parent(request.db_path), kernel.can_exchange),
+            "rename_exchange": inspect(request.db_path and _existing_parent(request.db_path), kernel.can_exchange),
         },
         "hostname": socket.gethostname(),
     }
     host.update(_read_unit(request, run))
     host["memory"] = read_memory(proc, host["unit_pid"])
     host.update(
-        look_into(request.home, lambda home: _read_home(home, request.db_path and locate(request.db_path)))
+        inspect(request.home, lambda home: _read_home(home, request.db_path and locate(request.db_path)))
         or dict.fromkeys(_HOME)
     )
     host["binary_sha256"] = read(request.binary, _checksum) if request.binary else None
-    host["raft_dir_entries"] = look_into(request.raft_dir, _list_directory)
+    host["raft_dir_entries"] = inspect(request.raft_dir, _list_directory)
     if request.role:
         node, raft_dir = request.node, str(request.raft_dir)
-        has_program = host["binary_sha256"] is not None and host["binary_sha256"] == node.get("binary_sha256")
+        has_binary = host["binary_sha256"] is not None and host["binary_sha256"] == node.get("binary_sha256")
         if request.role == "joiner":
             directories = new_member.directory_refusals(node, raft_dir, account)
-            files = new_member.file_refusals(node, account, has_binary=has_program)
+            files = new_member.file_refusals(node, account, has_binary=has_binary)
         else:
             directories, files = new_member.sequencer_refusals(node, raft_dir, account), []
         host["refused_directories"] = [refusal._asdict() for refusal in directories]
         host["refused_files"] = [refusal._asdict() for refusal in files]
-    if unread and not host.get("refused_directories"):  # the refusals already give the reason
-        raise unread[0]
+    if errors and not host.get("refused_directories"):  # the refusals already give the reason
+        raise errors[0]
     host["sealed"] = _is_sealed(request)
     host["half_copies"] = sorted(list_directories(join(request.state_dir, request.unit))) if request.unit else []
     host["strays"] = None
@@ -318,25 +322,25 @@ def _checksum(path: TrustedPath) -> str | None:
     return sha256_file(path) if os.path.isfile(path) else None
 
 
-def _list_directory(folder: str) -> list[str] | None:
+def _list_directory(directory: str) -> list[str] | None:
     """Return the names in a directory, or None if it does not exist."""
     try:
-        return sorted(os.listdir(folder))
+        return sorted(os.listdir(directory))
     except FileNotFoundError:
         return None
     except OSError as exc:
-        raise HaError(f"{folder} cannot be listed: {exc.strerror}; run this with become") from exc
+        raise HaError(f"{directory} cannot be listed: {exc.strerror}; run this with become") from exc
 
 
 def _read_mode(request: HostQuery, unit_ours: bool | None) -> str | None:
     if not request.unit:
         return None
-    folder = join(request.config_dir, request.unit)
-    target = read_link(os.path.join(folder, "current"))
+    directory = join(request.config_dir, request.unit)
+    target = read_link(os.path.join(directory, "current"))
     if target in MODES:
         return target
     # An interrupted run may have left a unit without a configuration.
-    return "absent" if unit_ours or os.path.isdir(folder) else "unmanaged"
+    return "absent" if unit_ours or os.path.isdir(directory) else "unmanaged"
 
 
 def _read_client(request: HostQuery) -> dict[str, t.Any]:
@@ -347,7 +351,7 @@ def _read_client(request: HostQuery) -> dict[str, t.Any]:
     """
     try:
         client = _client_unit.read(str(request.client_unit))
-        half = client.root in list_directories(join(request.state_dir, str(request.unit)))
+        is_incomplete = client.root in list_directories(join(request.state_dir, str(request.unit)))
     except HaError as exc:
         return {"reason": exc.message}
     account = service_account(client._asdict(), may_be_missing=True)
@@ -359,7 +363,7 @@ def _read_client(request: HostQuery) -> dict[str, t.Any]:
         },
     )
     free = disk.free_bytes(client.root)
-    return {**client._asdict(), **sizes, "free_bytes": free, "half_copied": half, "reason": None}
+    return {**client._asdict(), **sizes, "free_bytes": free, "half_copied": is_incomplete, "reason": None}
 
 
 def _read_jwt(path: TrustedPath) -> bytes | None:

@@ -74,8 +74,8 @@ def raft_ports_of_chains(config_dir: TrustedPath = CONFIG_DIR, state_dir: Truste
     Successive clusters alternate between the two ports, so a port is reserved even if nothing listens on it.
     """
     ports = {}
-    for folder in sorted(glob.glob(os.path.join(glob.escape(config_dir), "*", "raft"))):
-        unit = os.path.basename(os.path.dirname(folder))
+    for mode_dir in sorted(glob.glob(os.path.join(glob.escape(config_dir), "*", "raft"))):
+        unit = os.path.basename(os.path.dirname(mode_dir))
         text = "\n".join(_read_text(join(config_dir, unit, "raft", name)) for name in MODE_FILES)
         port, directory = _RAFT_ADDRESS.search(text), _NUMBERED_DIRECTORY.search(text)
         if port:
@@ -143,8 +143,8 @@ def listen(
     def closed() -> list[int] | None:
         if show(UNIT, ["ActiveState"], run=run).get("ActiveState") not in ("active", "activating"):
             return None
-        answers = connect([Target(address, address, port) for port in ports], timeout=1.0)
-        return [int(answer["port"]) for answer in answers if answer["state"] != "open"]
+        results = connect([Target(address, address, port) for port in ports], timeout=1.0)
+        return [int(result["port"]) for result in results if result["state"] != "open"]
 
     waited = wait_until(closed, lambda closed_ports: not closed_ports, timeout=10, interval=0.1, clock=clock)
     if waited.last is None or waited.last:
@@ -180,24 +180,24 @@ def request(targets: Sequence[Target], *, timeout: float, reply_s: float) -> lis
     ``reply_s`` seconds. Any response will do: a TLS or gRPC server that rejects the request is working.
     """
 
-    def replies(found: dict[str, t.Any]) -> dict[str, t.Any]:
-        if found["state"] != "open":
-            return found
+    def check_reply(result: dict[str, t.Any]) -> dict[str, t.Any]:
+        if result["state"] != "open":
+            return result
         try:
-            _family, socket_address = _resolve(Target(found["peer"], found["address"], found["port"]))
-            with socket.create_connection(socket_address[:2], timeout=timeout) as link:
-                link.settimeout(reply_s)
-                link.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
-                link.recv(1)
+            _family, socket_address = _resolve(Target(result["peer"], result["address"], result["port"]))
+            with socket.create_connection(socket_address[:2], timeout=timeout) as sock:
+                sock.settimeout(reply_s)
+                sock.sendall(b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+                sock.recv(1)
         except socket.timeout:
             reason = f"it accepts connections, but does not respond within {reply_s:g} s"
-            return {**found, "state": "silent", "reason": reason}
+            return {**result, "state": "silent", "reason": reason}
         except OSError:
             pass  # the server closed the connection
-        return found
+        return result
 
     with concurrent.futures.ThreadPoolExecutor(len(targets) or 1) as pool:
-        return list(pool.map(replies, connect(targets, timeout=timeout)))
+        return list(pool.map(check_reply, connect(targets, timeout=timeout)))
 
 
 def endpoint_targets(endpoints: Sequence[Mapping[str, t.Any]]) -> list[Target]:
@@ -205,15 +205,17 @@ def endpoint_targets(endpoints: Sequence[Mapping[str, t.Any]]) -> list[Target]:
     return [target for endpoint in endpoints for target in targets([endpoint], [endpoint["port"]])]
 
 
-def find_unresponsive(endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, reply_s: float = 5.0) -> str:
+def find_unresponsive(
+    endpoints: Sequence[Mapping[str, t.Any]], *, timeout: float = 2.0, reply_s: float = 5.0
+) -> str | None:
     """Return an error message for the first service that accepts connections but does not respond, or None.
 
     A node that starts while such a service hangs produces no blocks for minutes.
     """
-    answers = request(endpoint_targets(endpoints), timeout=timeout, reply_s=reply_s)
-    silent = next((answer for answer in answers if answer["state"] == "silent"), None)
+    results = request(endpoint_targets(endpoints), timeout=timeout, reply_s=reply_s)
+    silent = next((result for result in results if result["state"] == "silent"), None)
     if silent is None:
-        return ""
+        return None
     return (
         f"The chain's {silent['peer']} node at {silent['address']}:{silent['port']} is unresponsive: "
         f"{silent['reason']}. A node that starts now would produce no blocks for minutes. Nothing was changed. "

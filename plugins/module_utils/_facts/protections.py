@@ -54,13 +54,13 @@ def find_missing(
 def nft_problem(run: Runner = _run) -> Problem | None:
     """Return why this host cannot use nftables, or None if it can."""
     try:
-        done = run(["nft", "list", "tables"])
+        result = run(["nft", "list", "tables"])
     except ProcessError as exc:
         if tools.find("nft"):
             return Problem(exc.message, f"repair nft, then {RERUN}")
         return Problem("nft is not installed", f"{_install_remedy('nft')}, then {RERUN}")
-    if done.rc != 0:
-        error = done.stderr.strip().partition("\n")[0]
+    if result.rc != 0:
+        error = result.stderr.strip().partition("\n")[0]
         return Problem(
             f"nft cannot list tables ({error})", f"boot a kernel with nftables (CONFIG_NF_TABLES), then {RERUN}"
         )

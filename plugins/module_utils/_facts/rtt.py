@@ -38,16 +38,16 @@ def measure(
     times: list[list[float]] = [[] for _peer in peers]
     reasons: dict[int, str] = {}
     active = list(range(len(peers)))
-    for turn in range(count):
+    for attempt in range(count):
         if not active:
             break
         begin = time.monotonic()
-        for index, answer in zip(active, connect([peers[index] for index in active], timeout=timeout)):
-            if answer["ms"] is None:
-                reasons[index] = answer["reason"]
+        for index, result in zip(active, connect([peers[index] for index in active], timeout=timeout)):
+            if result["ms"] is None:
+                reasons[index] = result["reason"]
             else:
-                times[index].append(answer["ms"])
-        if turn + 1 == _MAX_UNANSWERED_ROUNDS:
+                times[index].append(result["ms"])
+        if attempt + 1 == _MAX_UNANSWERED_ROUNDS:
             active = [index for index in active if times[index]]
         time.sleep(max(0.0, interval - (time.monotonic() - begin)))
     with concurrent.futures.ThreadPoolExecutor(len(peers) or 1) as pool:
@@ -87,20 +87,20 @@ def probe_mtu(address: str, run: Runner = _run) -> tuple[int | None, bool | None
     harmless, because the kernel then sends smaller packets. Both values are None if no ping gets a reply.
     """
 
-    def echo(*size: str) -> bool:
+    def ping(*size: str) -> bool:
         argv = ["ping", "-n", "-q", "-c", "1", "-i", "0.2", "-w", "1", "-M", "do", *size, address]
         return run(argv, timeout=5).rc == 0
 
     size = None
     try:
-        if echo():
-            for _each in range(_MAX_MTU_PROBES):
+        if ping():
+            for _attempt in range(_MAX_MTU_PROBES):
                 before, size = size, _route_mtu(address)
                 if size is None:
                     break
                 if size == before:
                     return size, False
-                if echo("-s", str(size - (48 if ":" in address else 28))):
+                if ping("-s", str(size - (48 if ":" in address else 28))):
                     return size, True
     except ProcessError:
         return None, None  # ping is not installed
@@ -109,12 +109,12 @@ def probe_mtu(address: str, run: Runner = _run) -> tuple[int | None, bool | None
 
 def _route_mtu(address: str) -> int | None:
     """Return the MTU of the route to an address, capped at the jumbo frame size; None if there is no route."""
-    six = ":" in address
-    with socket.socket(socket.AF_INET6 if six else socket.AF_INET, socket.SOCK_DGRAM) as probe:
+    is_ipv6 = ":" in address
+    with socket.socket(socket.AF_INET6 if is_ipv6 else socket.AF_INET, socket.SOCK_DGRAM) as probe:
         try:
             probe.connect((address, 9))
             # IPV6_MTU and IP_MTU, for which Python has no constants.
-            mtu = probe.getsockopt(*((socket.IPPROTO_IPV6, 24) if six else (socket.IPPROTO_IP, 14)))
+            mtu = probe.getsockopt(*((socket.IPPROTO_IPV6, 24) if is_ipv6 else (socket.IPPROTO_IP, 14)))
         except OSError:
             return None
     return min(mtu, _MAX_MTU)

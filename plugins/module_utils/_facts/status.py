@@ -83,16 +83,16 @@ class StatusQuery(t.NamedTuple):
     """Timeout for each request to the node, in seconds."""
 
 
-def find_addresses(questions: StatusQuery, *, run: Runner = _run) -> StatusQuery:
+def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
     """Fill in the addresses of a unit's node on this host, from the listening sockets of its process.
 
     Before a migration the sequencer may not run in a unit. In that case the block producer outside the unit is used.
     """
-    pid = show(f"{questions.unit}.service", ["MainPID"], run=run).get("MainPID") or "0"
+    pid = show(f"{query.unit}.service", ["MainPID"], run=run).get("MainPID") or "0"
     pid = str(node_process(int(pid)) or pid) if pid != "0" else pid
     published: list[str] = []
-    if pid == "0" and detect(CONFIG_DIR, str(questions.unit), exists=False) == ABSENT:
-        nodes = [node for node in strays.find(str(questions.unit), run=run) if node["origin"]]
+    if pid == "0" and detect(CONFIG_DIR, str(query.unit), exists=False) == ABSENT:
+        nodes = [node for node in strays.find(str(query.unit), run=run) if node["origin"]]
         pid = str(nodes[0]["pid"]) if nodes else "0"
         published = strays.published_addresses(nodes[0]) if nodes else []
     loopback: list[str] = []
@@ -105,12 +105,12 @@ def find_addresses(questions: StatusQuery, *, run: Runner = _run) -> StatusQuery
             (loopback if listener.ip.is_loopback else external).append(join_address(str(listener.ip), listener.port))
     addresses, deadline = [*loopback, *external, *wildcard, *published], time.monotonic() + _FIND_TIMEOUT_S
 
-    def first(candidates: Sequence[str], replies: Callable[[str], bool]) -> str | None:
-        return next((address for address in candidates if time.monotonic() < deadline and replies(address)), None)
+    def first(candidates: Sequence[str], matches: Callable[[str], bool]) -> str | None:
+        return next((address for address in candidates if time.monotonic() < deadline and matches(address)), None)
 
     not_its_rpc: set[str] = set()
 
-    def answers(address: str) -> bool:
+    def is_rpc_address(address: str) -> bool:
         try:
             return bool(NodeClient(address, timeout=1.0).state())
         except RpcError as exc:
@@ -119,10 +119,10 @@ def find_addresses(questions: StatusQuery, *, run: Runner = _run) -> StatusQuery
                 not_its_rpc.add(address)
             return False
 
-    rpc_address, raft_address = first(addresses, answers), first(external, _is_member)
+    rpc_address, raft_address = first(addresses, is_rpc_address), first(external, _is_member)
     # A member opens its Raft port immediately, but its RPC port only once it knows a leader.
     rpc_address = rpc_address or next((each for each in addresses if each not in {*not_its_rpc, raft_address}), "")
-    return questions._replace(rpc_address=rpc_address, raft_address=raft_address)
+    return query._replace(rpc_address=rpc_address, raft_address=raft_address)
 
 
 def _is_member(address: str) -> bool:
@@ -133,80 +133,78 @@ def _is_member(address: str) -> bool:
 
 
 def collect(
-    questions: StatusQuery, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
+    query: StatusQuery, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, t.Any]:
     """Return the status of the node; never raises if the node is down or slow, or sends invalid replies."""
-    questions = questions if questions.rpc_address else find_addresses(questions, run=run or _run)
+    query = query if query.rpc_address else find_addresses(query, run=run or _run)
     status: dict[str, t.Any] = dict.fromkeys(_FIELDS)
     status["read_at"] = time.time()
     status["headers"] = {}
     reasons: dict[str, str] = {}
     status["reasons"] = reasons
-    silent: list[HaError] = []
-    if not questions.rpc_address:
-        no_port = f"{questions.unit}.service listens nowhere: the node is down or has no role yet"
+    connection_errors: list[HaError] = []
+    if not query.rpc_address:
+        no_port = f"{query.unit}.service listens nowhere: the node is down or has no role yet"
         no_leader = "the node is waiting for a leader, and opens its RPC port only then"
-        silent.append(RpcError("refused", no_leader if questions.raft_address else no_port))
-    total = _NODE_TIMEOUT_S + _BLOCK_TIMEOUT_S * (len(questions.heights) + questions.newest)
-    node = NodeClient(questions.rpc_address or "127.0.0.1:0", timeout=questions.timeout, total=total)
+        connection_errors.append(RpcError("refused", no_leader if query.raft_address else no_port))
+    total = _NODE_TIMEOUT_S + _BLOCK_TIMEOUT_S * (len(query.heights) + query.newest)
+    node = NodeClient(query.rpc_address or "127.0.0.1:0", timeout=query.timeout, total=total)
 
-    def part(names: str, ask: Callable[[], dict[str, t.Any]]) -> None:
+    def read_part(names: str, ask: Callable[[], dict[str, t.Any]]) -> None:
         try:
-            if silent:
-                raise silent[0]
+            if connection_errors:
+                raise connection_errors[0]
             values = ask()
             status.update({name: values.get(name) for name in names.split()})
         except _EXPECTED_ERRORS as exc:
             reasons.update(dict.fromkeys(names.split(), _describe_error(exc)))
 
-    part("height chain_id next_proposer head_hash", lambda: _read_head(node, sleep))
-    if status["height"] is None and not silent and (cause := _connection_error(node)):
+    read_part("height chain_id next_proposer head_hash", lambda: _read_head(node, sleep))
+    if status["height"] is None and not connection_errors and (cause := _connection_error(node)):
         # The node does not respond at all, so every further request would run into the same timeout.
-        silent.append(cause)
-    part("p2p_head", lambda: {"p2p_head": node.p2p_head()})
-    part("peer_id p2p_address", lambda: _read_peer(node))
-    part("namespaces", lambda: {"namespaces": node.namespaces()})
-    if questions.ask_raft:
-        part("raft leader node_id", lambda: _read_role(node))
-    if questions.health and not questions.only_the_node:
-        part("ready", lambda: {"ready": node.ready()[0]})
+        connection_errors.append(cause)
+    read_part("p2p_head", lambda: {"p2p_head": node.p2p_head()})
+    read_part("peer_id p2p_address", lambda: _read_peer(node))
+    read_part("namespaces", lambda: {"namespaces": node.namespaces()})
+    if query.ask_raft:
+        read_part("raft leader node_id", lambda: _read_role(node))
+    if query.health and not query.only_the_node:
+        read_part("ready", lambda: {"ready": node.ready()[0]})
     tip = status["height"] or 0
-    heights = sorted(
-        {*questions.heights, *range(max(1, tip - questions.newest + 1), tip + 1 if questions.newest else 0)}
-    )
+    heights = sorted({*query.heights, *range(max(1, tip - query.newest + 1), tip + 1 if query.newest else 0)})
     for height in reversed(heights):  # a block's hash is in the next block
         try:
-            if silent:
-                raise silent[0]
+            if connection_errors:
+                raise connection_errors[0]
             status["headers"][str(height)] = read_header(node, height, status)
         except _EXPECTED_ERRORS as exc:
             reasons[f"headers.{height}"] = _describe_error(exc)
-    if questions.compare and not questions.only_the_node:
-        part("history", lambda: {"history": _check_history(questions, tip)})
-    is_silent = bool(silent)
-    silent.clear()
-    if questions.unit is not None and not questions.only_the_node:
-        if is_silent and (reason := unrecoverable.reason_from_unit(questions.unit, run=run or _run)):
+    if query.compare and not query.only_the_node:
+        read_part("history", lambda: {"history": _check_history(query, tip)})
+    is_unreachable = bool(connection_errors)
+    connection_errors.clear()
+    if query.unit is not None and not query.only_the_node:
+        if is_unreachable and (reason := unrecoverable.reason_from_unit(query.unit, run=run or _run)):
             reasons["start"] = reason
-        part("mode unit_active unit_since_s", lambda: _read_unit(str(questions.unit), run or _run))
-        part("strays", lambda: {"strays": strays.find(str(questions.unit), run=run or _run)})
-        if questions.protections and status["mode"] == "raft":
-            part("missing_protections", lambda: _read_protections(str(questions.unit), run or _run))
-        if questions.details and status["mode"] == "raft":
-            part("services", lambda: {"services": read_service_versions(str(questions.unit), run or _run)})
-        if questions.health:
-            part("raw", lambda: {"raw": discovery.read(str(questions.unit), CONFIG_DIR, questions.overrides)})
+        read_part("mode unit_active unit_since_s", lambda: _read_unit(str(query.unit), run or _run))
+        read_part("strays", lambda: {"strays": strays.find(str(query.unit), run=run or _run)})
+        if query.protections and status["mode"] == "raft":
+            read_part("missing_protections", lambda: _read_protections(str(query.unit), run or _run))
+        if query.details and status["mode"] == "raft":
+            read_part("services", lambda: {"services": read_service_versions(str(query.unit), run or _run)})
+        if query.health:
+            read_part("raw", lambda: {"raw": discovery.read(str(query.unit), CONFIG_DIR, query.overrides)})
         # Run the binary only if it has responded as a node.
-        if questions.details and status.get("raw") and (status["height"] is not None or questions.raft_address):
-            part("version", lambda: {"version": _read_version(status["raw"])})
-    if not questions.only_the_node:
-        part("execution", lambda: {"execution": _read_execution(questions, heights, total, run or _run)})
-    if questions.raft_address is not None:
-        part("raft_index", lambda: {"raft_index": query_member(str(questions.raft_address)).last_index})
+        if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
+            read_part("version", lambda: {"version": _read_version(status["raw"])})
+    if not query.only_the_node:
+        read_part("execution", lambda: {"execution": _read_execution(query, heights, total, run or _run)})
+    if query.raft_address is not None:
+        read_part("raft_index", lambda: {"raft_index": query_member(str(query.raft_address)).last_index})
     # Last, because a DA node that hangs would delay the values that are compared between members.
-    if questions.da and not questions.only_the_node and status["height"] is not None:
-        member_unit = questions.unit if status["mode"] == "raft" else None
-        part("da", lambda: {"da": read_da_status(str(questions.rpc_address), member_unit)})
+    if query.da and not query.only_the_node and status["height"] is not None:
+        member_unit = query.unit if status["mode"] == "raft" else None
+        read_part("da", lambda: {"da": read_da_status(str(query.rpc_address), member_unit)})
     return status
 
 
@@ -215,32 +213,32 @@ def _describe_error(exc: Exception) -> str:
 
 
 def wait_for_blocks(
-    questions: StatusQuery, grow_by: int, timeout: float, *, clock: Clock = SYSTEM_CLOCK
+    query: StatusQuery, grow_by: int, timeout: float, *, clock: Clock = SYSTEM_CLOCK
 ) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
     """Return the initial status, and the full status after ``grow_by`` more blocks or after the timeout.
 
     The newest block must also be recent, which gives a lagging member time to catch up with the others.
     """
-    questions = questions if questions.rpc_address else find_addresses(questions)
+    query = query if query.rpc_address else find_addresses(query)
     if grow_by == 0:
-        current = collect(questions)
+        current = collect(query)
         return current, current
-    only_the_node = questions._replace(heights=(), newest=1, only_the_node=True)
+    only_the_node = query._replace(heights=(), newest=1, only_the_node=True)
     first = collect(only_the_node)
     goal = (first["height"] or 0) + grow_by
 
-    def level(status: dict[str, t.Any]) -> bool:
+    def is_caught_up(status: dict[str, t.Any]) -> bool:
         newest = status["headers"].get(str(status["height"])) or {"time_ns": 0}
         return (status["height"] or 0) >= goal and status["read_at"] - newest["time_ns"] / 1e9 < _MAX_BLOCK_AGE_S
 
     wait_until(
         lambda: collect(only_the_node),
-        level,
+        is_caught_up,
         timeout=timeout,
         interval=_POLL_INTERVAL_S,
         clock=clock,
     )
-    return first, collect(questions)
+    return first, collect(query)
 
 
 def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -278,11 +276,11 @@ def _read_head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.
     return state
 
 
-def _check_history(questions: StatusQuery, height: int) -> dict[str, t.Any] | None:
+def _check_history(query: StatusQuery, height: int) -> dict[str, t.Any] | None:
     """Return the range of blocks that were checked, and the orphaned blocks in it."""
-    node = NodeClient(str(questions.rpc_address), timeout=questions.timeout, total=_NODE_TIMEOUT_S)
-    known = read_history(history_path(questions.unit)) if questions.unit else None
-    history = extend(node, height, known, max_blocks=questions.compare, timeout=_COMPARE_TIMEOUT_S) if height else None
+    node = NodeClient(str(query.rpc_address), timeout=query.timeout, total=_NODE_TIMEOUT_S)
+    known = read_history(history_path(query.unit)) if query.unit else None
+    history = extend(node, height, known, max_blocks=query.compare, timeout=_COMPARE_TIMEOUT_S) if height else None
     if history is None and height > 1:
         raise HaError("this node computes header hashes differently, so its blocks cannot be compared")
     return history.as_dict() if history else None
@@ -303,10 +301,10 @@ def _read_peer(node: NodeClient) -> dict[str, t.Any]:
 
 
 def _read_role(node: NodeClient) -> dict[str, t.Any]:
-    answer = node.raft_node()
-    if answer is None:
+    reply = node.raft_node()
+    if reply is None:
         return {"raft": False, "leader": None, "node_id": None}
-    return {"raft": True, "leader": answer.get("is_leader", False), "node_id": answer.get("node_id")}
+    return {"raft": True, "leader": reply.get("is_leader", False), "node_id": reply.get("node_id")}
 
 
 def _read_unit(unit: str, run: Runner) -> dict[str, t.Any]:
@@ -334,16 +332,14 @@ def _read_protections(unit: str, run: Runner) -> dict[str, t.Any]:
     return {"missing_protections": protections.find_missing(unit, run=run)}
 
 
-def _read_execution(
-    questions: StatusQuery, heights: Sequence[int], total: float, run: Runner
-) -> dict[str, t.Any] | None:
+def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:
     """Return the newest block and the hashes of the execution client; None if the node has none.
 
     The URL is read from the unit, because the service account can start the process with any arguments.
     """
-    url = questions.execution_rpc
-    if url is None and questions.unit is not None:
-        url = execution_url(start_arguments(questions.unit, run=run))
+    url = query.execution_rpc
+    if url is None and query.unit is not None:
+        url = execution_url(start_arguments(query.unit, run=run))
     if url is None:
         return None
     client = ExecutionClient(url, total=total)

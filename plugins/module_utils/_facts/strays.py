@@ -106,9 +106,9 @@ def find(
         _describe(pid, argv, cgroup, proc, owner, reader, may_sign=not cannot_sign, run=run)
         for cannot_sign, pid, argv, cgroup, owner in sorted(candidates)[:_MAX_STRAYS]
     ]
-    makers = [node.pid for node in nodes if node.aggregator is not False][:_MAX_ORIGINS]
+    producers = [node.pid for node in nodes if node.aggregator is not False][:_MAX_ORIGINS]
     return [
-        {**node._asdict(), "origin": _read_origin(node.pid, run, proc) if node.pid in makers else None}
+        {**node._asdict(), "origin": _read_origin(node.pid, run, proc) if node.pid in producers else None}
         for node in nodes
     ]
 
@@ -160,7 +160,7 @@ def _read_text(path: TrustedPath) -> str:
         return ""
 
 
-def _is_node(argv: Sequence[str], exe: str, program: tuple[int, int] | None) -> bool:
+def _is_node(argv: Sequence[str], exe: str, binary: tuple[int, int] | None) -> bool:
     try:
         command_line = flags.parse(argv[1:])
         # If an application flag with a value precedes the subcommand, that value is parsed as the subcommand.
@@ -174,8 +174,8 @@ def _is_node(argv: Sequence[str], exe: str, program: tuple[int, int] | None) -> 
             return False
     except OSError:
         pass  # the process has exited, or its binary was removed
-    is_program = program is not None and _inode(exe) == program
-    return is_program or any(word.startswith("--") and flags.node_flag_key(word[2:]) is not None for word in argv)
+    is_unit_binary = binary is not None and _inode(exe) == binary
+    return is_unit_binary or any(word.startswith("--") and flags.node_flag_key(word[2:]) is not None for word in argv)
 
 
 def _inode(path: str) -> tuple[int, int] | None:

@@ -20,15 +20,15 @@ _APP_HASH_MISMATCH = "invalid last app hash"
 """ev-node logs this on every start if the application's state differs from what the next block expects."""
 
 
-def reason_from_unit(unit: str, *, run: Runner = _run) -> str:
+def reason_from_unit(unit: str, *, run: Runner = _run) -> str | None:
     """Return why the unresponsive node of a unit can never start again, or None if its log shows no such reason."""
     return reason_from_log(systemd.unit_log(unit, lines=100, run=run))
 
 
-def reason_from_log(lines: Sequence[str]) -> str:
+def reason_from_log(lines: Sequence[str]) -> str | None:
     """Like ``reason_from_unit``, for the last lines of a log."""
     if not any(_APP_HASH_MISMATCH in line for line in lines):
-        return ""
+        return None
     return (
         f"it has executed a block that differs from the other members' block at that height ({_APP_HASH_MISMATCH!r} in "
         "its log), and cannot continue from there"

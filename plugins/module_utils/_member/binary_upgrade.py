@@ -49,27 +49,27 @@ class Upgrade(t.NamedTuple):
     sha256: str
     is_due: bool = True
 
-    def put_beside(self) -> None:
+    def write_staged(self) -> None:
         """Write the new binary next to the running one, with the same SELinux label."""
         with _map_file(require_trusted(self.source)) as content:
             # The forked child inherits the mapping, so the account needs no read access to the source.
-            self._do(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
-        self._do(lambda path: selinux.copy_label(path, path + _NEXT))
+            self._run_as_owner(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
+        self._run_as_owner(lambda path: selinux.copy_label(path, path + _NEXT))
 
     @contextlib.contextmanager
     def staged(self) -> Iterator[str]:
         """Yield a temporary copy of the new binary that the service account can run; on an error, ``clean``."""
         try:
-            self.put_beside()
+            self.write_staged()
             yield self.path + _NEXT
         except Exception:
             self.clean()
             raise
-        self._do(lambda path: remove_files([with_suffix(path, _NEXT)]))
+        self._run_as_owner(lambda path: remove_files([with_suffix(path, _NEXT)]))
 
     def swap(self) -> None:
         """Atomically install the new binary, and keep the old one next to it."""
-        self._do(lambda path: _swap(path, self.sha256))
+        self._run_as_owner(lambda path: _swap(path, self.sha256))
 
     def undo(self) -> None:
         """Restore the binary that ran before this upgrade."""
@@ -78,48 +78,48 @@ class Upgrade(t.NamedTuple):
             rename(_backup_path(path, self.sha256), path)
             fsync_dir(parent(path))
 
-        self._do(restore)
+        self._run_as_owner(restore)
 
     def keep(self) -> None:
         """Delete the previous binary, because the upgrade has succeeded."""
-        self._do(_remove_backups)
+        self._run_as_owner(_remove_backups)
 
     def clean(self) -> None:
         """Remove the temporary copies of the new binary."""
-        self._do(lambda path: remove_files([with_suffix(path, _NEXT)]))
+        self._run_as_owner(lambda path: remove_files([with_suffix(path, _NEXT)]))
         remove_files([require_trusted(self.source)])
 
-    def _do(self, work: t.Callable[[TrustedPath], t.Any]) -> None:
+    def _run_as_owner(self, action: t.Callable[[TrustedPath], t.Any]) -> None:
         try:
-            with_account(self.rights, self.path, work, limit=_WRITE_TIMEOUT_S)
+            with_account(self.rights, self.path, action, limit=_WRITE_TIMEOUT_S)
         except OSError as exc:
             raise UpgradeError(f"{self.path} cannot be replaced: {exc.strerror}") from exc
 
 
 def plan_upgrade(member: Member) -> Upgrade | None:
     """Return the upgrade that a member needs, or None. Raise UpgradeError if its binary must not be replaced."""
-    named, sha256 = str(member.profile["binary"]), member.program_sha256
-    rights = _select_account(named, service_account(member.profile))
+    binary, sha256 = str(member.profile["binary"]), member.program_sha256
+    rights = _select_account(binary, service_account(member.profile))
 
-    def look(link: TrustedPath) -> list[t.Any]:
+    def inspect(link: TrustedPath) -> list[t.Any]:
         path = resolve(link)
         return [path, sha256_file(path) != sha256, os.path.lexists(_backup_path(path, sha256))]
 
-    path, is_due, is_unfinished = with_account(rights, named, look)
+    path, is_due, is_unfinished = with_account(rights, binary, inspect)
     return Upgrade(path, rights, str(member.program), sha256, is_due) if is_due or is_unfinished else None
 
 
-def _select_account(program: str, service: Account) -> Account:
+def _select_account(binary: str, service: Account) -> Account:
     """Return the account that replaces a binary: root, or the account that can change its path."""
-    exposure = trust.exposure(program, None, content=False)
+    exposure = trust.exposure(binary, None, content=False)
     if exposure is None:
         return Account(os.geteuid(), os.getegid())
-    if trust.exposure(program, service, content=False):
+    if trust.exposure(binary, service, content=False):
         return service
     status = os.lstat(exposure.exposed_path)
     if status.st_uid == 0:
         raise UpgradeError(
-            f"More than one account can replace {program}: {exposure.reason}. Run '{exposure.remedy}' on this host, "
+            f"More than one account can replace {binary}: {exposure.reason}. Run '{exposure.remedy}' on this host, "
             "and try again"
         )
     return Account(status.st_uid, status.st_gid)
@@ -154,6 +154,6 @@ def _swap(path: TrustedPath, sha256: str) -> None:
 
 @contextlib.contextmanager
 def _map_file(path: TrustedPath) -> Iterator[bytes | mmap.mmap]:
-    with open_regular(path) as program:
-        is_empty = os.fstat(program.fileno()).st_size == 0  # mmap(2) refuses it
-        yield b"" if is_empty else mmap.mmap(program.fileno(), 0, access=mmap.ACCESS_READ)
+    with open_regular(path) as file:
+        is_empty = os.fstat(file.fileno()).st_size == 0  # mmap(2) refuses it
+        yield b"" if is_empty else mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)

@@ -116,9 +116,11 @@ def _compare(
         return None
     successor, height = node.block(newest), newest
     forks: list[Fork] = []
-    in_a_row: list[Fork] = []
+    mismatches: list[Fork] = []
     while (
-        height > lowest and len(in_a_row) < _MAX_CONSECUTIVE_MISMATCHES and (height == newest or monotonic() < deadline)
+        height > lowest
+        and len(mismatches) < _MAX_CONSECUTIVE_MISMATCHES
+        and (height == newest or monotonic() < deadline)
     ):
         try:
             block = node.block(height - 1)
@@ -130,15 +132,15 @@ def _compare(
         block_hash = header_hash(block["header"]["header"])
         if block_hash == successor["parent"]:
             proven = True
-            forks += in_a_row
-            in_a_row = []
+            forks += mismatches
+            mismatches = []
         else:
-            in_a_row.append(Fork(height, block_hash, str(successor["parent"])))
+            mismatches.append(Fork(height, block_hash, str(successor["parent"])))
         successor = block
-    if proven and len(in_a_row) < _MAX_CONSECUTIVE_MISMATCHES:
-        forks += in_a_row
-    elif in_a_row:
-        height = in_a_row[0].height + 1
+    if proven and len(mismatches) < _MAX_CONSECUTIVE_MISMATCHES:
+        forks += mismatches
+    elif mismatches:
+        height = mismatches[0].height + 1
     return History(height, newest, tuple(forks)) if height < newest else None
 
 
@@ -159,8 +161,8 @@ def _is_current(node: Node, known: History) -> bool:
 class HistoryRecord:
     """Checks a member's block store incrementally, and saves its progress in ``directory``, if given."""
 
-    def __init__(self, node: NodeClient, folder: TrustedPath | None = None) -> None:
-        self._node, self._path = node, join(folder, _NAME) if folder else None
+    def __init__(self, node: NodeClient, directory: TrustedPath | None = None) -> None:
+        self._node, self._path = node, join(directory, _NAME) if directory else None
         self.history = read_history(self._path) if self._path else None
         self._written = self.history
         self._oldest = 0

@@ -122,11 +122,11 @@ def switch(
             )
     if state_dir is not None and mode not in (ABSENT, "single"):
         unit_state_dir = join(state_dir, unit)
-        half = list_directories(unit_state_dir)
-        if half:
+        incomplete = list_directories(unit_state_dir)
+        if incomplete:
             raise ModeError(
-                f"Cannot switch {unit} to mode {mode}: the copy to {', '.join(sorted(half))} was started but never "
-                f"verified. Finish the copy, or empty that directory and remove {marker_path(unit_state_dir)}"
+                f"Cannot switch {unit} to mode {mode}: the copy to {', '.join(sorted(incomplete))} was started but "
+                f"never verified. Finish the copy, or empty that directory and remove {marker_path(unit_state_dir)}"
             )
     if mode != ABSENT:
         missing = missing_files(config_dir, unit, mode)

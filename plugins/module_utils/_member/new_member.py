@@ -63,45 +63,45 @@ def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_binary: bo
 def sequencer_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Account) -> list[Refusal]:
     """Return why the sequencer cannot become a member, which needs a Raft directory and a new evnode.yaml."""
     yaml = str(node["yaml_path"])
-    folder = os.path.dirname(yaml)
+    directory = os.path.dirname(yaml)
     # ``unit.install`` replaces the file with a symlink, using these privileges.
-    is_writable = as_account(rights_for(yaml, account), lambda: os.access(folder, os.W_OK | os.X_OK))
+    is_writable = as_account(rights_for(yaml, account), lambda: os.access(directory, os.W_OK | os.X_OK))
     refused = None
-    if os.path.isdir(folder) and not is_writable:
-        remedy = f"chown {folder} to the service account; the node can keep running"
+    if os.path.isdir(directory) and not is_writable:
+        remedy = f"chown {directory} to the service account; the node can keep running"
         refused = Refusal(
             f"that {named(account)} can replace {yaml}",
-            f"{named(account)} cannot write to {folder} to replace {yaml}",
+            f"{named(account)} cannot write to {directory} to replace {yaml}",
             remedy,
         )
     return [refusal for refusal in (refused, dir_refusal(account, raft_dir)) if refusal]
 
 
-def binary_refusal(program: str) -> Refusal | None:
+def binary_refusal(binary: str) -> Refusal | None:
     """Return a refusal if another account could replace a binary that root installs at this path."""
-    folder = os.path.dirname(program)
-    weakness = exposure(folder, None)
+    directory = os.path.dirname(binary)
+    weakness = exposure(directory, None)
     if weakness is None:
         return None
-    remedy = f"copy the sequencer's binary to {program} on this host yourself"
+    remedy = f"copy the sequencer's binary to {binary} on this host yourself"
     if not weakness.remedy.startswith("chown"):  # do not suggest giving a login user's home to root
         remedy = f"run {weakness.remedy}, or {remedy}"
     return Refusal(
-        f"that only root can install a binary in {folder}",
-        f"an account other than root could replace a binary in {folder}, because {weakness.reason}",
+        f"that only root can install a binary in {directory}",
+        f"an account other than root could replace a binary in {directory}, because {weakness.reason}",
         remedy,
     )
 
 
-def _is_below(path: str, folder: str) -> bool:
-    return f"{path}/".startswith(f"{folder}/")
+def _is_below(path: str, directory: str) -> bool:
+    return f"{path}/".startswith(f"{directory}/")
 
 
 def _foreign_files_refusal(home: str, account: Account) -> Refusal | None:
     """Return a refusal if the home has files of other accounts, which would make the node or a later step fail."""
 
-    def look() -> list[t.Any]:
-        end, count, first = time.monotonic() + _SCAN_TIMEOUT_S, 0, []
+    def scan() -> list[t.Any]:
+        end, count, examples = time.monotonic() + _SCAN_TIMEOUT_S, 0, []
         # A directory that the account cannot read belongs to another account, and has already been counted.
         with contextlib.suppress(PermissionError, FileNotFoundError):
             path = os.path.realpath(home)
@@ -111,18 +111,18 @@ def _foreign_files_refusal(home: str, account: Account) -> Refusal | None:
                 if owner != account.uid and entry.path != path:
                     count += 1
                     shown = f"{os.path.relpath(entry.path, path)} owned by user {owner}"
-                    first += [shown] if count <= _MAX_EXAMPLES else []
+                    examples += [shown] if count <= _MAX_EXAMPLES else []
                 if time.monotonic() > end:
                     break
-        return [count, first]
+        return [count, examples]
 
-    count, first = as_account(account, look)
+    count, examples = as_account(account, scan)
     if not count:
         return None
     return Refusal(
         f"everything in {home} to belong to {named(account)}",
         f"{home} contains files that do not belong to {named(account)}: "
-        + ", ".join(first)
+        + ", ".join(examples)
         + (f" and {count - _MAX_EXAMPLES} more" if count > _MAX_EXAMPLES else ""),
         f"run chown -R to give {home} to the service account, or move it away",
     )

@@ -72,9 +72,9 @@ def _resume_command(unit: str, client: Client | None) -> list[str]:
         return ["systemctl", "start", service]
     quoted = shlex.quote(service)
     # Avoid dollar signs: systemd would expand them as its own variables.
-    again = f"until systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}; do sleep 1; done"
+    retry_loop = f"until systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}; do sleep 1; done"
     first = f"systemctl start {shlex.quote(client.service)}"
-    return ["/bin/sh", "-c", f"{first}; exec timeout {_RESUME_TIMEOUT_S} sh -c {shlex.quote(again)}"]
+    return ["/bin/sh", "-c", f"{first}; exec timeout {_RESUME_TIMEOUT_S} sh -c {shlex.quote(retry_loop)}"]
 
 
 def is_outdated(client: Client, *, run: Runner = _run) -> bool:
@@ -86,23 +86,23 @@ def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CL
     """Start the client and wait until it responds. Raise UnitError on a timeout or a crash loop."""
     restarts_before = _count_restarts(client, run)
     systemd.start(client.service, run=run)
-    next_look = clock.monotonic() + _POLL_INTERVAL_S
+    next_check = clock.monotonic() + _POLL_INTERVAL_S
 
-    def silence() -> str:
-        nonlocal next_look
+    def probe() -> str:
+        nonlocal next_check
         try:
             ExecutionClient(client.url).block(None)
         except ExecutionError as exc:
-            if clock.monotonic() >= next_look:
-                next_look = clock.monotonic() + _POLL_INTERVAL_S
+            if clock.monotonic() >= next_check:
+                next_check = clock.monotonic() + _POLL_INTERVAL_S
                 _require_running(client, restarts_before, run)
             return exc.message
         return ""
 
-    answer = wait_until(silence, lambda reason: not reason, timeout=_CLIENT_TIMEOUT_S, interval=0.1, clock=clock)
-    if not answer.ok:
+    result = wait_until(probe, lambda reason: not reason, timeout=_CLIENT_TIMEOUT_S, interval=0.1, clock=clock)
+    if not result.ok:
         raise UnitError(
-            f"{client.service} is running but did not respond within {_CLIENT_TIMEOUT_S:g} s: {answer.last}. Last log "
+            f"{client.service} is running but did not respond within {_CLIENT_TIMEOUT_S:g} s: {result.last}. Last log "
             f"lines: {systemd.log_summary(client.service, run=run)}"
         )
 

@@ -38,8 +38,8 @@ class RaftLogs(t.NamedTuple):
 class RaftRecord:
     """The record in ``directory`` of the highest index seen for each member of the cluster."""
 
-    def __init__(self, folder: TrustedPath, logs: RaftLogs, *, now: t.Callable[[], float] = time.time) -> None:
-        self._path, self._logs, self._now = join(folder, _NAME), logs, now
+    def __init__(self, directory: TrustedPath, logs: RaftLogs, *, now: t.Callable[[], float] = time.time) -> None:
+        self._path, self._logs, self._now = join(directory, _NAME), logs, now
         cluster, members = _read_record(self._path)
         self._members = members if cluster == logs.cluster else {}
         self._written = dict(self._members)

@@ -31,10 +31,10 @@ class NotReadyError(HaError):
 
 def require_ready(member: Member, *, run: Runner = _run) -> None:
     """Raise NotReadyError with every reason for which this member's node could not start."""
-    obstacles = list(_find_problems(member, run))
-    if obstacles:
+    problems = list(_find_problems(member, run))
+    if problems:
         raise NotReadyError(
-            f"{member.name} was not restarted, because its node would fail to start: {'; '.join(obstacles)}"
+            f"{member.name} was not restarted, because its node would fail to start: {'; '.join(problems)}"
         )
 
 

@@ -116,31 +116,31 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
     return True, sealed_state(member.state_dir, member.unit, member.raft_dir)
 
 
-def wipe(folder: str, account: as_account.Account) -> bool:
+def wipe(directory: str, account: as_account.Account) -> bool:
     """Empty a Raft directory of this account. Return whether it had any content."""
-    rights = as_account.rights_in(folder, account)
-    if not as_account.as_account(rights, lambda: os.path.isdir(folder)):
+    rights = as_account.rights_in(directory, account)
+    if not as_account.as_account(rights, lambda: os.path.isdir(directory)):
         return False
-    trouble = as_account.as_account(rights, lambda: raft_dir_problem(folder))
-    if trouble:
-        raise SealError(trouble)
-    return as_account.empty_dir(rights, folder)
+    problem = as_account.as_account(rights, lambda: raft_dir_problem(directory))
+    if problem:
+        raise SealError(problem)
+    return as_account.empty_dir(rights, directory)
 
 
-def raft_dir_problem(folder: str) -> str:
+def raft_dir_problem(directory: str) -> str | None:
     """Return why a directory may not be a Raft directory and must not be emptied, or None if it is one."""
-    if not os.path.isabs(folder) or os.path.realpath(folder).count("/") < 2:
-        return f"the Raft directory must be an absolute path at least two levels deep, but is {folder!r}"
-    if os.path.isdir(folder):
-        foreign = sorted(set(os.listdir(folder)) - {LOG, STABLE, "snapshots"})
+    if not os.path.isabs(directory) or os.path.realpath(directory).count("/") < 2:
+        return f"the Raft directory must be an absolute path at least two levels deep, but is {directory!r}"
+    if os.path.isdir(directory):
+        foreign = sorted(set(os.listdir(directory)) - {LOG, STABLE, "snapshots"})
         if foreign:
             examples = ", ".join(foreign[:5])
-            return f"{folder} contains {examples}, which Raft did not create; use a dedicated directory for Raft"
-    return ""
+            return f"{directory} contains {examples}, which Raft did not create; use a dedicated directory for Raft"
+    return None
 
 
-def _fingerprints(folder: TrustedPath) -> dict[str, str]:
+def _fingerprints(raft_dir: TrustedPath) -> dict[str, str]:
     """Return the SHA-256 of every file below a directory, by relative path."""
-    paths = (os.path.join(directory, name) for directory, _folders, names in os.walk(folder) for name in names)
-    names = (os.path.relpath(path, folder) for path in paths)
-    return {name: _files.sha256_file(join(folder, *name.split("/"))) for name in names}
+    paths = (os.path.join(directory, name) for directory, _directories, names in os.walk(raft_dir) for name in names)
+    names = (os.path.relpath(path, raft_dir) for path in paths)
+    return {name: _files.sha256_file(join(raft_dir, *name.split("/"))) for name in names}

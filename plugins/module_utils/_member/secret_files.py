@@ -81,44 +81,44 @@ def parse_mode(text: str) -> int:
 
 def put(secret: Secret, *, check: bool = False) -> Change:
     """Write the secret atomically, never exposing it. Raise SecretError if another user's file is at the path."""
-    present = _lstat_if_exists(secret.path)
-    before = _describe(secret, present)
+    existing = _lstat_if_exists(secret.path)
+    before = _describe(secret, existing)
     if not check:
         remove_temp_files(secret.path)
     if _can_keep(secret) or not needs_write(
         secret.path, secret.content, mode=secret.mode, uid=secret.owner.uid, gid=secret.owner.gid
     ):
         return Change(False, before, before)
-    if present is not None and (stat.S_ISDIR(present.st_mode) or present.st_uid != secret.owner.uid):
-        kind = "a directory" if stat.S_ISDIR(present.st_mode) else f"a file owned by user {present.st_uid}"
+    if existing is not None and (stat.S_ISDIR(existing.st_mode) or existing.st_uid != secret.owner.uid):
+        kind = "a directory" if stat.S_ISDIR(existing.st_mode) else f"a file owned by user {existing.st_uid}"
         raise SecretError(
             f"{secret.path} already exists and is {kind}, not a file owned by user {secret.owner.uid}. Find out what "
             "uses it, then move it away or chown it to that user"
         )
     if not check:
-        folder = parent(secret.path)
-        if not os.path.isdir(folder):
+        directory = parent(secret.path)
+        if not os.path.isdir(directory):
             if secret.parents_mode is None:
-                raise SecretError(f"The directory {folder} does not exist. Create it, or set parents_mode")
-            make_dirs(folder, mode=secret.parents_mode, uid=secret.owner.uid, gid=secret.owner.gid)
+                raise SecretError(f"The directory {directory} does not exist. Create it, or set parents_mode")
+            make_dirs(directory, mode=secret.parents_mode, uid=secret.owner.uid, gid=secret.owner.gid)
         write_atomic(secret.path, secret.content, mode=secret.mode, uid=secret.owner.uid, gid=secret.owner.gid)
-        if present is not None and secret.keep_time:
-            os.utime(secret.path, ns=(present.st_atime_ns, present.st_mtime_ns))
+        if existing is not None and secret.keep_time:
+            os.utime(secret.path, ns=(existing.st_atime_ns, existing.st_mtime_ns))
     return Change(True, before, _format_attributes(secret.mode, secret.owner.uid, secret.owner.gid))
 
 
 def remove(secret: Secret, *, check: bool = False) -> Change:
     """Remove the file and the leftovers of interrupted writes. Raise SecretError if its content differs."""
     leftovers = remove_leftovers(secret, check=check)
-    present = _lstat_if_exists(secret.path)
-    if present is None:
+    existing = _lstat_if_exists(secret.path)
+    if existing is None:
         return leftovers
-    if not stat.S_ISREG(present.st_mode) or not _has_content(secret):
+    if not stat.S_ISREG(existing.st_mode) or not _has_content(secret):
         raise SecretError(
             f"{secret.path} was not removed, because it differs from what the collection wrote there. Check it, and "
             "remove it by hand if no other chain needs it"
         )
-    before = _describe(secret, present)
+    before = _describe(secret, existing)
     if not check:
         remove_files([secret.path])
     return Change(True, before, "absent")
@@ -135,11 +135,11 @@ def _can_keep(secret: Secret) -> bool:
     if secret.if_held == "replace":
         return False
     try:
-        present = os.stat(secret.path)
+        existing = os.stat(secret.path)
     except OSError:
         return False
-    fits = stat.S_ISREG(present.st_mode) and present.st_size == len(secret.content)
-    if not fits or (secret.if_held == "keep_closed" and present.st_mode & stat.S_IRWXO):
+    fits = stat.S_ISREG(existing.st_mode) and existing.st_size == len(secret.content)
+    if not fits or (secret.if_held == "keep_closed" and existing.st_mode & stat.S_IRWXO):
         return False
     # Let the kernel check access as that user, because groups and parent directories matter too.
     return as_account(secret.owner, lambda: os.access(secret.path, os.R_OK)) and _has_content(secret)
@@ -159,12 +159,12 @@ def _lstat_if_exists(path: str) -> os.stat_result | None:
         return None
 
 
-def _describe(secret: Secret, present: os.stat_result | None) -> str:
-    if present is None:
+def _describe(secret: Secret, existing: os.stat_result | None) -> str:
+    if existing is None:
         return "absent"
-    if not stat.S_ISREG(present.st_mode):
+    if not stat.S_ISREG(existing.st_mode):
         return "not a regular file"
-    attributes = _format_attributes(stat.S_IMODE(present.st_mode), present.st_uid, present.st_gid)
+    attributes = _format_attributes(stat.S_IMODE(existing.st_mode), existing.st_uid, existing.st_gid)
     return attributes if _has_content(secret) else f"different content, {attributes}"
 
 

@@ -146,15 +146,15 @@ class Store(t.NamedTuple):
         with the operator's path, and keeps opening files through it.
         """
         if read_link(self.db_path) != self._target:
-            self._lead(MODES, self._spare)
-            self._as_owner(self._take_place)
+            self._point_links(MODES, self._spare)
+            self._as_owner(self._swap_in_link)
         if os.path.lexists(self._spare):
             self._as_owner(self._finish_first_half)
-            self._lead(MODES, self.own)
+            self._point_links(MODES, self.own)
             self._as_owner(self._finish_second_half)
         self.close(open_in)
 
-    def _take_place(self, paths: _Paths) -> None:
+    def _swap_in_link(self, paths: _Paths) -> None:
         self._remove_spare(paths)
         os.symlink(self._target, paths.spare)
         try:
@@ -182,8 +182,8 @@ class Store(t.NamedTuple):
 
     def close(self, open_in: Collection[str] = ()) -> None:
         """Make the store link resolve to the store only in mode ``single`` and in the modes in ``open_in``."""
-        self._lead([mode for mode in MODES if mode == "single" or mode in open_in], self.own)
-        self._lead([mode for mode in MODES if mode != "single" and mode not in open_in], _NOWHERE)
+        self._point_links([mode for mode in MODES if mode == "single" or mode in open_in], self.own)
+        self._point_links([mode for mode in MODES if mode != "single" and mode not in open_in], _NOWHERE)
 
     def open_modes(self) -> list[str]:
         """Return the modes in which the store link resolves to the store."""
@@ -200,16 +200,16 @@ class Store(t.NamedTuple):
     def _entry(self, mode: str) -> TrustedPath:
         return join(self.config_dir, mode, _ENTRY)
 
-    def _lead(self, modes: Collection[str], path: str) -> None:
+    def _point_links(self, modes: Collection[str], path: str) -> None:
         for mode in modes:
             # Also for a mode that is configured later: a joiner may become the single sequencer.
             make_dirs(parent(self._entry(mode)), mode=0o755)
             if read_link(self._entry(mode)) != path:
                 switch_link(self._entry(mode), path)
 
-    def _as_owner(self, work: t.Callable[[_Paths], t.Any]) -> None:
+    def _as_owner(self, action: t.Callable[[_Paths], t.Any]) -> None:
         try:
-            with_account(self.owner, self.db_path, lambda db: work(_Paths(db)))
+            with_account(self.owner, self.db_path, lambda db: action(_Paths(db)))
         except OSError as exc:
             raise _store_error(f"exchange {self.db_path} with a symlink", os.path.dirname(self.db_path), exc) from exc
 

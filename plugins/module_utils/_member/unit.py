@@ -64,114 +64,114 @@ class Outcome(t.NamedTuple):
 # --- installing ------------------------------------------------------------------------------------------------------
 
 
-def install(plan: Member, *, check: bool = False, run: Runner = _run) -> Outcome:
+def install(member: Member, *, check: bool = False, run: Runner = _run) -> Outcome:
     """Install the unit and the link. Raise MemberUnitError if that would change the node's configuration."""
-    outcome = _install(plan, check, run)
+    outcome = _install(member, check, run)
     if not check:
-        _save_arguments(plan)
+        _save_arguments(member)
     return outcome
 
 
-def _install(plan: Member, check: bool, run: Runner) -> Outcome:
+def _install(member: Member, check: bool, run: Runner) -> Outcome:
     # Raises AccountError if the account is missing.
-    service_account(plan.profile, may_be_missing=check)
+    service_account(member.profile, may_be_missing=check)
     diffs: list[dict[str, str]] = []
-    warnings = _foreign_drop_in_warnings(plan)
+    warnings = _foreign_drop_in_warnings(member)
     settings: Sequence[tuple[str, str]] = ()
-    if plan.role == "sequencer":
-        _require_same_config(plan, check=check)
-        settings = _operator_settings(plan, run)
-    texts = {**drop_in_texts(plan), plan.unit_path: unit_text(plan, settings)}
+    if member.role == "sequencer":
+        _require_same_config(member, check=check)
+        settings = _operator_settings(member, run)
+    texts = {**drop_in_texts(member), member.unit_path: unit_text(member, settings)}
     before = {path: read_bytes(path) or b"" for path in texts}
     unit_changes = [path for path, text in texts.items() if needs_write(path, text.encode(), mode=0o644)]
-    link_before = _with_yaml_rights(plan, _describe)
-    link_changes = not _is_linked(plan)
-    variables = _environment(plan)
+    link_before = _with_yaml_rights(member, _describe)
+    link_changes = not _is_linked(member)
+    variables = _environment(member)
     diffs += [_diff(path, _text_for_diff(before[path]), texts[path]) for path in unit_changes]
     if link_changes:
-        diffs.append(_diff(plan.yaml_path, link_before, f"link to {plan.yaml_target}\n"))
+        diffs.append(_diff(member.yaml_path, link_before, f"link to {member.yaml_target}\n"))
     environment = environment_file(variables).encode()
-    environment_changes = bool(variables) and needs_write(plan.environment_path, environment, mode=0o600)
+    environment_changes = bool(variables) and needs_write(member.environment_path, environment, mode=0o600)
     if environment_changes:
         names = "".join(f"{name}=...\n" for name in variables)
-        diffs.append(_diff(plan.environment_path, "", names))
+        diffs.append(_diff(member.environment_path, "", names))
     changed = bool(unit_changes) or link_changes or environment_changes
     if check or not changed:
         return Outcome(changed, bool(unit_changes), diffs, warnings)
-    if link_changes or not before[plan.unit_path].startswith(MARK.encode()):
-        _save_original(plan)
+    if link_changes or not before[member.unit_path].startswith(MARK.encode()):
+        _save_original(member)
     if environment_changes:
-        make_dirs(parent(plan.environment_path), mode=0o755)
-        write_atomic(plan.environment_path, environment, mode=0o600)
+        make_dirs(parent(member.environment_path), mode=0o755)
+        write_atomic(member.environment_path, environment, mode=0o600)
     for path in unit_changes:
         make_dirs(parent(path), mode=0o755)
         write_atomic(path, texts[path].encode(), mode=0o644)
-    if link_changes and link_before and _mode.current(plan.config_dir, plan.unit) == "raft":
+    if link_changes and link_before and _mode.current(member.config_dir, member.unit) == "raft":
         # The node may have started with the file that replaced the link.
-        replaced_at = _with_yaml_rights(plan, lambda path: os.lstat(path).st_ctime)
-        _mode.require_restart(plan.config_dir, plan.unit, replaced_at, run=run)
+        replaced_at = _with_yaml_rights(member, lambda path: os.lstat(path).st_ctime)
+        _mode.require_restart(member.config_dir, member.unit, replaced_at, run=run)
     if link_changes:
-        _with_yaml_rights(plan, lambda path: switch_link(path, plan.yaml_target))
+        _with_yaml_rights(member, lambda path: switch_link(path, member.yaml_target))
     return Outcome(True, bool(unit_changes), diffs, warnings)
 
 
-def _operator_settings(plan: Member, run: Runner) -> list[tuple[str, str]]:
+def _operator_settings(member: Member, run: Runner) -> list[tuple[str, str]]:
     """Return the [Service] settings of the sequencer's unit as its operator wrote them, without the collection's."""
-    shown = run(["systemctl", "cat", "--", plan.service])
-    if shown.rc != 0:
-        raise MemberUnitError(f"systemctl cat {plan.service} failed: {shown.stderr.strip()}; check the unit")
+    result = run(["systemctl", "cat", "--", member.service])
+    if result.rc != 0:
+        raise MemberUnitError(f"systemctl cat {member.service} failed: {result.stderr.strip()}; check the unit")
     # systemctl prints the path of each file above its text.
-    own_drop_in = re.compile(rf"^# {re.escape(plan.unit_path)}$.*?(?=^# /\S+\.conf$|\Z)", re.MULTILINE | re.DOTALL)
-    return unit_file.service_settings(own_drop_in.sub("", shown.stdout))
+    own_drop_in = re.compile(rf"^# {re.escape(member.unit_path)}$.*?(?=^# /\S+\.conf$|\Z)", re.MULTILINE | re.DOTALL)
+    return unit_file.service_settings(own_drop_in.sub("", result.stdout))
 
 
-def _require_same_config(plan: Member, *, check: bool) -> None:
+def _require_same_config(member: Member, *, check: bool) -> None:
     """Raise MemberUnitError unless a restart would start the node with exactly its current configuration."""
-    mode = _mode.current(plan.config_dir, plan.unit)
+    mode = _mode.current(member.config_dir, member.unit)
     if mode == _mode.ABSENT:
         # In check mode the mode link has not been created yet.
         if check:
             return
         raise MemberUnitError(
-            f"{_mode.link_path(plan.config_dir, plan.unit)} does not exist, so the sequencer could not start again; "
-            "set mode single first"
+            f"{_mode.link_path(member.config_dir, member.unit)} does not exist, so the sequencer could not start "
+            "again; set mode single first"
         )
     if mode != "single":
         return
-    missing = _mode.missing_files(plan.config_dir, plan.unit, mode)
+    missing = _mode.missing_files(member.config_dir, member.unit, mode)
     if missing:
         raise MemberUnitError(f"{', '.join(missing)} does not exist; run the config stage first")
-    if _is_linked(plan):
+    if _is_linked(member):
         return
-    live = _with_yaml_rights(plan, read_bytes)
-    staged_path = join(plan.config_dir, plan.unit, "single", "evnode.yaml")
+    live = _with_yaml_rights(member, read_bytes)
+    staged_path = join(member.config_dir, member.unit, "single", "evnode.yaml")
     if (live or b"") != (read_bytes(staged_path) or b""):
         raise MemberUnitError(
-            f"{plan.yaml_path} has changed since {staged_path} was generated from it; run the config stage again"
+            f"{member.yaml_path} has changed since {staged_path} was generated from it; run the config stage again"
         )
 
 
-def _foreign_drop_in_warnings(plan: Member) -> list[str]:
-    folder = join(plan.unit_dir, f"{plan.unit}.service.d")
+def _foreign_drop_in_warnings(member: Member) -> list[str]:
+    directory = join(member.unit_dir, f"{member.unit}.service.d")
     warnings = []
-    for name in sorted(os.listdir(folder)) if os.path.isdir(folder) else []:
+    for name in sorted(os.listdir(directory)) if os.path.isdir(directory) else []:
         if name.endswith(".conf") and name > DROP_IN:
-            text = (read_bytes(join(folder, name)) or b"").decode("utf-8", "replace")
+            text = (read_bytes(join(directory, name)) or b"").decode("utf-8", "replace")
             if re.search(r"^\s*Exec\w+\s*=", text, re.MULTILINE):
                 warnings.append(
-                    f"{os.path.join(folder, name)} changes how {plan.unit} is started, and overrides the collection's "
-                    "drop-in"
+                    f"{os.path.join(directory, name)} changes how {member.unit} is started, and overrides the "
+                    "collection's drop-in"
                 )
     return warnings
 
 
-def _environment(plan: Member) -> dict[str, str]:
+def _environment(member: Member) -> dict[str, str]:
     """Return the variables for a root-only environment file, since any of them may contain a secret.
 
     A joiner gets those of the sequencer's unit. The sequencer gets those that its wrapper script set for the node.
     """
-    values = variables_from(plan.environment)
-    listed = plan.profile.get("environment" if plan.role == "joiner" else "wrapper_variables") or []
+    values = variables_from(member.environment)
+    listed = member.profile.get("environment" if member.role == "joiner" else "wrapper_variables") or []
     names = dict.fromkeys(item.partition("=")[0] for item in listed)
     unread = ", ".join(sorted(names.keys() - values.keys()))
     if unread:
@@ -185,35 +185,35 @@ def _environment(plan: Member) -> dict[str, str]:
 # --- original files --------------------------------------------------------------------------------------------------
 
 
-def _save_original(plan: Member) -> None:
+def _save_original(member: Member) -> None:
     """Save the files that are about to be replaced, once: a second call would save the collection's own files."""
-    record_path = join(plan.saved_dir, ORIGINAL)
+    record_path = join(member.saved_dir, ORIGINAL)
     if os.path.exists(record_path):
         return
-    make_dirs(plan.state, mode=0o700)
-    make_dirs(plan.saved_dir, mode=0o700)
-    record = {"yaml": _with_yaml_rights(plan, lambda path: _snapshot(path, plan.yaml_target)), "unit": None}
-    if plan.role == "joiner":
-        unit = read_bytes(plan.unit_path)
+    make_dirs(member.state, mode=0o700)
+    make_dirs(member.saved_dir, mode=0o700)
+    record = {"yaml": _with_yaml_rights(member, lambda path: _snapshot(path, member.yaml_target)), "unit": None}
+    if member.role == "joiner":
+        unit = read_bytes(member.unit_path)
         if unit is not None and not unit.decode("utf-8", "replace").startswith(MARK):
-            record["unit"] = _snapshot(plan.unit_path, "")
+            record["unit"] = _snapshot(member.unit_path, "")
     content = base64.b64decode((record["yaml"] or {}).get("content") or "")
     if content:
         # For operators only: `remove` restores from the record.
-        write_atomic(join(plan.saved_dir, "evnode.yaml"), content, mode=0o600)
+        write_atomic(join(member.saved_dir, "evnode.yaml"), content, mode=0o600)
     # Written last: if it exists, everything above is complete.
     write_atomic(record_path, (json.dumps(record, indent=1) + "\n").encode(), mode=0o600)
 
 
-def _save_arguments(plan: Member) -> None:
+def _save_arguments(member: Member) -> None:
     """Back up the sequencer's original command line and evnode.yaml, in case the mode directories are lost."""
-    arguments = read_bytes(join(plan.config_dir, plan.unit, "single", "args.env"))
-    if arguments and os.path.isdir(plan.saved_dir):
+    arguments = read_bytes(join(member.config_dir, member.unit, "single", "args.env"))
+    if arguments and os.path.isdir(member.saved_dir):
         # Later runs trust this backup, so use the validated copy. The account may have changed its own file since.
-        settings = read_bytes(join(plan.config_dir, plan.unit, "single", "evnode.yaml"))
+        settings = read_bytes(join(member.config_dir, member.unit, "single", "evnode.yaml"))
         if settings is not None:
-            write_atomic(join(plan.saved_dir, "evnode.yaml"), settings, mode=0o600)
-        write_atomic(join(plan.saved_dir, "args.env"), arguments, mode=0o600)
+            write_atomic(join(member.saved_dir, "evnode.yaml"), settings, mode=0o600)
+        write_atomic(join(member.saved_dir, "args.env"), arguments, mode=0o600)
 
 
 def _snapshot(path: TrustedPath, managed_target: str) -> dict[str, t.Any] | None:
@@ -251,63 +251,64 @@ def _restore(path: TrustedPath, saved: Mapping[str, t.Any] | None) -> None:
 # --- removing --------------------------------------------------------------------------------------------------------
 
 
-def remove(plan: Member, *, active: bool, check: bool = False) -> Outcome:
+def remove(member: Member, *, active: bool, check: bool = False) -> Outcome:
     """Remove the unit and the link, and restore the original files. Does nothing if they are not installed.
 
     ``active`` is whether the unit is running. Raises MemberUnitError if that makes the removal unsafe.
     """
-    record_path = join(plan.saved_dir, ORIGINAL)
+    record_path = join(member.saved_dir, ORIGINAL)
     record = _read_record(record_path)
-    unit_before = (read_bytes(plan.unit_path) or b"").decode("utf-8", "replace")
+    unit_before = (read_bytes(member.unit_path) or b"").decode("utf-8", "replace")
     unit_is_managed = unit_before.startswith(MARK)
-    drop_ins = [path for path in drop_in_texts(plan) if is_managed_unit(path)]
-    yaml_is_managed = _is_linked(plan)
-    leftovers = [path for path in (record_path, plan.environment_path) if os.path.exists(path)]
+    drop_ins = [path for path in drop_in_texts(member) if is_managed_unit(path)]
+    yaml_is_managed = _is_linked(member)
+    leftovers = [path for path in (record_path, member.environment_path) if os.path.exists(path)]
     if not (unit_is_managed or drop_ins or yaml_is_managed or leftovers):
         return Outcome(False, False, [], [])
-    mode = _mode.current(plan.config_dir, plan.unit)
-    if active and plan.role == "joiner":
-        raise MemberUnitError(f"{plan.unit}.service is running (mode {mode}). Stop it before its unit is removed")
-    if plan.role == "sequencer" and mode == "raft":
+    mode = _mode.current(member.config_dir, member.unit)
+    if active and member.role == "joiner":
+        raise MemberUnitError(f"{member.unit}.service is running (mode {mode}). Stop it before its unit is removed")
+    if member.role == "sequencer" and mode == "raft":
         # Even if it is stopped: with its old command line it would start as a second block producer.
         raise MemberUnitError(
-            f"{plan.unit}.service is in mode raft, so a cutover was committed. Only a rollback, which switches the "
+            f"{member.unit}.service is in mode raft, so a cutover was committed. Only a rollback, which switches the "
             "mode first, can restore its original command line"
         )
-    if record is None and plan.role == "sequencer" and yaml_is_managed:
+    if record is None and member.role == "sequencer" and yaml_is_managed:
         raise MemberUnitError(
-            f"Cannot restore the original {plan.yaml_path}, because the record {record_path} is missing. Copy "
-            f"{plan.config_dir}/{plan.unit}/single/evnode.yaml to {plan.yaml_path} by hand and run the playbook again"
+            f"Cannot restore the original {member.yaml_path}, because the record {record_path} is missing. Copy "
+            f"{member.config_dir}/{member.unit}/single/evnode.yaml to {member.yaml_path} by hand and run the "
+            "playbook again"
         )
     yaml_saved = (record or {}).get("yaml")
-    if plan.role == "sequencer":
-        yaml_saved = _with_carried_settings(plan, yaml_saved)
+    if member.role == "sequencer":
+        yaml_saved = _with_carried_settings(member, yaml_saved)
     unit_saved = (record or {}).get("unit")
     diffs = []
     if yaml_is_managed:
-        diffs.append(_diff(plan.yaml_path, f"link to {plan.yaml_target}\n", _describe_saved(yaml_saved)))
+        diffs.append(_diff(member.yaml_path, f"link to {member.yaml_target}\n", _describe_saved(yaml_saved)))
     if unit_is_managed:
         after = _text_for_diff(base64.b64decode((unit_saved or {}).get("content") or ""))
-        diffs.append(_diff(plan.unit_path, unit_before, after))
+        diffs.append(_diff(member.unit_path, unit_before, after))
     diffs += [_diff(path, (read_bytes(path) or b"").decode("utf-8", "replace"), "") for path in drop_ins]
     needs_reload = unit_is_managed or bool(drop_ins)
     if check:
         return Outcome(True, needs_reload, diffs, [])
     if yaml_is_managed:
-        _with_yaml_rights(plan, lambda path: _restore(path, yaml_saved))
+        _with_yaml_rights(member, lambda path: _restore(path, yaml_saved))
     if unit_is_managed:
-        _restore(plan.unit_path, unit_saved)
-    remove_files([*drop_ins, plan.environment_path])
-    remove_empty_dir(parent(plan.last_drop_in))  # unless it contains the operator's drop-ins
+        _restore(member.unit_path, unit_saved)
+    remove_files([*drop_ins, member.environment_path])
+    remove_empty_dir(parent(member.last_drop_in))  # unless it contains the operator's drop-ins
     # Removed last: until then the call can be repeated.
     if remove_files([record_path]):
-        fsync_dir(plan.saved_dir)
+        fsync_dir(member.saved_dir)
     return Outcome(True, needs_reload, diffs, [])
 
 
-def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict[str, t.Any] | None:
+def _with_carried_settings(member: Member, saved: dict[str, t.Any] | None) -> dict[str, t.Any] | None:
     """Return the evnode.yaml to restore: that of mode single, if the inventory's settings were merged into it."""
-    path = join(plan.config_dir, plan.unit, "single", "evnode.yaml")
+    path = join(member.config_dir, member.unit, "single", "evnode.yaml")
     content = read_bytes(path)
     if content is None:
         return saved
@@ -316,12 +317,12 @@ def _with_carried_settings(plan: Member, saved: dict[str, t.Any] | None) -> dict
     else:
         # The operator's file was a symlink, whose target is left unchanged, or did not exist.
         try:
-            before = json.loads(read_bytes(join(plan.state, ORIGINAL_CONFIG)) or b"")["yaml"]
+            before = json.loads(read_bytes(join(member.state, ORIGINAL_CONFIG)) or b"")["yaml"]
         except (ValueError, LookupError, TypeError):
             return saved
     if base64.b64decode(before) == content:
         return saved
-    owner = service_account(plan.profile, may_be_missing=True)
+    owner = service_account(member.profile, may_be_missing=True)
     attributes = saved if saved and "content" in saved else {"mode": 0o600, "uid": owner.uid, "gid": owner.gid}
     # Tighten the permissions: the original file may have contained no secret.
     mode = attributes["mode"] & ~0o007 if attributes["uid"] == owner.uid else 0o640
@@ -343,14 +344,14 @@ def _read_record(path: TrustedPath) -> dict[str, t.Any] | None:
     return t.cast("dict[str, t.Any]", parsed)
 
 
-def _with_yaml_rights(plan: Member, work: t.Callable[[TrustedPath], _T]) -> _T:
+def _with_yaml_rights(member: Member, action: t.Callable[[TrustedPath], _T]) -> _T:
     """Call ``action`` on the node's evnode.yaml, as the account that can change that file."""
-    owner = service_account(plan.profile, may_be_missing=True)
-    return with_rights_for(plan.yaml_path, owner, work)
+    owner = service_account(member.profile, may_be_missing=True)
+    return with_rights_for(member.yaml_path, owner, action)
 
 
-def _is_linked(plan: Member) -> bool:
-    return _with_yaml_rights(plan, read_link) == plan.yaml_target
+def _is_linked(member: Member) -> bool:
+    return _with_yaml_rights(member, read_link) == member.yaml_target
 
 
 def _describe(path: str) -> str:

@@ -58,17 +58,20 @@ def median_production_s(unit: str, client: NodeClient, *, run: Runner = _run) ->
     It is measured from a block's timestamp to the log line that reports the block. Most of it is execution.
     """
     options = ["--no-pager", "--quiet", "--all", "--output=short-unix", "--lines=200"]
-    done = run(["journalctl", *options, f"--unit={unit}.service"])
-    ended = {}
-    for line in done.stdout.splitlines():
+    result = run(["journalctl", *options, f"--unit={unit}.service"])
+    logged_at = {}
+    for line in result.stdout.splitlines():
         match = _JOURNAL_LINE.match(line)
         if match and (height := _parse_produced_height(match[2])):
-            ended[height] = float(match[1])
+            logged_at[height] = float(match[1])
     try:
-        spans = [ended[height] - client.block(height)["time_ns"] / 1e9 for height in sorted(ended)[-_MEASURED_BLOCKS:]]
+        durations = [
+            logged_at[height] - client.block(height)["time_ns"] / 1e9
+            for height in sorted(logged_at)[-_MEASURED_BLOCKS:]
+        ]
     except RpcError:
         return None
-    return round(statistics.median(spans), 4) if spans and min(spans) > 0 else None
+    return round(statistics.median(durations), 4) if durations and min(durations) > 0 else None
 
 
 def block_source(unit: str, *, run: Runner = _run) -> str | None:

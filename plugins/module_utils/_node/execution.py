@@ -98,11 +98,11 @@ class ExecutionClient:
         return printable(str(self._call("web3_clientVersion", [])))
 
     def _call(self, method: str, params: list[t.Any]) -> t.Any:
-        question = {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}
+        request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}
         jwt = make_jwt(self._jwt_secret) if self._jwt_secret else self._jwt
         headers = {"Authorization": f"Bearer {jwt}"} if jwt else {}
         try:
-            status, body = self._server.request(json_body=question, headers=headers)
+            status, body = self._server.request(json_body=request, headers=headers)
             if status != 200:
                 raise ExecutionError(f"{self.url} answered {status} to {method}")
             reply = parse_json(body)
@@ -113,8 +113,8 @@ class ExecutionClient:
         except ValueError as exc:
             raise ExecutionError(f"{self.url} did not respond to {method}: {exc}") from exc
         if not isinstance(reply, dict) or reply.get("error"):
-            refusal = reply.get("error") if isinstance(reply, dict) else reply
-            raise ExecutionError(f"{self.url} refused {method}: {printable(str(refusal))}")
+            error = reply.get("error") if isinstance(reply, dict) else reply
+            raise ExecutionError(f"{self.url} refused {method}: {printable(str(error))}")
         return reply.get("result")
 
 
@@ -133,25 +133,25 @@ def make_jwt(secret: str) -> str:
     return f"{text}.{encoded(hmac.new(key, text.encode(), hashlib.sha256).digest())}"
 
 
-def _find_unmasked_url(shown: str) -> str | None:
+def _find_unmasked_url(masked_url: str) -> str | None:
     """Return the URL in a member's command line whose masked form is ``masked_url``; None if none is found."""
     for found in sorted(glob.glob(f"{CONFIG_DIR}/*/*/args.env")):
         path = join(CONFIG_DIR, *found.split("/")[-3:])
         with contextlib.suppress(HaError):
             url = execution_url(read_arguments_file((read_bytes(path) or b"").decode("utf-8", "surrogateescape")))
-            if url and http_client.mask_url(url) == shown:
+            if url and http_client.mask_url(url) == masked_url:
                 return url
     return None
 
 
 def read_facts(url: str, *, timeout: float = 2.0) -> dict[str, t.Any]:
     """Return ``version``, ``genesis_hash``, ``height`` and ``hash`` of a client, with a ``reason`` on failure."""
-    answers: dict[str, t.Any] = dict.fromkeys(("version", "genesis_hash", "height", "hash", "reason"))
+    facts: dict[str, t.Any] = dict.fromkeys(("version", "genesis_hash", "height", "hash", "reason"))
     client = ExecutionClient(url, timeout=timeout)
     try:
-        answers["version"] = client.version()
-        answers["genesis_hash"] = client.block(0)["hash"]
-        answers.update(client.block(None))
+        facts["version"] = client.version()
+        facts["genesis_hash"] = client.block(0)["hash"]
+        facts.update(client.block(None))
     except ExecutionError as exc:
-        answers["reason"] = exc.message
-    return answers
+        facts["reason"] = exc.message
+    return facts

@@ -91,9 +91,9 @@ def request(
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError("expected an http or https URL with a host")
         port = parts.port or (443 if parts.scheme == "https" else 80)
-        with _connection(parts.hostname, port, deadline, encrypted=parts.scheme == "https") as link:
+        with _connection(parts.hostname, port, deadline, encrypted=parts.scheme == "https") as sock:
             connection = http.client.HTTPConnection(parts.hostname, port)
-            connection.sock = t.cast("socket.socket", _Stream(link, deadline, max_bytes))
+            connection.sock = t.cast("socket.socket", _Stream(sock, deadline, max_bytes))
             target = urllib.parse.urlunsplit(("", "", parts.path or "/", parts.query, ""))
             all_headers = {"Connection": "close", **_authorization(parts), **(headers or {})}
             if json_body is None:
@@ -126,12 +126,12 @@ class _TooLongError(Exception):
 class _Stream(io.RawIOBase):
     """A socket wrapper for ``http.client`` that enforces the deadline on all I/O, and the size limit on reads."""
 
-    def __init__(self, link: socket.socket, deadline: float, most: int) -> None:
-        self._link, self._deadline, self._remaining_bytes = link, deadline, most
+    def __init__(self, sock: socket.socket, deadline: float, max_bytes: int) -> None:
+        self._sock, self._deadline, self._remaining_bytes = sock, deadline, max_bytes
 
     def sendall(self, data: bytes) -> None:
-        self._link.settimeout(_remaining_s(self._deadline))
-        self._link.sendall(data)
+        self._sock.settimeout(_remaining_s(self._deadline))
+        self._sock.sendall(data)
 
     def makefile(self, *_mode: t.Any) -> io.BufferedReader:
         return io.BufferedReader(self, _CHUNK_BYTES)
@@ -140,8 +140,8 @@ class _Stream(io.RawIOBase):
         return True
 
     def readinto(self, buffer: t.Any) -> int:
-        self._link.settimeout(_remaining_s(self._deadline))
-        count = self._link.recv_into(buffer)
+        self._sock.settimeout(_remaining_s(self._deadline))
+        count = self._sock.recv_into(buffer)
         self._remaining_bytes -= count
         if self._remaining_bytes < 0:
             raise _TooLongError
@@ -160,25 +160,25 @@ def _remaining_s(deadline: float) -> float:
 
 @contextlib.contextmanager
 def _connection(host: str, port: int, deadline: float, *, encrypted: bool) -> Iterator[socket.socket]:
-    with _connect(host, port, deadline) as link:
+    with _connect(host, port, deadline) as sock:
         if not encrypted:
-            yield link
+            yield sock
             return
-        link.settimeout(_remaining_s(deadline))
-        with ssl.create_default_context().wrap_socket(link, server_hostname=host) as wrapped:
+        sock.settimeout(_remaining_s(deadline))
+        with ssl.create_default_context().wrap_socket(sock, server_hostname=host) as wrapped:
             yield wrapped
 
 
 def _connect(host: str, port: int, deadline: float) -> socket.socket:
     failure = OSError(f"{host} has no address")
     for family, kind, protocol, _name, address in resolve_host(host, port, deadline):
-        link = socket.socket(family, kind, protocol)
+        sock = socket.socket(family, kind, protocol)
         try:
-            link.settimeout(_remaining_s(deadline))
-            link.connect(address)
-            return link
+            sock.settimeout(_remaining_s(deadline))
+            sock.connect(address)
+            return sock
         except OSError as exc:
-            link.close()
+            sock.close()
             failure = exc
     raise failure
 
@@ -211,15 +211,15 @@ def resolve_host(host: str, port: int, deadline: float) -> list[t.Any]:
 def _authorization(parts: urllib.parse.SplitResult) -> dict[str, str]:
     if parts.username is None:
         return {}
-    account = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"
-    return {"Authorization": f"Basic {base64.b64encode(account.encode()).decode()}"}
+    credentials = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"
+    return {"Authorization": f"Basic {base64.b64encode(credentials.encode()).decode()}"}
 
 
 def _read_reply(response: http.client.HTTPResponse) -> Reply:
-    pieces = []
+    chunks = []
     # Read in chunks: http.client would otherwise allocate as much memory as the reply announces.
-    while piece := response.read(_CHUNK_BYTES):
-        pieces.append(piece)
+    while chunk := response.read(_CHUNK_BYTES):
+        chunks.append(chunk)
     if response.length:
         raise http.client.IncompleteRead(b"", response.length)
-    return Reply(response.status, b"".join(pieces))
+    return Reply(response.status, b"".join(chunks))

@@ -82,13 +82,13 @@ def check_access(key: Key, user: str, *, run: UserRunner = run_as, search_path: 
     try:
         if key.provider == "gcp":  # gcloud writes logs below its home
             with temporary_home(account.pw_name) as home:
-                done = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
+                completed = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
         else:
             home = account.pw_dir if os.path.isdir(account.pw_dir) else "/"
-            done = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
+            completed = run(command, account.pw_name, home=home, timeout=_TIMEOUT_S)
     except AsUserError as exc:
         return {**result, "readable": False, "reason": exc.message}
-    if done.rc == 0:
+    if completed.rc == 0:
         return {**result, "readable": True}
-    errors = [line.strip() for line in done.stderr.splitlines() if line.strip()]
-    return {**result, "readable": False, "reason": printable(errors[-1]) if errors else f"exit code {done.rc}"}
+    errors = [line.strip() for line in completed.stderr.splitlines() if line.strip()]
+    return {**result, "readable": False, "reason": printable(errors[-1]) if errors else f"exit code {completed.rc}"}

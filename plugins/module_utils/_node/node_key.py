@@ -42,10 +42,12 @@ def create(
         return existing_id
     owner = service_account(node)
     with home_for(node["user"]) as scratch:
-        done = run([node["binary"], "init", "--home", scratch], node["user"], home=scratch)
+        result = run([node["binary"], "init", "--home", scratch], node["user"], home=scratch)
         content = read_file(owner, os.path.join(scratch, _KEY))
     if content is None:
-        error = next((line for line in done.stderr.splitlines() if line.startswith("Error:")), f"exit code {done.rc}")
+        error = next(
+            (line for line in result.stderr.splitlines() if line.startswith("Error:")), f"exit code {result.rc}"
+        )
         raise NodeKeyError(
             f"{node['binary']} init did not create a node key ({error}); check that it is an ev-node binary"
         )

@@ -47,15 +47,15 @@ def query_member(address: str, *, asker: str = "", asker_address: str = "", time
     The request is an AppendEntries with term 0, which a member rejects before it reads the entries. A member that has
     no term yet rejects it as well, because it lacks the previous entry that the request names.
     """
-    question: dict[str, str | int] = {"ID": asker, "Addr": asker_address, "Term": 0, "PrevLogEntry": 1}
-    answer = _call(address, _APPEND_ENTRIES, question, timeout)
+    request: dict[str, str | int] = {"ID": asker, "Addr": asker_address, "Term": 0, "PrevLogEntry": 1}
+    response = _call(address, _APPEND_ENTRIES, request, timeout)
     field_types = {"ID": str, "Addr": str, "Term": int, "LastLog": int}
-    values = [(answer.get(name), kind) for name, kind in field_types.items()]
-    if not answer.get("ID") or any(isinstance(value, bool) or not isinstance(value, kind) for value, kind in values):
+    values = [(response.get(name), kind) for name, kind in field_types.items()]
+    if not response.get("ID") or any(isinstance(value, bool) or not isinstance(value, kind) for value, kind in values):
         raise RaftProbeError(
             f"The response from {address} has no id, term or last index. Check that a Raft member listens there"
         )
-    return RaftMember(*(answer[name] for name in field_types))
+    return RaftMember(*(response[name] for name in field_types))
 
 
 def trigger_election(address: str, *, timeout: float = 1.0, has_log: bool = False) -> None:
@@ -78,8 +78,8 @@ def retrigger_election(address: str, term: int, *, timeout: float = 1.0) -> None
     that vote, because the request names an empty log. A leader, or a member in contact with one, keeps its term because
     the request has no sender ID, and is not asked to start an election.
     """
-    answer = _call(address, _REQUEST_VOTE, {"ID": "", "Addr": "", "Term": term}, timeout)
-    if answer.get("Term") == term:
+    response = _call(address, _REQUEST_VOTE, {"ID": "", "Addr": "", "Term": term}, timeout)
+    if response.get("Term") == term:
         _call(address, _TIMEOUT_NOW, {}, timeout)
 
 
@@ -88,13 +88,13 @@ def has_leader(address: str, leader_id: str, leader_address: str, *, timeout: fl
 
     This sends a pre-vote for that leader. A member that has a leader would vote for no other candidate.
     """
-    question: dict[str, str | int] = {
+    request: dict[str, str | int] = {
         "ID": leader_id,
         "Addr": leader_address,
         "Term": _HUGE_TERM,
         "LastLogTerm": _HUGE_TERM,
     }
-    return _call(address, _PRE_VOTE, question, timeout).get("Granted") is True
+    return _call(address, _PRE_VOTE, request, timeout).get("Granted") is True
 
 
 def has_no_leader(address: str, node_id: str, *, timeout: float = 1.0) -> bool:
@@ -109,29 +109,29 @@ def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float)
     socket_address = (host_of(address), port_number(address))
     deadline = time.monotonic() + timeout
 
-    def take(count: int) -> bytes:
+    def receive(count: int) -> bytes:
         received = b""
         while len(received) < count:
             remaining = deadline - time.monotonic()
             if remaining <= 0:
                 raise socket.timeout
-            link.settimeout(remaining)
-            piece = link.recv(count - len(received))
-            if not piece:
+            sock.settimeout(remaining)
+            chunk = sock.recv(count - len(received))
+            if not chunk:
                 raise RaftProbeError(f"{address} closed the connection without a Raft answer")
-            received += piece
+            received += chunk
         return received
 
     try:
-        with socket.create_connection(socket_address, timeout=timeout) as link:
-            link.sendall(encode_message(kind, fields))
-            error = _read_value(take)
+        with socket.create_connection(socket_address, timeout=timeout) as sock:
+            sock.sendall(encode_message(kind, fields))
+            error = _read_value(receive)
             if error:
                 raise RaftProbeError(f"The Raft member at {address} refused the request: {printable(str(error))}")
-            (count,) = take(1)
+            (count,) = receive(1)
             if count & 0xF0 != 0x80:
                 raise ValueError
-            return {str(_read_value(take)): _read_value(take) for _field in range(count & 0x0F)}
+            return {str(_read_value(receive)): _read_value(receive) for _field in range(count & 0x0F)}
     except ValueError:
         raise RaftProbeError(f"{address} answered with something that is not Raft") from None
     except socket.timeout as exc:
@@ -157,18 +157,18 @@ def _encode_text(value: str) -> bytes:
     return (bytes([0xA0 | len(raw)]) if len(raw) < 32 else struct.pack(">BH", 0xDA, len(raw))) + raw
 
 
-def _read_value(take: Callable[[int], bytes]) -> str | int | None:
+def _read_value(receive: Callable[[int], bytes]) -> str | int | None:
     """Read one msgpack string, integer, boolean or nil. Raise ValueError for types that no response contains."""
-    (kind,) = take(1)
+    (kind,) = receive(1)
     if kind <= 0x7F:
         return int(kind)
     if kind in _NUMBERS:
-        return int(struct.unpack(_NUMBERS[kind], take(struct.calcsize(_NUMBERS[kind])))[0])
+        return int(struct.unpack(_NUMBERS[kind], receive(struct.calcsize(_NUMBERS[kind])))[0])
     if kind in (0xC0, 0xC2, 0xC3):
         return None if kind == 0xC0 else kind == 0xC3
     if kind & 0xE0 != 0xA0 and kind != 0xDA:
         raise ValueError
-    length = struct.unpack(">H", take(2))[0] if kind == 0xDA else kind & 0x1F
+    length = struct.unpack(">H", receive(2))[0] if kind == 0xDA else kind & 0x1F
     if length > _MAX_TEXT_BYTES:
         raise ValueError
-    return take(length).decode(errors="replace")
+    return receive(length).decode(errors="replace")

@@ -174,8 +174,8 @@ class NodeClient:
             raise RpcError(exc.kind, f"{exc.message}{hint}") from exc
 
     @staticmethod
-    def _parse(answer: http_client.Reply, path: str) -> dict[str, t.Any]:
-        status, body = answer
+    def _parse(reply: http_client.Reply, path: str) -> dict[str, t.Any]:
+        status, body = reply
         try:
             parsed = parse_json(body)
         except ValueError as exc:

@@ -91,11 +91,11 @@ def verify_passphrase(
         as_account(user, lambda: _link_signer(path, os.path.join(scratch, "config")))
         flag = f"--evnode.signer.passphrase_file={signer.passphrase_file}"
         command = [signer.binary, "keys", "export", "--home", scratch, flag]
-        done = run(command, signer.user, home=scratch, keep_output=False, rights=user)
-    if done.rc != 0:
+        result = run(command, signer.user, home=scratch, keep_output=False, rights=user)
+    if result.rc != 0:
         raise SignerError(
             f"The passphrase in {signer.passphrase_file} does not decrypt {path} as user {signer.user} (exit code "
-            f"{done.rc}). Check that both files are the sequencer's and that this user can read them"
+            f"{result.rc}). Check that both files are the sequencer's and that this user can read them"
         )
     return address
 

@@ -129,7 +129,7 @@ def restart_if_needed(
         if upgrade and upgrade.is_due and not check:
             stack.callback(upgrade.clean)
             # The copy takes time, so it is made before the peers are checked and the client ports are closed.
-            upgrade.put_beside()
+            upgrade.write_staged()
         if reason:
             active = systemd.active_state(member.service, run=run) == "active"
             # A node that is stopped or has no Raft role does not count for the quorum, and its restart may restore it.

@@ -158,10 +158,10 @@ def _read_sizes(files: tarfile.TarFile) -> dict[str, int]:
     return {name: int(size) for size, name in entries}
 
 
-def _remove_stale_files(folder: str, sizes: Mapping[str, int], kept: Sequence[str]) -> None:
+def _remove_stale_files(directory: str, sizes: Mapping[str, int], kept: Sequence[str]) -> None:
     """Remove the files that are not in ``sizes``. If it is empty, remove the directories too."""
-    for entry in list(os.scandir(folder or ".")):
-        name = os.path.join(folder, entry.name)
+    for entry in list(os.scandir(directory or ".")):
+        name = os.path.join(directory, entry.name)
         if is_kept(entry.name, kept):
             continue
         if entry.is_dir(follow_symlinks=False):

@@ -59,14 +59,17 @@ def take(
         raise StoreError(
             f"The temporary SSH server that serves the block store of {unit} has exited. Run the playbook again."
         ) from None
-    program = join(directory, "checkpoint")
-    write_atomic(program, pack("_store_copy.checkpoint"), mode=0o600)
+    entry_point = join(directory, "checkpoint")
+    write_atomic(entry_point, pack("_store_copy.checkpoint"), mode=0o600)
     # The prefix "-" ignores failure: if the process has already ended the pause, this unit no longer exists.
-    way_back = f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
-    task_file, result_file = with_suffix(program, ".task"), with_suffix(program, ".result")
-    service, argv = incomplete_copy.checkpoint_service(unit), [sys.executable, "-I", program, task_file, result_file]
+    resume_command = (
+        f"-{shutil.which('systemctl') or '/bin/systemctl'} start --no-block {pause.timer_unit(unit)}.service"
+    )
+    task_file, result_file = with_suffix(entry_point, ".task"), with_suffix(entry_point, ".result")
+    service = incomplete_copy.checkpoint_service(unit)
+    argv = [sys.executable, "-I", entry_point, task_file, result_file]
     transient = systemd.TransientUnit(
-        service, argv, _COPY_TIMEOUT_S + limit + _START_TIMEOUT_S, {"ExecStopPost": way_back}
+        service, argv, _COPY_TIMEOUT_S + limit + _START_TIMEOUT_S, {"ExecStopPost": resume_command}
     )
     # Not in the command line: the client's URL may hold a password.
     write_atomic(task_file, json.dumps([stores, since, limit, client]).encode(), mode=0o600)
@@ -106,16 +109,16 @@ def make(
     """
     unit = stores[0].unit
 
-    def each(work: t.Callable[[Directory, int], t.Any], timeout: float) -> list[t.Any]:
+    def for_each_store(action: t.Callable[[Directory, int], t.Any], timeout: float) -> list[t.Any]:
         return [
-            as_account.as_account(store.account, functools.partial(work, store, since), limit=timeout)
+            as_account.as_account(store.account, functools.partial(action, store, since), limit=timeout)
             for store in stores
         ]
 
     # The second pass copies only what changed during the first, so it predicts how long the copy during the stop takes.
-    for _turn in range(2):
+    for _pass in range(2):
         stamp = time.time_ns() - _MARGIN_NS
-        seconds = sum(each(_copy_while_running, _COPY_TIMEOUT_S))
+        seconds = sum(for_each_store(_copy_while_running, _COPY_TIMEOUT_S))
         since = max(stamp, since)
     if seconds > limit / 2:
         raise StoreError(
@@ -128,7 +131,7 @@ def make(
     try:
         properties = ["ActiveState", "ExecMainStartTimestampMonotonic"]
         stopped = systemd.show(f"{unit}.service", properties, run=run)
-        each(_copy_changed, limit - (time.monotonic() - begin))
+        for_each_store(_copy_changed, limit - (time.monotonic() - begin))
         if stopped["ActiveState"] not in _STOPPED or systemd.show(f"{unit}.service", properties, run=run) != stopped:
             raise StoreError(
                 f"{unit}.service was running during the checkpoint, so the copy may be inconsistent. Run the playbook "
@@ -138,13 +141,12 @@ def make(
         pause.resume(unit, client=client, run=run)
     seconds = time.monotonic() - begin
     # Publish the file list last: a checkpoint cannot be read without it.
-    each(
-        lambda store, _since: os.rename(
-            *(os.path.join(store.path, CHECKPOINT_DIR, name) for name in ("new", FILE_LIST))
-        ),
-        60,
-    )
+    for_each_store(lambda store, _since: _publish_file_list(store), 60)
     return seconds
+
+
+def _publish_file_list(store: Directory) -> None:
+    os.rename(*(os.path.join(store.path, CHECKPOINT_DIR, name) for name in ("new", FILE_LIST)))
 
 
 def _copy_while_running(store: Directory, since: int) -> float:
@@ -171,23 +173,23 @@ def _copy_changed(store: Directory, since: int) -> None:
         names.writelines(b"%d %s\0" % (status.st_size, os.fsencode(name)) for name, status in _walk_files(store))
 
 
-def _copy(store: Directory, since: int) -> str:
+def _copy(store: Directory, since: int) -> str | None:
     """Copy the changed files into the checkpoint. Return the error, or None on success."""
     os.chdir(store.path)
     target = os.path.join(CHECKPOINT_DIR, "files")
     os.makedirs(target, mode=0o700, exist_ok=True)
     names = "\0".join(name for name, _status in _walk_files(store, since))
     copy = ["cp", "--dereference", "--parents", "--force", "--reflink=auto", "--sparse=always", "-t", target]
-    done = _run(["xargs", "--null", "--no-run-if-empty", *copy, "--"], stdin=names, timeout=_COPY_TIMEOUT_S)
-    return done.stderr.strip() or f"exit code {done.rc}" if done.rc else ""
+    result = _run(["xargs", "--null", "--no-run-if-empty", *copy, "--"], stdin=names, timeout=_COPY_TIMEOUT_S)
+    return result.stderr.strip() or f"exit code {result.rc}" if result.rc else None
 
 
 def _walk_files(store: Directory, since: int = 0) -> Iterator[tuple[str, os.stat_result]]:
     """Yield the chain's files that have changed since a given time, with their paths relative to the store."""
-    for folder, folders, names in os.walk(store.path, followlinks=True):
-        folders[:] = [name for name in folders if not is_kept(name, store.kept)]
+    for directory, subdirectories, names in os.walk(store.path, followlinks=True):
+        subdirectories[:] = [name for name in subdirectories if not is_kept(name, store.kept)]
         for name in names:
-            path = os.path.join(folder, name)
+            path = os.path.join(directory, name)
             with contextlib.suppress(FileNotFoundError):  # a running node deletes files constantly
                 status = os.stat(path)
                 is_changed = max(status.st_mtime_ns, status.st_ctime_ns) >= since

@@ -35,8 +35,7 @@ from .._system.process import MAX_OUTPUT
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join, parent, with_suffix
 from .._system.wait import SYSTEM_CLOCK, wait_until
-from . import archive as store_files
-from . import listener
+from . import archive, listener
 from .archive import CHECKPOINT_DIR, Directory, StoreError
 
 if t.TYPE_CHECKING:
@@ -76,9 +75,9 @@ def make_key(path: TrustedPath, *, run: Runner = _run) -> str:
     """Create a one-time key at ``path``, replacing an existing one, and return its public key."""
     make_dirs(parent(path), mode=0o700)
     remove_key(path)
-    done = run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "evnode-copy", "-f", path])
-    if done.rc != 0:
-        raise StoreError(f"ssh-keygen could not create {path}: {done.stderr.strip() or done.stdout.strip()}")
+    result = run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "evnode-copy", "-f", path])
+    if result.rc != 0:
+        raise StoreError(f"ssh-keygen could not create {path}: {result.stderr.strip() or result.stdout.strip()}")
     return " ".join((read_bytes(with_suffix(path, ".pub")) or b"").decode().split()[:2])
 
 
@@ -110,16 +109,16 @@ def serve(
     if not port:
         with listener.create_server(address, 0) as free:
             port = free.getsockname()[1]
-    folder, service = server_directory(directory.unit), _service_of(directory.unit)
+    server_dir, service = server_directory(directory.unit), _service_of(directory.unit)
     cleanup = write_cleanup(directory, state_dir)
     host_key = _write_server_files(directory, readers, run)
     # This host may connect too, to check that sshd responds.
     addresses = ",".join([address, *(reader for _key, reader in readers)])
-    listen = [sys.executable, "-I", f"{folder}/listen", "listen", address, str(port), addresses]
+    listen = [sys.executable, "-I", f"{server_dir}/listen", "listen", address, str(port), addresses]
     properties = {
         "User": directory.user,
         "Group": directory.group,
-        "BindReadOnlyPaths": f"{folder}/passwd:/etc/passwd",
+        "BindReadOnlyPaths": f"{server_dir}/passwd:/etc/passwd",
         "InaccessiblePaths": "-/run/nscd",
         "CapabilityBoundingSet": _ROOT_SSHD_CAPABILITIES if directory.account.uid == 0 else "",
         "NoNewPrivileges": "yes",
@@ -129,19 +128,19 @@ def serve(
         "Nice": "5",
         "ExecStopPost": f"+/bin/sh {cleanup}",
     }
-    argv = [*listen, sshd, "-i", "-e", "-f", f"{folder}/sshd_config"]
+    argv = [*listen, sshd, "-i", "-e", "-f", f"{server_dir}/sshd_config"]
     systemd.launch(systemd.TransientUnit(service, argv, lifetime, properties), run=run)
 
-    def answers() -> bool:
+    def responds() -> bool:
         with contextlib.suppress(OSError), listener.connect(address, port, address, timeout=1) as probe:
             return probe.recv(8) == b"SSH-2.0-"
         return False
 
-    def has_ended() -> bool:
+    def has_stopped() -> bool:
         return systemd.active_state(service, run=run) in _STOPPED
 
-    wait_until(lambda: answers() or has_ended(), bool, timeout=10, interval=0.05, clock=clock)
-    if not answers():
+    wait_until(lambda: responds() or has_stopped(), bool, timeout=10, interval=0.05, clock=clock)
+    if not responds():
         log = systemd.log_summary(service, run=run)
         systemd.stop_and_reset(service, run=run)
         raise StoreError(f"The temporary sshd does not respond on {address} port {port}. Last log lines: {log}")
@@ -163,26 +162,26 @@ rm -rf -- {shlex.join([server_directory(directory.unit), path])}
 
 def _write_server_files(directory: Directory, readers: Sequence[tuple[str, str]], run: Runner) -> str:
     """Write the server's files, and return its public host key."""
-    account, folder = directory.account, server_directory(directory.unit)
-    make_dirs(folder, mode=0o755)
-    host_key = make_key(join(folder, "host_key"), run=run)
-    os.chown(f"{folder}/host_key", 0, account.gid)
+    account, server_dir = directory.account, server_directory(directory.unit)
+    make_dirs(server_dir, mode=0o755)
+    host_key = make_key(join(server_dir, "host_key"), run=run)
+    os.chown(f"{server_dir}/host_key", 0, account.gid)
     # sshd rejects a key that belongs to its own user and is readable by the group.
-    os.chmod(f"{folder}/host_key", 0o640 if account.uid else 0o600)
+    os.chmod(f"{server_dir}/host_key", 0o640 if account.uid else 0o600)
     # This private passwd file gives the account a shell, which sshd needs to run a command.
-    passwd = f"{directory.user}:x:{account.uid}:{account.gid}::{folder}:/bin/sh\n"
+    passwd = f"{directory.user}:x:{account.uid}:{account.gid}::{server_dir}:/bin/sh\n"
     if account.uid == 0:
         passwd += _privilege_separation_entry()
     keys = (f'restrict,from="{ipaddress.ip_address(reader)}" {" ".join(key.split()[:2])}\n' for key, reader in readers)
     files = {
-        "sshd_config": _SSHD.format(folder=folder).encode(),
+        "sshd_config": _SSHD.format(directory=server_dir).encode(),
         "authorized_keys": "".join(keys).encode(),
         "passwd": passwd.encode(),
         "send": render_send_script(directory).encode(),
         "listen": pack("_store_copy.listener"),
     }
     for name, content in files.items():
-        write_atomic(join(folder, name), content, mode=0o644)
+        write_atomic(join(server_dir, name), content, mode=0o644)
     return host_key
 
 
@@ -208,18 +207,18 @@ def render_send_script(directory: Directory) -> str:
     """Return the script that sshd runs for a reader: it sends the whole directory, or the checkpoint."""
     excludes = " ".join(f"--exclude={shlex.quote(name)}" for name in directory.kept)
     return _SEND.format(
-        path=shlex.quote(directory.path), but=excludes, checkpoint=CHECKPOINT_DIR, names=store_files.FILE_LIST
+        path=shlex.quote(directory.path), excludes=excludes, checkpoint=CHECKPOINT_DIR, names=archive.FILE_LIST
     )
 
 
 # As root, sshd requires privilege separation. Root's store may also be below another user's home directory.
 _ROOT_SSHD_CAPABILITIES = "CAP_SETUID CAP_SETGID CAP_SYS_CHROOT CAP_KILL CAP_DAC_READ_SEARCH"
 _SSHD = """\
-HostKey {folder}/host_key
-AuthorizedKeysFile {folder}/authorized_keys
+HostKey {directory}/host_key
+AuthorizedKeysFile {directory}/authorized_keys
 AuthenticationMethods publickey
 UsePAM no
-ForceCommand /bin/sh {folder}/send
+ForceCommand /bin/sh {directory}/send
 LoginGraceTime 20
 ClientAliveInterval 5
 ClientAliveCountMax 3
@@ -232,7 +231,7 @@ tar='tar --create --format=gnu --sparse --file=-'
 case $SSH_ORIGINAL_COMMAND in
 everything)
     sync --file-system . || exit
-    exec $tar --dereference {but} .
+    exec $tar --dereference {excludes} .
     ;;
 changed)
     cd {checkpoint} && exec $tar {names} -C files .
@@ -300,17 +299,17 @@ def _require_stopped(directory: Directory, run: Runner) -> None:
         raise StoreError(f"Cannot write the chain data while {service} is running. Run the playbook again.")
 
 
-def _receive(directory: Directory, archive: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:
+def _receive(directory: Directory, pipe: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:
     """Extract an archive, confined to the directory. Return its size, or None if it is incomplete."""
-    stream = store_files.Stream(archive.fileno(), limit, bandwidth)
+    stream = archive.Stream(pipe.fileno(), limit, bandwidth)
     try:
-        with archive:
+        with pipe:
             return as_account.as_account(
                 directory.account,
-                lambda: store_files.receive(stream, directory.kept, changed=changed),
+                lambda: archive.receive(stream, directory.kept, changed=changed),
                 limit=limit + _WRITE_TIMEOUT_S,
                 root=directory.path,
-                stream=archive.fileno(),
+                stream=pipe.fileno(),
             )
     except (HaError, OSError) as exc:
         reason = f"{exc.strerror} ({exc.filename})" if isinstance(exc, OSError) else exc

@@ -14,7 +14,7 @@ from .process import run
 
 
 def create_account(user: str, group: str, home: str, *, check: bool) -> dict[str, str]:
-    """Create a missing group or user, as a system account that cannot log in; return which were missing."""
+    """Create a missing group or user, as a system account that cannot log in. Return those that were missing."""
     missing = {}
     try:
         grp.getgrnam(group)
@@ -33,8 +33,8 @@ def create_account(user: str, group: str, home: str, *, check: bool) -> dict[str
 
 
 def _run_or_raise(argv: list[str]) -> None:
-    done = run(argv)
-    if done.rc != 0:
+    result = run(argv)
+    if result.rc != 0:
         raise HaError(
-            f"{argv[0]} {argv[-1]} failed: {done.stderr.strip() or f'exit code {done.rc}'}; create it by hand"
+            f"{argv[0]} {argv[-1]} failed: {result.stderr.strip() or f'exit code {result.rc}'}; create it by hand"
         )

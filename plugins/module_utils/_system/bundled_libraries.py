@@ -53,8 +53,8 @@ class _Header(t.NamedTuple):
 
 def loader_of(pid: int) -> str:
     """Return the dynamic loader of a running process; empty for a static binary, which runs on any host."""
-    with open(f"/proc/{pid}/exe", "rb") as program:
-        return loader_in(program.read(_HEAD_BYTES))
+    with open(f"/proc/{pid}/exe", "rb") as binary:
+        return loader_in(binary.read(_HEAD_BYTES))
 
 
 def loader_in(content: bytes | mmap.mmap) -> str:
@@ -64,14 +64,14 @@ def loader_in(content: bytes | mmap.mmap) -> str:
     return path.partition(b"\0")[0].decode("utf-8", "replace")
 
 
-def library_dir(program: str) -> str:
+def library_dir(binary: str) -> str:
     """Return the directory for the libraries of a binary."""
-    return os.path.join(os.path.dirname(program), _LIBRARY_DIR)
+    return os.path.join(os.path.dirname(binary), _LIBRARY_DIR)
 
 
-def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: TrustedPath) -> None:
+def install(pid: int, rights: Account, content: bytes | mmap.mmap, binary: TrustedPath) -> None:
     """Install the binary of a running process together with its libraries."""
-    folder, loader = join(parent(program), _LIBRARY_DIR), loader_of(pid)
+    directory, loader = join(parent(binary), _LIBRARY_DIR), loader_of(pid)
     libraries = {os.path.basename(loader): read_inside(rights, f"/proc/{pid}/root", loader) or b""}
     for library in _read_loaded_libraries(pid):
         libraries.setdefault(_read_soname(library), library)
@@ -80,18 +80,18 @@ def install(pid: int, rights: Account, content: bytes | mmap.mmap, program: Trus
                 f"The binary's shared libraries exceed the limit of {_MAX_TOTAL_BYTES >> 20} MiB. Use a statically "
                 "linked binary"
             )
-    files.make_dirs(folder, mode=0o755)
+    files.make_dirs(directory, mode=0o755)
     for name, library in libraries.items():
         if not name:
             continue  # without a SONAME, the loader never looks it up
-        files.write_atomic(join(folder, os.path.basename(name)), _strip_rpath(library), mode=0o755)
-    files.write_atomic(program, relocate(content, program), mode=0o755)
+        files.write_atomic(join(directory, os.path.basename(name)), _strip_rpath(library), mode=0o755)
+    files.write_atomic(binary, relocate(content, binary), mode=0o755)
 
 
-def receive(program: str, gid: int) -> None:
+def receive(binary: str, gid: int) -> None:
     """Unpack the libraries of a binary, if they were copied to this host as an archive."""
-    folder = library_dir(program)
-    archive = folder + image_root.ARCHIVE
+    directory = library_dir(binary)
+    archive = directory + image_root.ARCHIVE
     if os.path.exists(archive) and exposure(archive, None) is None:
         trusted = require_trusted(archive)
         with files.open_regular(trusted) as content:
@@ -99,7 +99,7 @@ def receive(program: str, gid: int) -> None:
         files.remove_files([trusted])
 
 
-def relocate(content: bytes | mmap.mmap, program: str) -> bytes:
+def relocate(content: bytes | mmap.mmap, binary: str) -> bytes:
     """Return the binary patched to run from the path ``binary``, with the libraries next to it.
 
     The kernel reads the loader's path from any offset in the file, so the new path is appended. The old path's
@@ -117,7 +117,7 @@ def relocate(content: bytes | mmap.mmap, program: str) -> bytes:
             "the binary has no room for the path of its libraries, so it cannot be patched to run outside its "
             "container. Use a statically linked binary"
         )
-    loader = os.path.join(library_dir(program), os.path.basename(loader_in(content))).encode() + b"\0"
+    loader = os.path.join(library_dir(binary), os.path.basename(loader_in(content))).encode() + b"\0"
     new = bytearray(content)
     new[old.offset : old.offset + old.size] = _RPATH.ljust(old.size, b"\0")
     _kind, flags, _offset, address, physical, _size, _memory = _HEADER.unpack_from(content, old.at)

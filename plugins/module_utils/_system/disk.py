@@ -62,10 +62,10 @@ def is_mounted_with(path: str, flag: int) -> bool:
     return stats is not None and bool(stats.f_flag & flag)
 
 
-def allocated_bytes(folder: str) -> int | None:
+def allocated_bytes(path: str) -> int | None:
     """Return the disk space allocated to the files below a directory; None if there are no files."""
     total, has_files = 0, False
-    for directory, _folders, names in os.walk(folder):
+    for directory, _directories, names in os.walk(path):
         for name in names:
             with contextlib.suppress(FileNotFoundError):  # a running node deletes files constantly
                 total += os.lstat(os.path.join(directory, name)).st_blocks * 512
@@ -73,22 +73,22 @@ def allocated_bytes(folder: str) -> int | None:
     return total if has_files else None
 
 
-def checkpoint_bytes(folder: str, age_s: float = 3600) -> int:
+def checkpoint_bytes(path: str, age_s: float = 3600) -> int:
     """Return the disk space needed to copy the files that were modified within the last ``age_s`` seconds."""
     recent, total = time.time() - age_s, 0
-    for directory, _folders, names in os.walk(folder):
+    for directory, _directories, names in os.walk(path):
         for name in names:
             with contextlib.suppress(FileNotFoundError):
                 status = os.lstat(os.path.join(directory, name))
                 total += status.st_blocks * 512 if status.st_mtime > recent else 0
-    return 0 if total and supports_reflinks(folder) else total
+    return 0 if total and supports_reflinks(path) else total
 
 
-def supports_reflinks(folder: str) -> bool:
+def supports_reflinks(directory: str) -> bool:
     """Return whether this directory supports reflinks: copies that use no space until they are modified."""
     try:
         with contextlib.ExitStack() as stack:
-            source, copy = (os.open(folder, os.O_TMPFILE | os.O_RDWR, 0o600) for _number in range(2))
+            source, copy = (os.open(directory, os.O_TMPFILE | os.O_RDWR, 0o600) for _number in range(2))
             for file in (source, copy):
                 stack.callback(os.close, file)
             os.pwrite(source, _PAGE, 0)
@@ -100,8 +100,8 @@ def supports_reflinks(folder: str) -> bool:
 
 def file_system_type(path: str, run: Runner = _run) -> str | None:
     """Return the type of the file system that ``path`` is on, or would be on."""
-    done = run(["findmnt", "--noheadings", "--first-only", "--output=FSTYPE", f"--target={_nearest_existing(path)}"])
-    return done.stdout.strip() or None
+    result = run(["findmnt", "--noheadings", "--first-only", "--output=FSTYPE", f"--target={_nearest_existing(path)}"])
+    return result.stdout.strip() or None
 
 
 def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> float | None:

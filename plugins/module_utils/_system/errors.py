@@ -22,12 +22,12 @@ class HaError(Exception):
         return str(self)
 
 
-def python_problem(version: tuple[int, ...] = sys.version_info[:3]) -> str:
+def python_problem(version: tuple[int, ...] = sys.version_info[:3]) -> str | None:
     """Return why this Python cannot run the collection's modules, or None if it can."""
     if version[:2] >= MIN_PYTHON:
-        return ""
-    least, current = (".".join(map(str, numbers)) for numbers in (MIN_PYTHON, version))
-    return f"Expected Python {least} or newer, found Python {current}"
+        return None
+    minimum, current = (".".join(map(str, numbers)) for numbers in (MIN_PYTHON, version))
+    return f"Expected Python {minimum} or newer, found Python {current}"
 
 
 def printable(text: str, max_length: int = 300) -> str:

@@ -52,24 +52,24 @@ def pin_proc_fd_dir() -> None:
 @contextlib.contextmanager
 def open_regular(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.BinaryIO]:
     """Open a regular file for reading. Other file types are never opened: opening a device can have side effects."""
-    place = os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))
+    path_fd = os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))
     try:
-        if not stat.S_ISREG(os.fstat(place).st_mode):
+        if not stat.S_ISREG(os.fstat(path_fd).st_mode):
             raise FileError(f"{path} is not a regular file. Move it away")
-        fd = _reopen(place, path)
+        fd = _reopen(path_fd, path)
     finally:
-        os.close(place)
+        os.close(path_fd)
     with os.fdopen(fd, "rb") as handle:
         yield handle
 
 
-def _reopen(place: int, path: str) -> int:
+def _reopen(path_fd: int, path: str) -> int:
     """Reopen an O_PATH descriptor for reading. This yields the same file even if its path has been replaced."""
     flags = os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY | os.O_CLOEXEC
     try:
         if _proc_fd_dir:
-            return os.open(str(place), flags, dir_fd=_proc_fd_dir[0])
-        return os.open(f"/proc/self/fd/{place}", flags)
+            return os.open(str(path_fd), flags, dir_fd=_proc_fd_dir[0])
+        return os.open(f"/proc/self/fd/{path_fd}", flags)
     except OSError as exc:
         raise OSError(exc.errno, exc.strerror, path) from None
 
@@ -131,12 +131,12 @@ def needs_write(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = 
     """Return whether ``write_atomic`` with the same arguments would change anything."""
     expected = (os.geteuid() if uid is None else uid, os.getegid() if gid is None else gid, mode & _MODE_MASK)
     try:
-        present = os.lstat(path)
+        status = os.lstat(path)
     except FileNotFoundError:
         return True
-    if not stat.S_ISREG(present.st_mode) or present.st_size != len(data):
+    if not stat.S_ISREG(status.st_mode) or status.st_size != len(data):
         return True
-    attributes = (present.st_uid, present.st_gid, stat.S_IMODE(present.st_mode))
+    attributes = (status.st_uid, status.st_gid, stat.S_IMODE(status.st_mode))
     return attributes != expected or read_bytes(path, max_bytes=len(data)) != data
 
 
@@ -151,19 +151,19 @@ def switch_link(link: TrustedPath, target: str) -> bool:
     return True
 
 
-def _replace_atomically(path: TrustedPath, make: t.Callable[[str], None]) -> None:
+def _replace_atomically(path: TrustedPath, create: t.Callable[[str], None]) -> None:
     """Call ``create`` with a temporary path next to ``path``, then rename the result to ``path``."""
-    folder = parent(path) or TrustedPath(".")
-    temporary = join(folder, f".{os.path.basename(path)}.{os.getpid()}.new")
+    directory = parent(path) or TrustedPath(".")
+    temporary = join(directory, f".{os.path.basename(path)}.{os.getpid()}.new")
     try:
         _unlink_if_exists(temporary)  # left by a killed process with the same PID
-        make(temporary)
+        create(temporary)
         os.rename(temporary, path)
     except BaseException:
         with contextlib.suppress(FileError):
             _unlink_if_exists(temporary)
         raise
-    fsync_dir(folder)
+    fsync_dir(directory)
 
 
 def find_temp_files(path: TrustedPath) -> list[TrustedPath]:
@@ -171,14 +171,14 @@ def find_temp_files(path: TrustedPath) -> list[TrustedPath]:
 
     Their names include the PID: with a shared name, one process could rename another's partially written file.
     """
-    folder, name = parent(path), os.path.basename(path)
+    directory, name = parent(path), os.path.basename(path)
     pattern = re.compile(rf"\.{re.escape(name)}\.\d+\.new")
     try:
-        return [join(folder, entry) for entry in os.listdir(folder or ".") if pattern.fullmatch(entry)]
+        return [join(directory, entry) for entry in os.listdir(directory or ".") if pattern.fullmatch(entry)]
     except FileNotFoundError:
         return []
     except OSError as exc:
-        raise FileError(f"{folder} cannot be listed: {exc.strerror}") from exc
+        raise FileError(f"{directory} cannot be listed: {exc.strerror}") from exc
 
 
 def remove_temp_files(path: TrustedPath) -> list[TrustedPath]:
@@ -199,9 +199,9 @@ def sha256_file(path: TrustedPath, *, max_bytes: int = MAX_BINARY_BYTES) -> str:
     digest, size = hashlib.sha256(), 0
     try:
         with open_regular(path) as handle:
-            for piece in iter(lambda: handle.read(1 << 20), b""):
-                digest.update(piece)
-                size += len(piece)
+            for chunk in iter(lambda: handle.read(1 << 20), b""):
+                digest.update(chunk)
+                size += len(chunk)
                 if size > max_bytes:
                     raise FileError(
                         f"{path} is larger than the limit of {max_bytes} bytes. Check that it is the right file"
@@ -221,11 +221,11 @@ def make_dirs(path: TrustedPath, *, mode: int, uid: int = 0, gid: int = 0) -> bo
     path = _strip_trailing_slash(path)
     if os.path.isdir(path):
         return False
-    above = parent(path)
-    if above and not os.path.isdir(above):
-        make_dirs(above, mode=0o755, uid=os.geteuid(), gid=os.getegid())
+    parent_dir = parent(path)
+    if parent_dir and not os.path.isdir(parent_dir):
+        make_dirs(parent_dir, mode=0o755, uid=os.geteuid(), gid=os.getegid())
     try:
-        parent_fd = os.open(above or ".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+        parent_fd = os.open(parent_dir or ".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
         try:
             name = os.path.basename(path)
             os.mkdir(name, 0o700, dir_fd=parent_fd)

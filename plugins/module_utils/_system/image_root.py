@@ -100,11 +100,11 @@ def require_space(pid: int, rights: Account, skipped: Collection[str], root: str
         limit=_COPY_TIMEOUT_S,
     )
     # Two copies exist for a short time.
-    most = min(MAX_IMAGE_BYTES, (disk.free_bytes(root) or 0) // 2)
-    if size > most:
+    max_size = min(MAX_IMAGE_BYTES, (disk.free_bytes(root) or 0) // 2)
+    if size > max_size:
         raise ImageRootError(
-            f"The image of process {pid} has {size >> 20} MiB, but at most {most >> 20} MiB can be copied to {root}. "
-            "Use a smaller image, or a statically linked binary"
+            f"The image of process {pid} has {size >> 20} MiB, but at most {max_size >> 20} MiB can be copied to "
+            f"{root}. Use a smaller image, or a statically linked binary"
         )
 
 
@@ -131,21 +131,21 @@ def _excluded_paths(paths: Collection[str]) -> frozenset[str]:
 
 def _walk_entries(top: str, skipped: Collection[str] = ()) -> Iterator[_Entry]:
     """Yield the readable files, directories and symlinks below a directory, in a stable order."""
-    folders = [""]
-    while folders:
-        folder = folders.pop()
+    pending = [""]
+    while pending:
+        directory = pending.pop()
         try:
-            found = sorted(os.scandir(os.path.join(top, folder)), key=lambda entry: entry.name)
+            found = sorted(os.scandir(os.path.join(top, directory)), key=lambda entry: entry.name)
         except OSError:
             continue
         for entry in found:
-            path = os.path.join(folder, entry.name)
+            path = os.path.join(directory, entry.name)
             if path in skipped:
                 continue
-            status, is_folder = entry.stat(follow_symlinks=False), entry.is_dir(follow_symlinks=False)
-            if is_folder:
-                folders.append(path)
-            if is_folder or entry.is_file(follow_symlinks=False) or entry.is_symlink():
+            status, is_directory = entry.stat(follow_symlinks=False), entry.is_dir(follow_symlinks=False)
+            if is_directory:
+                pending.append(path)
+            if is_directory or entry.is_file(follow_symlinks=False) or entry.is_symlink():
                 yield _Entry(path, status, os.readlink(entry.path) if entry.is_symlink() else "")
 
 
@@ -214,7 +214,7 @@ def unpack(
     files.fsync_dir(parent(root))
 
 
-def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str]) -> None:
+def _extract(descriptor: int, host_names: Sequence[str], directories: Sequence[str]) -> None:
     total = 0
     with os.fdopen(os.dup(descriptor), "rb") as stream, tarfile.open(fileobj=stream, mode="r|") as archive:
         for member in archive:
@@ -234,9 +234,9 @@ def _extract(descriptor: int, host_names: Sequence[str], folders: Sequence[str])
                 archive.makefile(member, path)
                 os.chmod(path, 0o755 if member.mode & 0o111 else 0o644)
                 os.utime(path, (member.mtime, member.mtime))
-    for folder in folders:
-        if not os.path.lexists(f"/{folder}"):
-            os.makedirs(f"/{folder}", mode=0o755)
+    for directory in directories:
+        if not os.path.lexists(f"/{directory}"):
+            os.makedirs(f"/{directory}", mode=0o755)
     if host_names:
         os.makedirs("/etc", mode=0o755, exist_ok=True)
         with contextlib.suppress(FileNotFoundError):
@@ -255,8 +255,8 @@ def fingerprint(root: str) -> str:
         return ""
     for path, status, target in _walk_entries(root):
         if target or (stat.S_ISREG(status.st_mode) and status.st_size):
-            shown = target or f"{status.st_size} {int(status.st_mtime)}"
-            digest.update(f"{path}\0{shown}\0".encode("utf-8", "surrogateescape"))
+            description = target or f"{status.st_size} {int(status.st_mtime)}"
+            digest.update(f"{path}\0{description}\0".encode("utf-8", "surrogateescape"))
     return digest.hexdigest()
 
 
@@ -286,7 +286,7 @@ def run_in_root(
 ) -> None:
     """Run a command once in a root directory. If it fails, raise ImageRootError with its last output."""
     properties = {
-        name: value if isinstance(value, str) else value.written() for name, value in unit_settings(root, writable, ())
+        name: value if isinstance(value, str) else value.render() for name, value in unit_settings(root, writable, ())
     }
     properties = {name: value for name, value in properties.items() if value}
     # The output goes to the journal, which limits its size. The random name separates it from earlier calls.

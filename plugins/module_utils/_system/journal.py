@@ -24,14 +24,14 @@ _RESERVED = frozenset({"at", "run", "event"})
 def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
     """Append one entry, fsync it and return it. ``facts`` must be JSON-serializable and contain no secrets."""
     entry = build_entry(path, run, event, facts)
-    folder = parent(path)
-    make_dirs(folder, mode=0o700)
-    new = not os.path.exists(path)
+    directory = parent(path)
+    make_dirs(directory, mode=0o700)
+    is_new = not os.path.exists(path)
     try:
         fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600)
         try:
             # Start a new line if a power loss truncated the previous one.
-            start = b"" if new or _ends_with_newline(path) else b"\n"
+            start = b"" if is_new or _ends_with_newline(path) else b"\n"
             line = start + json.dumps(entry).encode() + b"\n"
             # A single write(2) with O_APPEND, so that concurrent writers never interleave.
             if os.write(fd, line) != len(line):
@@ -39,8 +39,8 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
             os.fsync(fd)
         finally:
             os.close(fd)
-        if new:
-            fsync_dir(folder)
+        if is_new:
+            fsync_dir(directory)
     except OSError as exc:
         raise FileError(f"{path} cannot be written: {exc.strerror}") from exc
     return entry

@@ -54,15 +54,15 @@ def acquire(
     and ``host``. With ``over``, the lock is taken over even if the other run's controller is still connected.
     """
     with _flock(path, clock):
-        held = read(path)
-        if _is_same_run(held, requester):
+        holder = read(path)
+        if _is_same_run(holder, requester):
             return LockResult(True, {})
-        if held and not over and _is_holder_active(held, proc):
-            return LockResult(False, held)
+        if holder and not over and _is_holder_active(holder, proc):
+            return LockResult(False, holder)
         now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         record = {**requester, "since": now, "connection": connection_of(os.getpid(), proc)}
         write_atomic(path, (json.dumps(record, sort_keys=True) + "\n").encode(), mode=0o600)
-        return LockResult(True, held)
+        return LockResult(True, holder)
 
 
 def release(path: TrustedPath, requester: Mapping[str, t.Any]) -> bool:
@@ -122,27 +122,27 @@ def is_connected(connection: str, proc: TrustedPath = PROC) -> bool:
     return any(connected.state == ESTABLISHED and connected.peer_port == port for connected in tcp_sockets(proc))
 
 
-def _is_holder_active(held: Mapping[str, t.Any], proc: TrustedPath) -> bool:
-    connection = str(held.get("connection") or "")
+def _is_holder_active(holder: Mapping[str, t.Any], proc: TrustedPath) -> bool:
+    connection = str(holder.get("connection") or "")
     # Without an SSH connection there is no way to detect that the run has ended, so it counts as active.
     return is_connected(connection, proc) if connection else True
 
 
-def _is_same_run(held: Mapping[str, t.Any], requester: Mapping[str, t.Any]) -> bool:
-    return bool(held) and all(held.get(name) == requester[name] for name in ("run", "controller"))
+def _is_same_run(holder: Mapping[str, t.Any], requester: Mapping[str, t.Any]) -> bool:
+    return bool(holder) and all(holder.get(name) == requester[name] for name in ("run", "controller"))
 
 
 @contextlib.contextmanager
 def _flock(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     """Hold an exclusive flock(2), so that no other process reads or writes the lock file meanwhile."""
     make_dirs(parent(path), mode=0o700)
-    guard = f"{path}.guard"
+    flock_path = f"{path}.guard"
     try:
-        fd = os.open(guard, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+        fd = os.open(flock_path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     except OSError as exc:
-        raise LockError(f"{guard} cannot be opened: {exc.strerror}") from exc
+        raise LockError(f"{flock_path} cannot be opened: {exc.strerror}") from exc
 
-    def is_ours() -> bool:
+    def try_lock() -> bool:
         try:
             fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -150,10 +150,10 @@ def _flock(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
         return True
 
     try:
-        if not wait_until(is_ours, bool, timeout=_FLOCK_TIMEOUT_S, interval=0.05, clock=clock).ok:
+        if not wait_until(try_lock, bool, timeout=_FLOCK_TIMEOUT_S, interval=0.05, clock=clock).ok:
             raise LockError(
-                f"Another process still holds {guard} after {_FLOCK_TIMEOUT_S} s. Find it with 'fuser {guard}', stop "
-                "it, and run the playbook again"
+                f"Another process still holds {flock_path} after {_FLOCK_TIMEOUT_S} s. Find it with "
+                f"'fuser {flock_path}', stop it, and run the playbook again"
             )
         yield
     finally:

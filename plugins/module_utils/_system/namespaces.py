@@ -30,12 +30,12 @@ def unshare(kind: str, purpose: str) -> Iterator[None]:
     The first process in a ``pid`` namespace is its init. When it exits, the kernel kills all others, even if they have
     detached.
     """
-    with open(f"/proc/self/ns/{kind}", "rb") as before:
+    with open(f"/proc/self/ns/{kind}", "rb") as original:
         _call_libc("unshare", f"{purpose} cannot be created", _FLAGS[kind])
         try:
             yield
         finally:
-            enter(kind, before.fileno(), "The previous namespace")
+            enter(kind, original.fileno(), "The previous namespace")
 
 
 def enter(kind: str, fd: int, subject: str) -> None:

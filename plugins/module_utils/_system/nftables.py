@@ -54,20 +54,20 @@ def replace_table_script(table: str, rules: Sequence[str]) -> str:
 
 def load_rules(script: str, *, run: Runner = _run) -> None:
     """Run an nft script. Raise NftablesError if nft rejects it."""
-    done = run(["nft", "-f", "-"], stdin=script)
-    if done.rc != 0:
-        raise NftablesError(f"nft could not load the firewall rules: {done.stderr.strip()}")
+    result = run(["nft", "-f", "-"], stdin=script)
+    if result.rc != 0:
+        raise NftablesError(f"nft could not load the firewall rules: {result.stderr.strip()}")
 
 
 def delete_table(table: str, *, run: Runner = _run) -> None:
     """Delete a table if it exists. Raise NftablesError on any other failure."""
     try:
-        done = run(delete_table_command(table))
+        result = run(delete_table_command(table))
     except ProcessError:
         return  # without nft, no port was closed
-    if done.rc != 0 and not any(reason in done.stderr for reason in _NO_TABLE_ERRORS):
+    if result.rc != 0 and not any(reason in result.stderr for reason in _NO_TABLE_ERRORS):
         raise NftablesError(
-            f"nft could not open the ports again: {done.stderr.strip()}; run {' '.join(delete_table_command(table))}"
+            f"nft could not open the ports again: {result.stderr.strip()}; run {' '.join(delete_table_command(table))}"
         )
 
 
@@ -76,7 +76,7 @@ def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run:
 
     If ``client_url`` uses the host's own private address, the node can still reach its execution client there.
     """
-    listed = ", ".join(str(int(port)) for port in ports)
+    port_list = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
     is_local = host in ("localhost", "::1") or host.startswith("127.")
     rules = replace_table_script(
@@ -85,12 +85,12 @@ def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run:
             "ip daddr 127.0.0.0/8 accept",
             "ip6 daddr ::1 accept",
             *([] if is_local else ['iif "lo" accept']),
-            f"tcp dport {{ {listed} }} reject with tcp reset",
+            f"tcp dport {{ {port_list} }} reject with tcp reset",
         ],
     )
-    done = run(["nft", "-f", "-"], stdin=rules)
-    if done.rc != 0:
-        raise NftablesError(f"nft could not close the ports {listed}: {done.stderr.strip()}")
+    result = run(["nft", "-f", "-"], stdin=rules)
+    if result.rc != 0:
+        raise NftablesError(f"nft could not close the ports {port_list}: {result.stderr.strip()}")
 
 
 def delete_table_command(table: str) -> list[str]:
@@ -101,6 +101,6 @@ def delete_table_command(table: str) -> list[str]:
 def open_intake(table: str, *, run: Runner = _run) -> None:
     """Undo ``close_intake``, if the ports are closed. Raise NftablesError if nft fails."""
     # Version 1.0.0 named the table after the first 14 characters of the unit name only.
-    former = table.rpartition("_")[0][: len(_PREFIX) + 14]
-    for name in (former, table):
+    legacy_table = table.rpartition("_")[0][: len(_PREFIX) + 14]
+    for name in (legacy_table, table):
         delete_table(name, run=run)

@@ -26,12 +26,14 @@ if t.TYPE_CHECKING:
 _MOUNT_ID = re.compile(rb"^mnt_id:\s*(\d+)", re.MULTILINE)
 
 
-def find_holders(folders: Iterable[str], *, pids: Iterable[int] | None = None, proc: TrustedPath = PROC) -> list[int]:
+def find_holders(
+    directories: Iterable[str], *, pids: Iterable[int] | None = None, proc: TrustedPath = PROC
+) -> list[int]:
     """Return the other processes that have one of the directories, or a file below it, open."""
     mounts = _Mounts(proc)
     contents: dict[bytes, set[tuple[int, int]]] = {}
-    for folder in folders:
-        for device, entry in _walk_inodes(folder, mounts):
+    for directory in directories:
+        for device, entry in _walk_inodes(directory, mounts):
             contents.setdefault(device, set()).add(entry)
     if not contents:
         return []
@@ -54,28 +56,28 @@ def _is_in(file: tuple[bytes, str], contents: dict[bytes, set[tuple[int, int]]])
     return (status.st_dev, status.st_ino) in contents[device]
 
 
-def _walk_inodes(folder: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, int]]]:
+def _walk_inodes(path: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, int]]]:
     """Yield (device of the mount, (device, inode)) for the directory and everything below it."""
     try:
-        top = os.open(os.path.realpath(folder), os.O_RDONLY | os.O_DIRECTORY)
+        top = os.open(os.path.realpath(path), os.O_RDONLY | os.O_DIRECTORY)
     except OSError:
         return
     devices: dict[int, bytes] = {}
     try:
-        for _path, _folders, names, directory in os.fwalk(".", dir_fd=top):
-            status = os.fstat(directory)
+        for _path, _directories, names, dir_fd in os.fwalk(".", dir_fd=top):
+            status = os.fstat(dir_fd)
             if status.st_dev not in devices:  # the directory itself, or a mount in it
-                devices[status.st_dev] = mounts.device(mounts.id_of(f"/proc/self/fdinfo/{directory}"), "self")
-            for entry in (status, *_stat_entries(names, directory)):
+                devices[status.st_dev] = mounts.device(mounts.id_of(f"/proc/self/fdinfo/{dir_fd}"), "self")
+            for entry in (status, *_stat_entries(names, dir_fd)):
                 yield devices[status.st_dev], (entry.st_dev, entry.st_ino)
     finally:
         os.close(top)
 
 
-def _stat_entries(names: Iterable[str], directory: int) -> Iterator[os.stat_result]:
+def _stat_entries(names: Iterable[str], dir_fd: int) -> Iterator[os.stat_result]:
     for name in names:
         with contextlib.suppress(OSError):  # a running node deletes files constantly
-            yield os.stat(name, dir_fd=directory, follow_symlinks=False)
+            yield os.stat(name, dir_fd=dir_fd, follow_symlinks=False)
 
 
 def _list_open_files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:

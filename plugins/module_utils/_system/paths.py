@@ -27,9 +27,7 @@ APPLIED_CONFIG = "applied-config.json"
 """The record of the last configuration that the collection wrote, for drift detection."""
 FIRST_ELECTION_TIMEOUT_S = 5
 """The Raft timeout until ``finalize``: without a leader, a member starts an election after one to three times this."""
-MAX_FIRST_ELECTION_S = (
-    5 * FIRST_ELECTION_TIMEOUT_S
-)  # Time for the others to elect a leader, including one retry.
+MAX_FIRST_ELECTION_S = 5 * FIRST_ELECTION_TIMEOUT_S  # Time for the others to elect a leader, including one retry.
 FIRST_START = "# For the first start of the cluster, until the stage finalize has run."
 """Comment in every member's evnode.yaml until ``finalize``."""
 RETURNS_LATE = "# The first leader,"
@@ -41,7 +39,7 @@ LONG_LEASE = f"{RETURNS_LATE} until a run finds its node started again: the othe
 LEASE_S = 2
 """The first leader's lease timeout, and therefore how long the others wait for it after ``finalize``."""
 RAFT_STATE = "raft-state.json"
-"""The file beside a member's evnode.yaml that records what its Raft timeouts were computed for."""
+"""The file next to a member's evnode.yaml that records what its Raft timeouts were computed for."""
 RESTART_DELAY = "restart-delay"
 """The file next to a member's evnode.yaml with the seconds that its unit waits before it restarts the node.
 

@@ -126,10 +126,10 @@ def _stdin_file(text: str | None) -> Iterator[t.Any]:
 
 def _read_output(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, bytes]:
     """Return both streams once all processes have closed them."""
-    pieces: dict[t.Any, list[bytes]] = {process.stdout: [], process.stderr: []}
+    chunks: dict[t.Any, list[bytes]] = {process.stdout: [], process.stderr: []}
     size = 0
     with selectors.DefaultSelector() as selector:
-        for pipe in filter(None, pieces):
+        for pipe in filter(None, chunks):
             selector.register(pipe, selectors.EVENT_READ)
         while selector.get_map():
             seconds = deadline - time.monotonic()
@@ -137,14 +137,14 @@ def _read_output(process: subprocess.Popen[bytes], deadline: float) -> tuple[byt
             if not ready:
                 raise TimeoutError
             for key, _events in ready:
-                piece = os.read(key.fd, 1 << 16)
-                if not piece:
+                chunk = os.read(key.fd, 1 << 16)
+                if not chunk:
                     selector.unregister(key.fileobj)
-                pieces[key.fileobj].append(piece)
-                size += len(piece)
+                chunks[key.fileobj].append(chunk)
+                size += len(chunk)
             if size > MAX_OUTPUT:
                 raise OverflowError
-    return b"".join(pieces[process.stdout]), b"".join(pieces[process.stderr])
+    return b"".join(chunks[process.stdout]), b"".join(chunks[process.stderr])
 
 
 def terminate_group(process: subprocess.Popen[bytes], timeout: float) -> None:
@@ -185,9 +185,9 @@ def reap(pid: int) -> None:
 
 def _wait_for_exit(pid: int, deadline: float) -> None:
     """Wait until a process has exited, without reaping it."""
-    pause = 0.0005
+    delay = 0.0005
     while os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:
         if time.monotonic() >= deadline:
             raise TimeoutError
-        time.sleep(pause)
-        pause = min(2 * pause, 0.05)
+        time.sleep(delay)
+        delay = min(2 * delay, 0.05)

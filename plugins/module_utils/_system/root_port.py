@@ -22,12 +22,12 @@ def bind(address: str) -> socket.socket:
     for port in random.sample(PORTS, len(PORTS)):
         if _has_service(port):
             continue
-        link = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_STREAM)
+        sock = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_STREAM)
         try:
-            link.bind((address, port))
-            return link
+            sock.bind((address, port))
+            return sock
         except OSError as exc:
-            link.close()
+            sock.close()
             if exc.errno != errno.EADDRINUSE:
                 raise
     raise OSError(errno.EADDRINUSE, f"no port from {PORTS.start} to {PORTS.stop - 1} is free at {address}")

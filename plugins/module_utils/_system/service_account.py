@@ -37,7 +37,7 @@ def service_account(node: Mapping[str, t.Any], *, may_be_missing: bool = False, 
 
 
 def unit_account(unit: str, *, run: Runner = _run) -> Account:
-    """Return the rights with which systemd starts a unit: root's if it has no ``User=``, or does not exist."""
+    """Return the account with which systemd starts a unit: root if it has no ``User=``, or does not exist."""
     names = ["User", "Group", "SupplementaryGroups"]
     properties = show(f"{unit}.service", names, run=run) if os.path.isdir(_BOOTED) else {}
     return with_groups(properties.get("User"), properties.get("Group"), properties, may_be_missing=True)

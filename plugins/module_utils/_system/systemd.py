@@ -41,32 +41,32 @@ def show(unit: str, properties: Sequence[str], *, run: Runner = _run) -> dict[st
 
 def show_each(units: Sequence[str], properties: Sequence[str], *, run: Runner = _run) -> list[dict[str, str]]:
     """Like ``show``, for several units. The results are in the order of ``units``."""
-    done = run(["systemctl", "show", "--no-pager", f"--property={','.join(properties)}", "--", *units])
-    if done.rc != 0:
-        raise UnitError(f"systemctl show {', '.join(units)} failed: {done.stderr.strip() or done.stdout.strip()}")
-    each: list[dict[str, str]] = [{}]
-    for line in done.stdout.splitlines():
+    result = run(["systemctl", "show", "--no-pager", f"--property={','.join(properties)}", "--", *units])
+    if result.rc != 0:
+        raise UnitError(f"systemctl show {', '.join(units)} failed: {result.stderr.strip() or result.stdout.strip()}")
+    results: list[dict[str, str]] = [{}]
+    for line in result.stdout.splitlines():
         name, equals, value = line.partition("=")
         if equals:
-            each[-1][name] = f"{each[-1][name]}\n{value}" if name in each[-1] else value
-        elif not line and len(each) < len(units):
-            each.append({})
-    return each + [{} for _unit in units[len(each) :]]
+            results[-1][name] = f"{results[-1][name]}\n{value}" if name in results[-1] else value
+        elif not line and len(results) < len(units):
+            results.append({})
+    return results + [{} for _unit in units[len(results) :]]
 
 
 def all_properties(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
     """Return all properties of a unit as typed D-Bus values. A command line, for example, is a list."""
     escaped = "".join(char if re.fullmatch(r"[A-Za-z0-9]", char) else f"_{ord(char):02x}" for char in unit)
     bus_object = ["org.freedesktop.systemd1", f"/org/freedesktop/systemd1/unit/{escaped}"]
-    done = run(["busctl", "--json=short", "call", *bus_object, "org.freedesktop.DBus.Properties", "GetAll", "s", ""])
-    if done.rc != 0:
+    result = run(["busctl", "--json=short", "call", *bus_object, "org.freedesktop.DBus.Properties", "GetAll", "s", ""])
+    if result.rc != 0:
         raise UnitError(
-            f"Cannot read the properties of {unit} from systemd: {done.stderr.strip() or done.stdout.strip()}"
+            f"Cannot read the properties of {unit} from systemd: {result.stderr.strip() or result.stdout.strip()}"
         )
     try:
-        return {name: value["data"] for name, value in json.loads(done.stdout)["data"][0].items()}
+        return {name: value["data"] for name, value in json.loads(result.stdout)["data"][0].items()}
     except (ValueError, LookupError, TypeError) as exc:
-        raise UnitError(f"busctl did not return the properties of {unit} as JSON: {done.stdout[:80]!r}") from exc
+        raise UnitError(f"busctl did not return the properties of {unit} as JSON: {result.stdout[:80]!r}") from exc
 
 
 def active_state(unit: str, *, run: Runner = _run) -> str:
@@ -120,24 +120,24 @@ def daemon_reload(*, run: Runner = _run) -> None:
 
 def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
     """Return the last lines a unit wrote, oldest first."""
-    done = run(["journalctl", "--no-pager", "--output=cat", f"--lines={lines}", "--unit", unit])
-    return done.stdout.splitlines() if done.rc == 0 else []
+    result = run(["journalctl", "--no-pager", "--output=cat", f"--lines={lines}", "--unit", unit])
+    return result.stdout.splitlines() if result.rc == 0 else []
 
 
 def read_process_output(identifier: str, *, run: Runner = _run) -> list[str]:
     """Return the last lines logged under a ``SyslogIdentifier=``, which leaves out systemd's own messages."""
     run(["journalctl", "--sync"])  # the process may exit before journald has read its output
-    done = run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--lines=100", f"--identifier={identifier}"])
-    return done.stdout.splitlines() if done.rc == 0 else []
+    result = run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--lines=100", f"--identifier={identifier}"])
+    return result.stdout.splitlines() if result.rc == 0 else []
 
 
 def _run_systemctl(
     argv: Sequence[str], subject: str, timeout: float, run: Runner, accepted: Sequence[int] = (0,)
 ) -> None:
-    done = run(argv, timeout=timeout)
-    if done.rc not in accepted:
+    result = run(argv, timeout=timeout)
+    if result.rc not in accepted:
         verb = argv[1]
-        raise UnitError(f"systemctl {verb} failed for {subject}: {done.stderr.strip() or f'exit code {done.rc}'}")
+        raise UnitError(f"systemctl {verb} failed for {subject}: {result.stderr.strip() or f'exit code {result.rc}'}")
 
 
 class TransientUnit(t.NamedTuple):
@@ -169,7 +169,7 @@ def launch(transient: TransientUnit, *, wait: bool = False, run: Runner = _run) 
         stop(transient.unit, run=run)
     reset_failed(transient.unit, run=run)
     settings = {"Type": "exec", "RuntimeMaxSec": str(transient.limit), **transient.properties}
-    done = run(
+    result = run(
         [
             "systemd-run",
             "--quiet",
@@ -182,8 +182,8 @@ def launch(transient: TransientUnit, *, wait: bool = False, run: Runner = _run) 
         ],
         timeout=transient.limit + 60 if wait else 60,
     )
-    if done.rc != 0:
-        raise UnitError(f"systemd-run of {transient.unit} failed: {done.stderr.strip() or f'exit code {done.rc}'}")
+    if result.rc != 0:
+        raise UnitError(f"systemd-run of {transient.unit} failed: {result.stderr.strip() or f'exit code {result.rc}'}")
 
 
 def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _run) -> None:
@@ -191,7 +191,7 @@ def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _ru
 
     Use it to undo a temporary change. Arm it before making the change, so that the change is always time-limited.
     """
-    done = run(
+    result = run(
         [
             "systemd-run",
             "--quiet",
@@ -202,9 +202,9 @@ def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _ru
             *transient_command(argv),
         ]
     )
-    if done.rc != 0:
+    if result.rc != 0:
         raise UnitError(
-            f"The timer {unit} cannot be started, so the action that depends on it was not run: {done.stderr.strip()}"
+            f"The timer {unit} cannot be started, so the action that depends on it was not run: {result.stderr.strip()}"
         )
 
 
@@ -223,8 +223,8 @@ def log_summary(unit: str, *, run: Runner = _run) -> str:
 def last_exit_summary(unit: str, *, run: Runner = _run) -> str:
     """Summarize what the unit logged before its last exit, even if systemd has restarted it since."""
     log = unit_log(unit, lines=200, run=run)
-    ends = [number for number, line in enumerate(log) if line.startswith(f"{unit}: Main process exited")]
-    return error_summary(log[: ends[-1]] if ends else log)
+    exits = [number for number, line in enumerate(log) if line.startswith(f"{unit}: Main process exited")]
+    return error_summary(log[: exits[-1]] if exits else log)
 
 
 def error_summary(log: Sequence[str]) -> str:
@@ -239,18 +239,18 @@ def isolated_network(address: str) -> Iterator[None]:
     """Enter a new network namespace with only a loopback interface, which has ``address``. Children stay in it."""
     with namespaces.unshare("net", "An isolated network namespace"):
         for step in (["link", "set", "lo", "up"], ["address", "add", address, "dev", "lo"]):
-            done = _run(["ip", *step])
-            if done.rc != 0:
-                raise UnitError(f"ip {' '.join(step)} failed in an isolated network namespace: {done.stderr.strip()}")
+            result = _run(["ip", *step])
+            if result.rc != 0:
+                raise UnitError(f"ip {' '.join(step)} failed in an isolated network namespace: {result.stderr.strip()}")
         yield
 
 
 @contextlib.contextmanager
 def network_of(pid: int) -> Iterator[None]:
     """Enter the network namespace of a process, on the calling thread."""
-    with open("/proc/self/ns/net", "rb") as back, open(f"/proc/{pid}/ns/net", "rb") as network:
+    with open("/proc/self/ns/net", "rb") as original, open(f"/proc/{pid}/ns/net", "rb") as network:
         namespaces.enter("net", network.fileno(), "The network namespace of a process")
         try:
             yield
         finally:
-            namespaces.enter("net", back.fileno(), "The network namespace of the host")
+            namespaces.enter("net", original.fileno(), "The network namespace of the host")

@@ -60,11 +60,11 @@ def open_parent(path: str) -> Iterator[tuple[int, str]]:
 
     It is opened with O_PATH, for calls that take a ``dir_fd``.
     """
-    *folders, name = [part for part in path.split("/") if part]
+    *directories, name = [part for part in path.split("/") if part]
     fd = os.open("/", _OPEN_ENTRY)
     try:
-        for folder in folders:
-            inner = os.open(folder, _OPEN_ENTRY | os.O_DIRECTORY, dir_fd=fd)
+        for directory in directories:
+            inner = os.open(directory, _OPEN_ENTRY | os.O_DIRECTORY, dir_fd=fd)
             os.close(fd)
             fd = inner
         yield fd, name
@@ -77,13 +77,13 @@ def walk(path: str) -> Iterator[Entry]:
 
     Root's ``lost+found``, which every ext4 file system has, is skipped.
     """
-    with open_parent(path) as (folder, name):
-        yield from _walk(folder, name, path, _MAX_DEPTH)
+    with open_parent(path) as (dir_fd, name):
+        yield from _walk(dir_fd, name, path, _MAX_DEPTH)
 
 
-def _walk(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
+def _walk(dir_fd: int, name: str, path: str, levels: int) -> Iterator[Entry]:
     try:
-        fd = os.open(name, _OPEN_ENTRY, dir_fd=folder)
+        fd = os.open(name, _OPEN_ENTRY, dir_fd=dir_fd)
     except FileNotFoundError:
         return  # a running node deletes files constantly
     try:
@@ -106,17 +106,17 @@ def _walk(folder: int, name: str, path: str, levels: int) -> Iterator[Entry]:
         os.close(fd)
 
 
-def find_unsuitable_entry(path: str, owners: Collection[int] = ()) -> str:
+def find_unsuitable_entry(path: str, owners: Collection[int] = ()) -> str | None:
     """Describe the first entry that ``chown_tree`` would refuse, with a remedy; None if there is none.
 
     ``owners`` are the accounts whose entries are accepted, by default the owner of ``path``.
     """
-    examiner = _EntryChecker(path, owners)
+    checker = _EntryChecker(path, owners)
     for entry in walk(path):
-        trouble = examiner.trouble(entry) or _immutable_problem(entry)
-        if trouble:
-            return trouble
-    return ""
+        problem = checker.find_problem(entry) or _immutable_problem(entry)
+        if problem:
+            return problem
+    return None
 
 
 def chown_tree(path: str, uid: int, gid: int, *, former: Collection[int] = (), keeps_unsuitable: bool = False) -> None:
@@ -126,12 +126,12 @@ def chown_tree(path: str, uid: int, gid: int, *, former: Collection[int] = (), k
     are the accounts whose entries are accepted, by default the owner of ``path``; an interrupted call leaves entries of
     both owners. With ``keeps_unsuitable``, unsuitable entries are skipped instead.
     """
-    examiner = _EntryChecker(path, {*former, uid} if former else ())
+    checker = _EntryChecker(path, {*former, uid} if former else ())
     for entry in walk(path):
-        trouble = examiner.trouble(entry)
-        if trouble and not keeps_unsuitable:
-            raise TreeError(f"Cannot change the owner of {path}, because it contains {trouble}")
-        if not trouble:
+        problem = checker.find_problem(entry)
+        if problem and not keeps_unsuitable:
+            raise TreeError(f"Cannot change the owner of {path}, because it contains {problem}")
+        if not problem:
             _chown_entry(entry, uid, gid)
 
 
@@ -151,16 +151,16 @@ def _chown_entry(entry: Entry, uid: int, gid: int) -> None:
 
 def _remove_acls(entry: Entry) -> bool:
     """Remove the ACLs of a file or directory. Return whether it had an access ACL."""
-    had_lists = []
+    removed = []
     for name in _ACL_XATTRS if stat.S_ISDIR(entry.status.st_mode) else _ACL_XATTRS[:1]:
         try:
             os.getxattr(entry.open_path, name)  # removexattr also succeeds if there is no ACL
             os.removexattr(entry.open_path, name)
-            had_lists.append(name)
+            removed.append(name)
         except OSError as exc:
             if exc.errno not in _NO_ACL_ERRORS:
                 raise
-    return _ACL_XATTRS[0] in had_lists
+    return _ACL_XATTRS[0] in removed
 
 
 class _EntryChecker:
@@ -171,13 +171,13 @@ class _EntryChecker:
         self._mounts = _mount_points()
         self._device: int | None = None
 
-    def trouble(self, entry: Entry) -> str:
+    def find_problem(self, entry: Entry) -> str | None:
         """Return what is wrong with an entry and its remedy, or None. Pass the top directory first."""
         path, status = entry.path, entry.status
         if self._device is None:
             self._device = status.st_dev
             self._owners = self._owners or (status.st_uid,)
-            return ""
+            return None
         if path in self._mounts or status.st_dev != self._device:
             return (
                 f"a mount point or a subvolume ({path}), which would be back at its old path after a reboot; mount it "
@@ -193,7 +193,7 @@ class _EntryChecker:
                 f"an entry owned by {user_name(status.st_uid)} ({path}); give it to the owner of {self._top} with "
                 "chown -R"
             )
-        return ""
+        return None
 
 
 def _mount_points() -> frozenset[str]:
@@ -206,10 +206,10 @@ def _mount_points() -> frozenset[str]:
     )
 
 
-def _immutable_problem(entry: Entry) -> str:
+def _immutable_problem(entry: Entry) -> str | None:
     """Return why not even root can change an entry; None if it can, or if the file system has no such flags."""
     if not stat.S_ISDIR(entry.status.st_mode) and not stat.S_ISREG(entry.status.st_mode):
-        return ""
+        return None
     with contextlib.suppress(OSError):
         fd = os.open(entry.open_path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
         try:
@@ -218,4 +218,4 @@ def _immutable_problem(entry: Entry) -> str:
             os.close(fd)
         if flags & _IMMUTABLE_FLAGS:
             return f"an immutable entry ({entry.path}); run chattr -i -a {entry.path}"
-    return ""
+    return None

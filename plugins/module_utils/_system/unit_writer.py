@@ -44,13 +44,13 @@ class Command(t.NamedTuple):
     prefix: str = ""
     arguments_from: str = ""
 
-    def written(self) -> str:
-        program, *others = self.arguments
-        if not str(program).startswith("/"):
+    def render(self) -> str:
+        binary, *arguments = self.arguments
+        if not str(binary).startswith("/"):
             # systemd would search its path for it, or parse its first character as a prefix such as +.
-            raise UnitFileError(f"{str(program)[:200]!r} is not the absolute path of a binary")
-        words = [self.prefix + _quote_word(_escape_specifiers(str(program)))]
-        for word in others:
+            raise UnitFileError(f"{str(binary)[:200]!r} is not the absolute path of a binary")
+        words = [self.prefix + _quote_word(_escape_specifiers(str(binary)))]
+        for word in arguments:
             text, name = word if isinstance(word, Variable) else (word, "")
             words.append(_quote_word(_escape_specifiers(text).replace("$", "$$") + (f"${{{name}}}" if name else "")))
         return " ".join([*words, *([f"${self.arguments_from}"] if self.arguments_from else [])])
@@ -61,7 +61,7 @@ class Words(t.NamedTuple):
 
     words: Iterable[str]
 
-    def written(self) -> str:
+    def render(self) -> str:
         return " ".join(_quote_word(_escape_specifiers(word)) for word in self.words)
 
 
@@ -70,7 +70,7 @@ class Units(t.NamedTuple):
 
     names: Iterable[str]
 
-    def written(self) -> str:
+    def render(self) -> str:
         names = list(self.names)
         for name in names:
             if not _UNIT_NAME.match(name):
@@ -83,7 +83,7 @@ class Verbatim(t.NamedTuple):
 
     text: str
 
-    def written(self) -> str:
+    def render(self) -> str:
         return self.text
 
 
@@ -149,7 +149,7 @@ def arguments_file(arguments: Sequence[str]) -> str:
 def _format_line(name: str, value: Value, *, literal: bool = True) -> str:
     if not _SETTING_NAME.match(name):
         raise UnitFileError(f"{name[:40]!r} is not a valid name for a systemd setting, so the unit cannot be written")
-    text = (_escape_specifiers(value) if literal else value) if isinstance(value, str) else value.written()
+    text = (_escape_specifiers(value) if literal else value) if isinstance(value, str) else value.render()
     _refuse_control_characters(text, f"{name}=")
     # systemd strips whitespace, and treats a trailing backslash as a line continuation.
     if text != text.strip() or text.endswith("\\"):

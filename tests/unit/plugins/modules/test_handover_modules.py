@@ -54,13 +54,13 @@ def test_handover_is_started_with_the_given_settings_and_followed(run_module, mo
 )
 def test_client_ports_are_closed(configured, ports, required):
     node = {**PROFILE, "client_ports": [9090]}
-    settings = handover.settings_of({**GIVEN, "profile": node, "intake_ports": configured})
+    settings = handover.build_settings({**GIVEN, "profile": node, "intake_ports": configured})
     assert (settings.intake_ports, settings.intake_required) == (ports, required)
 
 
 def test_lazy_chain_gets_a_timeout_that_covers_its_interval():
     plain, lazy = (
-        handover.settings_of({**GIVEN, "intake_ports": [], "profile": {**PROFILE, "longest_interval_s": longest}})
+        handover.build_settings({**GIVEN, "intake_ports": [], "profile": {**PROFILE, "longest_interval_s": longest}})
         for longest in (1, 121)
     )
     assert lazy.limits.freeze == plain.limits.freeze + 120
@@ -103,4 +103,4 @@ def test_contradictory_options_start_nothing(run_module, changes, reason):
 )
 def test_each_node_is_queried_at_its_own_rpc_address(of_sequencer, of_member):
     node = {**PROFILE, "rpc_address": of_sequencer}
-    assert handover.settings_of({**GIVEN, "intake_ports": [], "profile": node}).rpc_address == of_member
+    assert handover.build_settings({**GIVEN, "intake_ports": [], "profile": node}).rpc_address == of_member

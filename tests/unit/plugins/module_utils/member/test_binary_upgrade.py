@@ -57,7 +57,7 @@ def host(public_dir: Path) -> Host:
 def test_a_binary_is_replaced_by_the_owner_of_its_directory(host: Host, owner: str) -> None:
     shutil.chown(host.directory, owner)
     upgrade = host.upgrade()
-    upgrade.put_beside()
+    upgrade.write_staged()
     upgrade.swap()
     status = host.program.stat()
     assert (pwd.getpwuid(status.st_uid).pw_name, status.st_mode & 0o7777) == (owner, 0o755)
@@ -92,10 +92,10 @@ def test_the_account_cannot_redirect_the_write_to_a_root_owned_file(
     if moment == "before the run":
         redirect()
         with pytest.raises(HaError, match="Permission denied"):
-            host.upgrade().put_beside()
+            host.upgrade().write_staged()
     else:
         upgrade = host.upgrade()
-        upgrade.put_beside()
+        upgrade.write_staged()
         redirect()
         upgrade.swap()
     assert (victim.read_text(), os.stat(victim).st_uid) == ("root:x:0:0", 0)
@@ -104,7 +104,7 @@ def test_the_account_cannot_redirect_the_write_to_a_root_owned_file(
 def test_only_the_uploaded_binary_is_installed(host: Host, as_chain: AsChain) -> None:
     shutil.chown(host.directory, CHAIN_USER)
     upgrade = host.upgrade()
-    upgrade.put_beside()
+    upgrade.write_staged()
     as_chain(["cp", "/dev/null", f"{host.program}.next"])
     with pytest.raises(HaError, match="does not have the checksum of the new binary"):
         upgrade.swap()
@@ -126,7 +126,7 @@ def test_a_new_binary_is_synced_before_it_is_renamed(host: Host, monkeypatch: py
     monkeypatch.setattr(os, "fsync", watched_sync)
     monkeypatch.setattr(os, "rename", watched_rename)
     upgrade = host.upgrade()
-    upgrade.put_beside()
+    upgrade.write_staged()
     upgrade.swap()
     number = host.program.stat().st_ino
     assert [name for name, inode in done if inode == number] == ["sync", "evnode.next", "evnode"]

@@ -20,7 +20,7 @@ ME = Account(os.geteuid(), os.getegid())
 @pytest.mark.parametrize("directory", ["/srv", "/", "srv/raft"])
 def test_a_raft_directory_is_at_least_two_levels_deep(directory: str) -> None:
     assert seal.raft_dir_problem(directory).startswith("the Raft directory must be an absolute path at least two")
-    assert seal.raft_dir_problem("/srv/raft") == ""
+    assert seal.raft_dir_problem("/srv/raft") is None
 
 
 def test_wipe_reports_whether_it_removed_anything(tmp_path) -> None:

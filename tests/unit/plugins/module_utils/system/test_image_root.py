@@ -134,8 +134,8 @@ def test_an_image_that_is_too_large_is_refused_before_it_is_copied(
 def test_a_unit_binds_the_paths_that_the_binary_uses() -> None:
     written = dict(image_root.unit_settings("/usr/local/lib/x/root", ["/srv/data"], ["/srv/files"]))
     assert written["RootDirectory"] == "/usr/local/lib/x/root"
-    assert written["BindPaths"].written() == "/srv/data"  # type: ignore[union-attr]
-    assert "/srv/files -/etc/hosts" in written["BindReadOnlyPaths"].written()  # type: ignore[union-attr]
+    assert written["BindPaths"].render() == "/srv/data"  # type: ignore[union-attr]
+    assert "/srv/files -/etc/hosts" in written["BindReadOnlyPaths"].render()  # type: ignore[union-attr]
     assert image_root.unit_settings("", ["/srv/data"], []) == []
 
 

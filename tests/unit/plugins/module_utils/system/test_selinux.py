@@ -98,7 +98,7 @@ def test_upgrade_and_its_rollback_keep_the_label(labelled, monkeypatch, can_link
     if not can_link:
         monkeypatch.setattr(os, "link", fail_with(errno.EPERM))
     upgrade = Upgrade(path, ME, source, hashlib.sha256(b"new").hexdigest())
-    upgrade.put_beside()
+    upgrade.write_staged()
     upgrade.swap()
     assert selinux.label_of(path) == label("evnode_exec_t")
     upgrade.undo()
