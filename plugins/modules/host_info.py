@@ -104,6 +104,7 @@ host:
 import base64
 import contextlib
 import json
+import platform
 import socket
 import sys
 import time
@@ -204,7 +205,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     if problem := python_problem():
-        module.fail_json(msg=problem)
+        module.fail_json(msg=problem, old_python=platform.python_version())
     began = time.time()
     try:
         # A listener of an earlier run may still be open. A host without systemd has none, and a preflight check reports

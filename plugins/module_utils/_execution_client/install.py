@@ -22,7 +22,7 @@ from .._member.new_member import binary_refusal
 from .._member.pause import is_outdated, start_client
 from .._member.secret_files import Change, Secret, put
 from .._node.client_flags import parse_flags
-from .._node.execution import ExecutionClient, ExecutionError
+from .._node.execution import ExecutionClient, ExecutionError, UnauthorizedError
 from .._node.host_address import replace_address
 from .._system import as_account as _rights
 from .._system import image_root, paths, selinux, systemd, unit_writer
@@ -525,6 +525,7 @@ def jwt_refusal(source: Source, target: Target) -> Refusal | None:
             "the execution client of this host to accept the sequencer's JWT secret",
             exc.message,
             "configure the client with that secret, and restart it",
+            is_unauthorized=isinstance(exc, UnauthorizedError),
         )
     return None
 

@@ -148,4 +148,5 @@ def _secret_refusal(path: str, account: Account, *, is_shared: bool) -> Refusal 
         f"nothing at {path}, or a file owned by {named(account)}",
         f"{path} already exists, and is owned by user {status.st_uid} (mode {mode:04o}) instead of {named(account)}",
         remedy,
+        path=path,
     )

@@ -35,6 +35,10 @@ class ExecutionError(HaError):
     """An execution client did not return the expected response."""
 
 
+class UnauthorizedError(ExecutionError):
+    """An execution client has rejected the credentials, with HTTP status 401 or 403."""
+
+
 class ExecutionClient:
     """Client for the few JSON-RPC methods that the collection needs."""
 
@@ -104,7 +108,8 @@ class ExecutionClient:
         try:
             status, body = self._server.request(json_body=request, headers=headers)
             if status != 200:
-                raise ExecutionError(f"{self.url} answered {status} to {method}")
+                error = UnauthorizedError if status in (401, 403) else ExecutionError
+                raise error(f"{self.url} answered {status} to {method}")
             reply = parse_json(body)
         except http_client.HttpError as exc:
             # pylint does not follow the base class of HttpError into another package.

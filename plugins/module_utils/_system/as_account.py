@@ -65,6 +65,10 @@ class Refusal(t.NamedTuple):
     expected: str
     found: str
     remedy: str
+    path: str | None = None
+    """The file that is in the way of a secret."""
+    is_unauthorized: bool = False
+    """An execution client has rejected the sequencer's JWT secret."""
 
     def __str__(self) -> str:
         return f"{self.found}; {self.remedy}"
@@ -278,7 +282,7 @@ def dir_refusal(account: Account, path: str) -> Refusal | None:
         ]
 
     result = _name_path("inspected", path, lambda: as_account(rights, find_problem))
-    return Refusal(*result) if result else None
+    return Refusal(result[0], result[1], result[2]) if result else None
 
 
 def named(account: Account) -> str:

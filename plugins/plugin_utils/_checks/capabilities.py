@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import WARN, Verdict, rule
+from .._model.verdicts import WARN, Verdict, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -18,12 +18,16 @@ if t.TYPE_CHECKING:
 _FIRST_UNPRIVILEGED_PORT = 1024
 
 # A warning only, because net.ipv4.ip_unprivileged_port_start can allow such a port.
-PRIVILEGED_PORT = rule("privileged-port", WARN)("""
-    A node that does not run as root needs `CAP_NET_BIND_SERVICE` to listen on a port below 1024. The capabilities of
-    the sequencer's unit or binary are not copied to new members, so their nodes would fail to start, before the
-    cutover. Evidence: the unit's user, and the P2P, RPC and Raft ports.
-    Message: The node does not run as root, and new members get no capability to listen on {found}.
-    Remedy: use ports from 1024 up, with a load balancer in front if clients need a lower one""")
+PRIVILEGED_PORT = declare_rule(
+    "privileged-port",
+    WARN,
+    why="A node that does not run as root needs `CAP_NET_BIND_SERVICE` to listen on a port below 1024. The "
+    "capabilities of the sequencer's unit or binary are not copied to new members, so their nodes would fail to "
+    "start, before the cutover.",
+    evidence="the unit's user, and the P2P, RPC and Raft ports.",
+    message="The node does not run as root, and new members get no capability to listen on {found}",
+    remedy="use ports from 1024 up, with a load balancer in front if clients need a lower one",
+)
 
 
 def privileged_ports(evidence: Evidence) -> Iterator[Verdict]:

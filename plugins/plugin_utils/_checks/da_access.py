@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .network import DA_UNREACHABLE
 
 if t.TYPE_CHECKING:
@@ -19,30 +19,54 @@ if t.TYPE_CHECKING:
 MANUAL = "docs/operate/data-availability.md"
 IN_INVENTORY = "in this member's evnode_config_overrides"
 
-DA_ACCESS = rule("da-access", OK)("The member's DA node accepts its token for submissions, and the account has funds.")
-DA_TOKEN_REJECTED = rule("da-token-rejected", BLOCK, WARN)("""
-    Only the leader submits blocks to the DA layer, so a wrong token would go unnoticed until a failover. Each Celestia
-    node accepts only its own tokens. Evidence: a read call from each member, with its `da.address` and `da.auth_token`.
-    Remedy: create a token on that DA node (celestia light auth write), and set it as da.auth_token in this member's
-    evnode_config_overrides""")
-DA_READ_ONLY = rule("da-read-only", BLOCK, WARN)("""
-    A token without write permission lets a member read the DA layer, but not publish. Evidence: a `blob.Submit` call
-    without blobs, which publishes nothing.
-    Remedy: create a token with write permission (celestia light auth write), and set it as da.auth_token in this
-    member's evnode_config_overrides""")
-DA_UNFUNDED = rule("da-unfunded", BLOCK, WARN)(f"""
-    Every submission costs a fee. Evidence: the balance of the DA node's account, or of those in `da.signing_addresses`
-    or `da.submit_options`. The minimum is {da_client.MIN_BALANCE_UTIA} utia.
-    Remedy: transfer funds to that account. No restart is needed""")
-DA_CANNOT_SUBMIT = rule("da-cannot-submit", BLOCK, WARN)("""
-    Either ev-node does not accept the form of `da.address`, or the Celestia node has no connection to a consensus node.
-    Evidence: `da.address`, and the DA node's response.
-    Remedy: correct da.address, or start the Celestia node with --core.ip""")
-DA_UNCHECKED = rule("da-unchecked", WARN)("""
-    Token and funds can only be tested at a Celestia node that answers JSON-RPC over HTTP. Evidence: the responses to
-    `state.AccountAddress`, `blob.Submit` and `state.Balance`.
-    Remedy: after the migration, transfer leadership to each member once, and check with --tags status that it
-    publishes""")
+DA_ACCESS = declare_rule(
+    "da-access", OK, why="The member's DA node accepts its token for submissions, and the account has funds."
+)
+DA_TOKEN_REJECTED = declare_rule(
+    "da-token-rejected",
+    BLOCK,
+    WARN,
+    why="Only the leader submits blocks to the DA layer, so a wrong token would go unnoticed until a failover. Each "
+    "Celestia node accepts only its own tokens.",
+    evidence="a read call from each member, with its `da.address` and `da.auth_token`.",
+    remedy="create a token on that DA node (celestia light auth write), and set it as da.auth_token in this member's "
+    "evnode_config_overrides",
+)
+DA_READ_ONLY = declare_rule(
+    "da-read-only",
+    BLOCK,
+    WARN,
+    why="A token without write permission lets a member read the DA layer, but not publish.",
+    evidence="a `blob.Submit` call without blobs, which publishes nothing.",
+    remedy="create a token with write permission (celestia light auth write), and set it as da.auth_token in this "
+    "member's evnode_config_overrides",
+)
+DA_UNFUNDED = declare_rule(
+    "da-unfunded",
+    BLOCK,
+    WARN,
+    why="Every submission costs a fee.",
+    evidence="the balance of the DA node's account, or of those in `da.signing_addresses` or `da.submit_options`. "
+    f"The minimum is {da_client.MIN_BALANCE_UTIA} utia.",
+    remedy="transfer funds to that account. No restart is needed",
+)
+DA_CANNOT_SUBMIT = declare_rule(
+    "da-cannot-submit",
+    BLOCK,
+    WARN,
+    why="Either ev-node does not accept the form of `da.address`, or the Celestia node has no connection to a "
+    "consensus node.",
+    evidence="`da.address`, and the DA node's response.",
+    remedy="correct da.address, or start the Celestia node with --core.ip",
+)
+DA_UNCHECKED = declare_rule(
+    "da-unchecked",
+    WARN,
+    why="Token and funds can only be tested at a Celestia node that answers JSON-RPC over HTTP.",
+    evidence="the responses to `state.AccountAddress`, `blob.Submit` and `state.Balance`.",
+    remedy="after the migration, transfer leadership to each member once, and check with --tags status that it "
+    "publishes",
+)
 
 _CONSEQUENCE = "As the leader, this member would not publish blocks"
 

@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 
-from .._model.verdicts import OK, WARN, Verdict, rule
+from .._model.verdicts import OK, WARN, Verdict, declare_rule
 from .._node_config.effective import SettingError, seconds
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
@@ -26,22 +26,35 @@ MIN_SUBMIT_TIMEOUT_S = 60.0
 _MAX_LAG_BLOCKS = 600
 _APPLY = "in this member's evnode_config_overrides, then run --tags restart"
 
-DA_NOT_PUBLISHING = rule("da-not-publishing", WARN)(f"""
-    ev-node only logs a failed submission, and keeps producing blocks. Evidence: the time span of the blocks that the
-    leader has not submitted. The limit is the largest of {MIN_SUBMIT_TIMEOUT_S:g} s, ten times `da.block_time` and
-    three times `da.batch_max_delay`. There is none with `da.batching_strategy: size`.
-    Remedy: search the node's journal for 'failed to submit', and check the DA node, its token and its funds. See
-    {MANUAL}#nothing-is-published""")
-DA_PUBLISHING = rule("da-publishing", OK)("The leader has submitted all but the latest blocks to the DA layer.")
-DA_INCLUDED_BEHIND = rule("da-included-behind", WARN)(f"""
-    A member prunes and finalizes blocks only up to its DA-included height, which ev-node can stop advancing. Evidence:
-    the time span of the submitted blocks that the member has not seen included. The limit is twice that of
-    `da-not-publishing`.
-    Remedy: see {MANUAL}#frozen-included-height""")
-DA_UNREAD = rule("da-unread", WARN)("""
-    Without these heights it is unknown whether blocks are published. Evidence: the node's RPC.
-    Message: The node's DA heights could not be read: {found}.
-    Remedy: run --tags status again. If the error persists, check the node's journal""")
+DA_NOT_PUBLISHING = declare_rule(
+    "da-not-publishing",
+    WARN,
+    why="ev-node only logs a failed submission, and keeps producing blocks.",
+    evidence="the time span of the blocks that the leader has not submitted. The limit is the largest of "
+    f"{MIN_SUBMIT_TIMEOUT_S:g} s, ten times `da.block_time` and three times `da.batch_max_delay`. There is none with "
+    "`da.batching_strategy: size`.",
+    remedy="search the node's journal for 'failed to submit', and check the DA node, its token and its funds. See "
+    f"{MANUAL}#nothing-is-published",
+)
+DA_PUBLISHING = declare_rule(
+    "da-publishing", OK, why="The leader has submitted all but the latest blocks to the DA layer."
+)
+DA_INCLUDED_BEHIND = declare_rule(
+    "da-included-behind",
+    WARN,
+    why="A member prunes and finalizes blocks only up to its DA-included height, which ev-node can stop advancing.",
+    evidence="the time span of the submitted blocks that the member has not seen included. The limit is twice that "
+    "of `da-not-publishing`.",
+    remedy=f"see {MANUAL}#frozen-included-height",
+)
+DA_UNREAD = declare_rule(
+    "da-unread",
+    WARN,
+    why="Without these heights it is unknown whether blocks are published.",
+    evidence="the node's RPC.",
+    message="The node's DA heights could not be read: {found}",
+    remedy="run --tags status again. If the error persists, check the node's journal",
+)
 
 
 def submit_timeout_s(settings: Mapping[str, object]) -> float | None:

@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .da_access import DA_ACCESS, MANUAL, access_problem, unchecked
 from .evidence import DA
 
@@ -22,27 +22,44 @@ if t.TYPE_CHECKING:
 
 _FROZEN = "would never advance, so it would neither prune nor finalize blocks"
 
-DA_NETWORK_DIFFERS = rule("da-network-differs", BLOCK, WARN)("""
-    A member whose DA node belongs to another network would publish where no full node reads. Evidence: the chain ID in
-    the latest header of each member's DA node.
-    Remedy: start this member's DA node with the same --p2p.network as the sequencer's, or correct da.address""")
-DA_START_HEIGHT = rule("da-start-height", BLOCK, WARN, OK)(f"""
-    A follower reads the DA layer from `da.start_height`, or else from `da_start_height` in the genesis, and retries a
-    height that it cannot get forever. Its DA-included height, on which pruning and finality depend, then never
-    advances. Celestia refuses height 0, and its nodes keep about seven days by default. Evidence: `header.GetByHeight`
-    from each member.
-    Remedy: set da.start_height as printed, or use a DA node that keeps all heights. See {MANUAL}#retention""")
-DA_START_LATE = rule("da-start-late", WARN)(f"""
-    The DA-included height advances one block at a time, so a member that skips DA heights with blocks that it has not
-    seen included stays behind for good. Evidence: the start height, compared with the DA height of the chain's first
-    block, or with a copied block store, of the latest included one.
-    Remedy: set da.start_height as printed, or use a DA node that keeps all heights. See {MANUAL}#retention""")
-DA_NO_WEBSOCKET = rule("da-no-websocket", WARN)(f"""
-    Followers subscribe to the DA node over WebSocket. ev-node's fallback, polling, cannot parse the responses of a
-    Celestia node. Evidence: a WebSocket handshake from each member.
-    Message: The DA node at {{found}} refuses WebSocket connections. As a follower, this member's DA-included height
-    {_FROZEN}.
-    Remedy: allow WebSocket upgrades in the proxy in front of the DA node""")
+DA_NETWORK_DIFFERS = declare_rule(
+    "da-network-differs",
+    BLOCK,
+    WARN,
+    why="A member whose DA node belongs to another network would publish where no full node reads.",
+    evidence="the chain ID in the latest header of each member's DA node.",
+    remedy="start this member's DA node with the same --p2p.network as the sequencer's, or correct da.address",
+)
+DA_START_HEIGHT = declare_rule(
+    "da-start-height",
+    BLOCK,
+    WARN,
+    OK,
+    why="A follower reads the DA layer from `da.start_height`, or else from `da_start_height` in the genesis, and "
+    "retries a height that it cannot get forever. Its DA-included height, on which pruning and finality depend, then "
+    "never advances. Celestia refuses height 0, and its nodes keep about seven days by default.",
+    evidence="`header.GetByHeight` from each member.",
+    remedy=f"set da.start_height as printed, or use a DA node that keeps all heights. See {MANUAL}#retention",
+)
+DA_START_LATE = declare_rule(
+    "da-start-late",
+    WARN,
+    why="The DA-included height advances one block at a time, so a member that skips DA heights with blocks that it "
+    "has not seen included stays behind for good.",
+    evidence="the start height, compared with the DA height of the chain's first block, or with a copied block "
+    "store, of the latest included one.",
+    remedy=f"set da.start_height as printed, or use a DA node that keeps all heights. See {MANUAL}#retention",
+)
+DA_NO_WEBSOCKET = declare_rule(
+    "da-no-websocket",
+    WARN,
+    why="Followers subscribe to the DA node over WebSocket. ev-node's fallback, polling, cannot parse the responses "
+    "of a Celestia node.",
+    evidence="a WebSocket handshake from each member.",
+    message="The DA node at {found} refuses WebSocket connections. As a follower, this member's DA-included height "
+    f"{_FROZEN}",
+    remedy="allow WebSocket upgrades in the proxy in front of the DA node",
+)
 
 
 def check_da(evidence: Evidence) -> Iterator[Verdict]:

@@ -10,7 +10,7 @@ import typing as t
 from itertools import permutations
 
 from .._model.members import quorum
-from .._model.verdicts import WARN, Verdict, rule
+from .._model.verdicts import WARN, Verdict, declare_rule
 from .._node_config.timings import SEND, TimingError, duration_ms, first_poll_ms
 from .evidence import raft_timings
 
@@ -29,18 +29,21 @@ class Answer(t.NamedTuple):
     write_ms: float
 
 
-DISTANT_QUORUM = rule("distant-quorum", WARN)("""
-    If the leader fails while its last block is being replicated, the next leader can produce a second block at the same
-    height. The guard service then transfers leadership. With three members that takes 5 to 10 s, and with a block time
-    below 0.5 s it may be too late. A new leader reads its Raft state once, 50 ms after its election or after a quarter
-    of `raft.send_timeout`, whichever is shorter. The last block must be committed by then. That takes two round trips
-    to a quorum and one disk write, which limits the RTT between members to about 20 ms. Evidence: the minimum of 20 RTT
-    samples between members and the write latency of their Raft disks, for every combination of failed leader and new
-    leader.
-    Message: High latency to a quorum can cause an orphaned block after a failover. A new leader needs {expected}, but
-    it takes {found}.
-    Remedy: reduce the RTT between the members, at least between enough of them to form a quorum after any one fails. A
-    longer node.block_time makes the problem less likely""")
+DISTANT_QUORUM = declare_rule(
+    "distant-quorum",
+    WARN,
+    why="If the leader fails while its last block is being replicated, the next leader can produce a second block at "
+    "the same height. The guard service then transfers leadership. With three members that takes 5 to 10 s, and with "
+    "a block time below 0.5 s it may be too late. A new leader reads its Raft state once, 50 ms after its election "
+    "or after a quarter of `raft.send_timeout`, whichever is shorter. The last block must be committed by then. That "
+    "takes two round trips to a quorum and one disk write, which limits the RTT between members to about 20 ms.",
+    evidence="the minimum of 20 RTT samples between members and the write latency of their Raft disks, for every "
+    "combination of failed leader and new leader.",
+    message="High latency to a quorum can cause an orphaned block after a failover. A new leader needs {expected}, "
+    "but it takes {found}",
+    remedy="reduce the RTT between the members, at least between enough of them to form a quorum after any one "
+    "fails. A longer node.block_time makes the problem less likely",
+)
 
 
 def distance(evidence: Evidence) -> Iterator[Verdict]:

@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Mapping, Sequence
     from urllib.parse import SplitResult
 
-    from .._model.chain import MemberFacts
+    from .._model.chain import MemberFacts, OutdatedSequencer
     from .._model.da import DaReading
     from .._model.host_facts import HostFacts, PortAnswer, RoundTrips
     from .._model.profile import Profile
@@ -30,7 +30,6 @@ if t.TYPE_CHECKING:
 # The name of the chain's DA node among the peers whose ports were tried.
 DA = "DA"
 
-_RESTART = "restart the sequencer"
 # Stop and start of a node; it then waits until its last block is one block time old, and for the next one.
 _RESTART_S = 1.5
 
@@ -54,7 +53,7 @@ class Options(t.TypedDict):
     handover_port: int
     raft_dir: str
     state: str
-    outdated: str
+    outdated: OutdatedSequencer | None
     joining: Sequence[str]
     profiles: Mapping[str, Profile]
     overrides: Mapping[str, object]
@@ -157,13 +156,15 @@ def raft_timings(evidence: Evidence) -> dict[str, str]:
     return timings(measured_rtt_ms(evidence), evidence.options["overrides"])
 
 
-def named_pauses(verdicts: Iterable[Verdict], evidence: Evidence) -> Iterator[Verdict]:
-    """Add to each remedy that restarts the sequencer for how long no block is made."""
+def add_restart_downtime(verdicts: Iterable[Verdict], evidence: Evidence) -> Iterator[Verdict]:
+    """Insert the expected downtime into each remedy that restarts the sequencer."""
     start_s = evidence.sequencer["start_s"] if evidence.sequencer else 0
-    pause = math.ceil(_RESTART_S + start_s + 2 * evidence.block_time_s)
+    note = f" (about {math.ceil(_RESTART_S + start_s + 2 * evidence.block_time_s)} s of downtime)"
     for verdict in verdicts:
-        remedy = verdict.remedy.replace(_RESTART, f"{_RESTART} (about {pause} s of downtime)", 1)
-        yield verdict._replace(remedy=remedy)
+        remedy, position = verdict.remedy, verdict.downtime_at
+        if position is not None:
+            remedy = remedy[:position] + note + remedy[position:]
+        yield verdict._replace(remedy=remedy, downtime_at=None)
 
 
 def is_loopback(host: str) -> bool:

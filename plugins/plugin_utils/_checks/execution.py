@@ -6,14 +6,13 @@
 
 from __future__ import annotations
 
-import re
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import rewrite_for_member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import execution_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import contains_address
 
-from .._model.verdicts import BLOCK, OK, Verdict, rule
+from .._model.verdicts import BLOCK, OK, Verdict, declare_rule
 from .client import Clients
 from .evidence import endpoint, is_loopback, size
 from .verify import EXECUTION_BEHIND, EXECUTION_SILENT
@@ -25,19 +24,20 @@ if t.TYPE_CHECKING:
     from .._model.profile import Profile
     from .evidence import Evidence
 
-# How a client answers to a JWT that was made with another secret.
-_NOT_ALLOWED = re.compile(r"answered 40[13]\b")
 # In blocks: client and node are not read at the same moment.
 _MAX_LAG = 1
 # Free space that has to remain after a copy.
 _SPARE_BYTES = 2**30
 
 
-EXECUTION_SHARED = rule("execution-shared", BLOCK)("""
-    Two nodes that share an execution client halt each other. Members get the sequencer's flags, with the sequencer's
-    address replaced by their own. A client on any other host would therefore be shared by all members. Evidence: the
-    client's URLs in the sequencer's flags.
-    Remedy: run an execution client on the sequencer's own host, and one on every new member""")
+EXECUTION_SHARED = declare_rule(
+    "execution-shared",
+    BLOCK,
+    why="Two nodes that share an execution client halt each other. Members get the sequencer's flags, with the "
+    "sequencer's address replaced by their own. A client on any other host would therefore be shared by all members.",
+    evidence="the client's URLs in the sequencer's flags.",
+    remedy="run an execution client on the sequencer's own host, and one on every new member",
+)
 
 
 def execution(evidence: Evidence) -> Iterator[Verdict]:
@@ -85,19 +85,29 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
     yield from _secrets(evidence, profile["jwt_file"], new_clients)
 
 
-EXECUTION_REFUSED = rule("execution-refused", BLOCK)("""
-    The `provision` stage installs the sequencer's execution client on this host, and never overwrites existing files.
-    Evidence: whether the client's binary, data directory, files or ports already exist or are in use on this host.
-    Message: The execution client cannot be installed here: {found}.
-    Remedy: move the conflicting file or directory away, free the port, or install the execution client on this host
-    manually""")
-EXECUTION_SPACE = rule("execution-space", BLOCK)("""
-    The execution client's data is often larger than the block store. Evidence: the free space in the client's data
-    directory. A new member whose client is installed or copied needs the size of the sequencer's client data plus 1
-    GiB. The source of a copy needs the size of a checkpoint plus 1 GiB.
-    Message: Not enough disk space for the execution client. The run needs {expected}, but only {found} is available.
-    Remedy: free up disk space, or use a larger disk""")
-EXECUTION_NEW = rule("execution-new", OK)("The host has no execution client, and the run can install the sequencer's.")
+EXECUTION_REFUSED = declare_rule(
+    "execution-refused",
+    BLOCK,
+    why="The `provision` stage installs the sequencer's execution client on this host, and never overwrites existing "
+    "files.",
+    evidence="whether the client's binary, data directory, files or ports already exist or are in use on this host.",
+    message="The execution client cannot be installed here: {found}",
+    remedy="move the conflicting file or directory away, free the port, or install the execution client on this host "
+    "manually",
+)
+EXECUTION_SPACE = declare_rule(
+    "execution-space",
+    BLOCK,
+    why="The execution client's data is often larger than the block store.",
+    evidence="the free space in the client's data directory. A new member whose client is installed or copied needs "
+    "the size of the sequencer's client data plus 1 GiB. The source of a copy needs the size of a checkpoint plus 1 "
+    "GiB.",
+    message="Not enough disk space for the execution client. The run needs {expected}, but only {found} is available",
+    remedy="free up disk space, or use a larger disk",
+)
+EXECUTION_NEW = declare_rule(
+    "execution-new", OK, why="The host has no execution client, and the run can install the sequencer's."
+)
 
 
 def _installation(name: str, source: ClientSource, host: NewClient) -> Iterator[Verdict]:
@@ -111,14 +121,22 @@ def _installation(name: str, source: ClientSource, host: NewClient) -> Iterator[
         yield EXECUTION_NEW(name, "an execution client, or room for it", f"room for {source['program']}")
 
 
-EXECUTION_UNIT = rule("execution-unit", BLOCK)("""
-    To copy an execution client's data, the collection must stop and start the client, and must know which files are
-    specific to the host: locks, node keys and secrets. Evidence: the client's unit and command line on every member.
-    Remedy: correct evnode_execution_service, or leave it empty so that each node syncs its own execution client""")
-EXECUTION_KIND = rule("execution-kind", BLOCK)("""
-    An execution client cannot read the data directory of a different client. Evidence: the binary in the client's unit.
-    Message: This host runs {found}, which cannot read data copied from the sequencer's {expected}.
-    Remedy: install the same execution client on every member""")
+EXECUTION_UNIT = declare_rule(
+    "execution-unit",
+    BLOCK,
+    why="To copy an execution client's data, the collection must stop and start the client, and must know which "
+    "files are specific to the host: locks, node keys and secrets.",
+    evidence="the client's unit and command line on every member.",
+    remedy="correct evnode_execution_service, or leave it empty so that each node syncs its own execution client",
+)
+EXECUTION_KIND = declare_rule(
+    "execution-kind",
+    BLOCK,
+    why="An execution client cannot read the data directory of a different client.",
+    evidence="the binary in the client's unit.",
+    message="This host runs {found}, which cannot read data copied from the sequencer's {expected}",
+    remedy="install the same execution client on every member",
+)
 
 
 def _units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -> Iterator[Verdict]:
@@ -145,16 +163,23 @@ def _units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -
             yield EXECUTION_SPACE(name, f"{size(needed)} free at {client['root']}", size(free))
 
 
-EXECUTION_GENESIS = rule("execution-genesis", BLOCK)("""
-    The execution client was initialized with the genesis of a different chain. Evidence: the hash of block 0, compared
-    with that of the sequencer's client.
-    Remedy: initialize this host's execution client with the sequencer's genesis file""")
-EXECUTION_AHEAD = rule("execution-ahead", BLOCK)("""
-    A node rolls its execution client back to its own height without confirmation. The client may hold the only copy of
-    those blocks. Evidence: the execution client of a new member has blocks, and its node has none.
-    Message: The execution client is at height {found}, but the node has no blocks yet and would roll all of them back.
-    Remedy: move the client's data directory away, or empty it if you do not need these blocks""")
-EXECUTION_READY = rule("execution-ready", OK)("The execution client responds, and has the chain's genesis.")
+EXECUTION_GENESIS = declare_rule(
+    "execution-genesis",
+    BLOCK,
+    why="The execution client was initialized with the genesis of a different chain.",
+    evidence="the hash of block 0, compared with that of the sequencer's client.",
+    remedy="initialize this host's execution client with the sequencer's genesis file",
+)
+EXECUTION_AHEAD = declare_rule(
+    "execution-ahead",
+    BLOCK,
+    why="A node rolls its execution client back to its own height without confirmation. The client may hold the only "
+    "copy of those blocks.",
+    evidence="the execution client of a new member has blocks, and its node has none.",
+    message="The execution client is at height {found}, but the node has no blocks yet and would roll all of them back",
+    remedy="move the client's data directory away, or empty it if you do not need these blocks",
+)
+EXECUTION_READY = declare_rule("execution-ready", OK, why="The execution client responds, and has the chain's genesis.")
 
 
 def _client(
@@ -182,13 +207,16 @@ def _client(
     yield EXECUTION_READY(name, "a client of the chain's genesis", str(client["version"]))
 
 
-EXECUTION_FLAGS = rule("execution-flags", BLOCK)("""
-    A member with a different genesis hash or fee recipient computes a different state from the same block. With a
-    different URL, its node would use an execution client that was not checked. Evidence: the member's
-    `evnode_application_flags`, compared with the flags of the running sequencer.
-    Message: The execution client settings in evnode_application_flags differ from the sequencer's. This member has
-    {found}, but needs {expected}.
-    Remedy: use the sequencer's values in evnode_application_flags. Different values can fork the chain""")
+EXECUTION_FLAGS = declare_rule(
+    "execution-flags",
+    BLOCK,
+    why="A member with a different genesis hash or fee recipient computes a different state from the same block. "
+    "With a different URL, its node would use an execution client that was not checked.",
+    evidence="the member's `evnode_application_flags`, compared with the flags of the running sequencer.",
+    message="The execution client settings in evnode_application_flags differ from the sequencer's. This member has "
+    "{found}, but needs {expected}",
+    remedy="use the sequencer's values in evnode_application_flags. Different values can fork the chain",
+)
 
 
 def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[Verdict]:
@@ -211,20 +239,24 @@ def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> It
             yield EXECUTION_FLAGS(name, expected, member_values)
 
 
-JWT_DIFFERS = rule("jwt-differs", BLOCK)("""
-    A new member gets the sequencer's JWT secret, and an execution client that was started with a different secret
-    rejects it. Evidence: the response of the client's Engine API to a JWT created on the sequencer's host, and a keyed
-    checksum of the secret file on both hosts.
-    Message: The execution client rejects the sequencer's JWT secret: {found}.
-    Remedy: configure this host's execution client with the sequencer's JWT secret and restart it, or remove the secret
-    file if it is unused""")
+JWT_DIFFERS = declare_rule(
+    "jwt-differs",
+    BLOCK,
+    why="A new member gets the sequencer's JWT secret, and an execution client that was started with a different "
+    "secret rejects it.",
+    evidence="the response of the client's Engine API to a JWT created on the sequencer's host, and a keyed checksum "
+    "of the secret file on both hosts.",
+    message="The execution client rejects the sequencer's JWT secret: {found}",
+    remedy="configure this host's execution client with the sequencer's JWT secret and restart it, or remove the "
+    "secret file if it is unused",
+)
 
 
 def _secrets(evidence: Evidence, jwt_file: str | None, clients: Clients) -> Iterator[Verdict]:
     """Check that no member holds another JWT secret. The secrets stay on the hosts."""
     for name, client in clients.unusable.items():
         for refusal in client["refused"]:
-            issue = JWT_DIFFERS if _NOT_ALLOWED.search(refusal["found"]) else EXECUTION_SILENT
+            issue = JWT_DIFFERS if refusal["is_unauthorized"] else EXECUTION_SILENT
             yield issue(name, refusal["expected"], refusal["found"], refusal["remedy"])
     sequencer_mark = evidence.sequencer_host["jwt_mark"] if evidence.sequencer_host else None
     for name, host in evidence.answering.items():

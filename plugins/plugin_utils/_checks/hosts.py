@@ -12,7 +12,7 @@ from collections import Counter
 from itertools import combinations
 
 from .._model.hosts import UnreadableHost
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import TimingError, duration_ms
 from .evidence import raft_timings, size
@@ -29,7 +29,6 @@ if t.TYPE_CHECKING:
 _TASK_S = 8.0
 _NO_SUDO = re.compile(r"sudo|become|privilege escalation|not in the sudoers|password is required", re.IGNORECASE)
 _UNKNOWN_PROMPT = "waiting for privilege escalation prompt"
-_OLD_PYTHON = "or newer, found Python"
 # Clock offsets that block and that warn, as parts of a block time: a leader whose clock is behind the last block has
 # to wait before it can make the next one.
 _CLOCK_BLOCK_PARTS, _CLOCK_WARN_PARTS = 0.5, 0.1
@@ -43,43 +42,69 @@ _LEAST_FREE = 256 << 20
 _LEAST_INODES = 1000
 
 
-NO_SUDO = rule("no-sudo", BLOCK)("""
-    Installing units, accounts and key files requires root. Evidence: the first task that uses `become`.
-    Message: Ansible could not become root: {found}.
-    Remedy: give the login user passwordless sudo, or pass --ask-become-pass""")
-NO_SYSTEMD = rule("no-systemd", BLOCK)("""
-    A leader that loses its lease exits by design, and relies on systemd to restart it. Evidence: `systemctl --version`.
-    Message: This host does not run systemd. Members need {expected} to supervise the node.
-    Remedy: use a host that runs systemd""")
-SYSTEMD_TOO_OLD = rule("systemd-too-old", BLOCK)(f"""
-    The handover units need systemd {_LEAST_SYSTEMD}, and the units that copy a block store need systemd
-    {_LEAST_FOR_COPIES}. Evidence: `systemctl --version`.
-    Message: This host has {{found}}, but {{expected}} is required.
-    Remedy: upgrade the host. With systemd {_LEAST_SYSTEMD} or newer you can set evnode_seed: follow instead""")
-SYSTEMD = rule("systemd", OK)("The host's systemd is new enough.")
-PYTHON = rule("python", OK)("The host's Python is new enough.")
-OTHER_ARCHITECTURE = rule("other-architecture", BLOCK)("""
-    All members run a copy of the sequencer's binary. Evidence: `uname -m` on each host.
-    Message: This host is {found}, so it cannot run the binary of the sequencer, which is {expected}.
-    Remedy: use a host with the same CPU architecture as the sequencer""")
-NO_NETWORK_NAMESPACE = rule("no-network-namespace", BLOCK)("""
-    Before the cutover, each member writes the cluster membership to its Raft log. A second node process does this in an
-    isolated network namespace, where nothing can connect to it. Evidence: an attempt to create such a namespace.
-    Message: Root cannot create a network namespace, which is needed to write the cluster membership to the Raft log:
-    {found}.
-    Remedy: allow root to create network namespaces. A member cannot run in a container or under a security policy that
-    forbids this""")
-NETWORK_FILE_SYSTEM = rule("network-file-system", BLOCK)("""
-    The block store's lock and the Raft log need a local disk. On NFS or CIFS, two nodes can open the same block store,
-    and acknowledged writes may not be on disk. Evidence: the file system types of the block store and the Raft
-    directory.
-    Message: The block store's lock and the Raft log need {expected}, but it is on {found}.
-    Remedy: move the directory to a local disk""")
-REBOOT_PENDING = rule("reboot-pending", WARN)("""
-    Automatic upgrades may reboot the host during the migration. Evidence: `/run/reboot-required`, which Debian and
-    Ubuntu create.
-    Message: A package upgrade is waiting for a reboot of this host.
-    Remedy: reboot the host before the migration, and disable automatic reboots until the migration is complete""")
+NO_SUDO = declare_rule(
+    "no-sudo",
+    BLOCK,
+    why="Installing units, accounts and key files requires root.",
+    evidence="the first task that uses `become`.",
+    message="Ansible could not become root: {found}",
+    remedy="give the login user passwordless sudo, or pass --ask-become-pass",
+)
+NO_SYSTEMD = declare_rule(
+    "no-systemd",
+    BLOCK,
+    why="A leader that loses its lease exits by design, and relies on systemd to restart it.",
+    evidence="`systemctl --version`.",
+    message="This host does not run systemd. Members need {expected} to supervise the node",
+    remedy="use a host that runs systemd",
+)
+SYSTEMD_TOO_OLD = declare_rule(
+    "systemd-too-old",
+    BLOCK,
+    why=f"The handover units need systemd {_LEAST_SYSTEMD}, and the units that copy a block store need systemd "
+    f"{_LEAST_FOR_COPIES}.",
+    evidence="`systemctl --version`.",
+    message="This host has {found}, but {expected} is required",
+    remedy=f"upgrade the host. With systemd {_LEAST_SYSTEMD} or newer you can set evnode_seed: follow instead",
+)
+SYSTEMD = declare_rule("systemd", OK, why="The host's systemd is new enough.")
+PYTHON = declare_rule("python", OK, why="The host's Python is new enough.")
+OTHER_ARCHITECTURE = declare_rule(
+    "other-architecture",
+    BLOCK,
+    why="All members run a copy of the sequencer's binary.",
+    evidence="`uname -m` on each host.",
+    message="This host is {found}, so it cannot run the binary of the sequencer, which is {expected}",
+    remedy="use a host with the same CPU architecture as the sequencer",
+)
+NO_NETWORK_NAMESPACE = declare_rule(
+    "no-network-namespace",
+    BLOCK,
+    why="Before the cutover, each member writes the cluster membership to its Raft log. A second node process does "
+    "this in an isolated network namespace, where nothing can connect to it.",
+    evidence="an attempt to create such a namespace.",
+    message="Root cannot create a network namespace, which is needed to write the cluster membership to the Raft "
+    "log: {found}",
+    remedy="allow root to create network namespaces. A member cannot run in a container or under a security policy "
+    "that forbids this",
+)
+NETWORK_FILE_SYSTEM = declare_rule(
+    "network-file-system",
+    BLOCK,
+    why="The block store's lock and the Raft log need a local disk. On NFS or CIFS, two nodes can open the same "
+    "block store, and acknowledged writes may not be on disk.",
+    evidence="the file system types of the block store and the Raft directory.",
+    message="The block store's lock and the Raft log need {expected}, but it is on {found}",
+    remedy="move the directory to a local disk",
+)
+REBOOT_PENDING = declare_rule(
+    "reboot-pending",
+    WARN,
+    why="Automatic upgrades may reboot the host during the migration.",
+    evidence="`/run/reboot-required`, which Debian and Ubuntu create.",
+    message="A package upgrade is waiting for a reboot of this host",
+    remedy="reboot the host before the migration, and disable automatic reboots until the migration is complete",
+)
 
 
 def platform(evidence: Evidence) -> Iterator[Verdict]:
@@ -117,12 +142,16 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
             yield REBOOT_PENDING(name, "no reboot due", "an upgrade waits for one")
 
 
-SLOW_DISK = rule("slow-disk", BLOCK)("""
-    A member writes each vote and each block to disk before it replies, and the sender times out after
-    `raft.send_timeout`. Evidence: up to 100 writes of 4 KiB with `fdatasync` on the disk of the Raft directory, for at
-    most 0.5 s. All but one must take less than half of `raft.send_timeout`.
-    Remedy: put the Raft directory on a faster disk, or increase raft.send_timeout in evnode_config_overrides""")
-DISK_SPEED = rule("disk-speed", OK)("The disk of the Raft log is fast enough for the Raft timeouts.")
+SLOW_DISK = declare_rule(
+    "slow-disk",
+    BLOCK,
+    why="A member writes each vote and each block to disk before it replies, and the sender times out after "
+    "`raft.send_timeout`.",
+    evidence="up to 100 writes of 4 KiB with `fdatasync` on the disk of the Raft directory, for at most 0.5 s. All "
+    "but one must take less than half of `raft.send_timeout`.",
+    remedy="put the Raft directory on a faster disk, or increase raft.send_timeout in evnode_config_overrides",
+)
+DISK_SPEED = declare_rule("disk-speed", OK, why="The disk of the Raft log is fast enough for the Raft timeouts.")
 
 
 def disk_speed(evidence: Evidence) -> Iterator[Verdict]:
@@ -146,22 +175,32 @@ def disk_speed(evidence: Evidence) -> Iterator[Verdict]:
             yield DISK_SPEED(name, expected, f"{time:g} ms")
 
 
-SWAPPING = rule("swapping", WARN)(f"""
-    A leader that waits for swapped-out memory misses its heartbeats, loses its lease and exits. Evidence: more than
-    {size(_MAX_SWAPPED)} of swap in use, according to `/proc/meminfo`.
-    Message: This host has {{found}}. A leader that waits for swap can lose its lease and exit.
-    Remedy: free up memory, or disable swap""")
-AUTOMATIC_UPGRADES = rule("automatic-upgrades", WARN)("""
-    An automatic upgrade may restart the node or reboot the host. Evidence: active units of unattended-upgrades,
-    dnf-automatic or transactional-update.
-    Message: Automatic upgrades are enabled ({found}), and may restart the node or reboot the host.
-    Remedy: stop these units until the migration is complete""")
-SELINUX = rule("selinux", WARN)("""
-    SELinux is enforcing on this host but not on the sequencer, so it is unknown whether the policy allows systemd to
-    run the binary and the node to write to its Raft directory. Evidence: `/sys/fs/selinux/enforce` on each host.
-    Message: SELinux is enforcing on this host but not on the sequencer, so the node is untested under its policy.
-    Remedy: label the node's home, the Raft directory and the binary so that systemd can run the node and the node can
-    write its data""")
+SWAPPING = declare_rule(
+    "swapping",
+    WARN,
+    why="A leader that waits for swapped-out memory misses its heartbeats, loses its lease and exits.",
+    evidence=f"more than {size(_MAX_SWAPPED)} of swap in use, according to `/proc/meminfo`.",
+    message="This host has {found}. A leader that waits for swap can lose its lease and exit",
+    remedy="free up memory, or disable swap",
+)
+AUTOMATIC_UPGRADES = declare_rule(
+    "automatic-upgrades",
+    WARN,
+    why="An automatic upgrade may restart the node or reboot the host.",
+    evidence="active units of unattended-upgrades, dnf-automatic or transactional-update.",
+    message="Automatic upgrades are enabled ({found}), and may restart the node or reboot the host",
+    remedy="stop these units until the migration is complete",
+)
+SELINUX = declare_rule(
+    "selinux",
+    WARN,
+    why="SELinux is enforcing on this host but not on the sequencer, so it is unknown whether the policy allows "
+    "systemd to run the binary and the node to write to its Raft directory.",
+    evidence="`/sys/fs/selinux/enforce` on each host.",
+    message="SELinux is enforcing on this host but not on the sequencer, so the node is untested under its policy",
+    remedy="label the node's home, the Raft directory and the binary so that systemd can run the node and the node "
+    "can write its data",
+)
 
 
 def _system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Verdict]:
@@ -174,20 +213,31 @@ def _system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Ve
         yield SELINUX(name, "no SELinux, like the sequencer", "SELinux enforces its policy")
 
 
-READ_ONLY = rule("read-only", BLOCK)("""
-    A migration that cannot write all of its files fails partway. If the kernel remounted a file system read-only, the
-    disk has errors. Evidence: the mounts of the node's home, the block store, the Raft directory, the collection's own
-    directories, `/etc/systemd/system`, and the binary's directory if it is not installed yet.
-    Message: The file system is mounted read-only at {found}.
-    Remedy: remount it read-write. If the kernel made it read-only, check the disk for errors first""")
-NO_EXEC = rule("no-exec", BLOCK)("""
-    The node's binary cannot be executed from a `noexec` mount. Evidence: the mount that holds, or will hold, the
-    binary.
-    Remedy: remount it without noexec, or change the sequencer's unit to run the binary from another file system""")
-FEW_INODES = rule("few-inodes", BLOCK)(f"""
-    Without free inodes no file can be created, regardless of free space. Evidence: fewer than {_LEAST_INODES} free
-    inodes on the file system of the block store. File systems without a fixed inode count, such as Btrfs, always pass.
-    Remedy: delete files, or use a file system with more inodes""")
+READ_ONLY = declare_rule(
+    "read-only",
+    BLOCK,
+    why="A migration that cannot write all of its files fails partway. If the kernel remounted a file system "
+    "read-only, the disk has errors.",
+    evidence="the mounts of the node's home, the block store, the Raft directory, the collection's own directories, "
+    "`/etc/systemd/system`, and the binary's directory if it is not installed yet.",
+    message="The file system is mounted read-only at {found}",
+    remedy="remount it read-write. If the kernel made it read-only, check the disk for errors first",
+)
+NO_EXEC = declare_rule(
+    "no-exec",
+    BLOCK,
+    why="The node's binary cannot be executed from a `noexec` mount.",
+    evidence="the mount that holds, or will hold, the binary.",
+    remedy="remount it without noexec, or change the sequencer's unit to run the binary from another file system",
+)
+FEW_INODES = declare_rule(
+    "few-inodes",
+    BLOCK,
+    why="Without free inodes no file can be created, regardless of free space.",
+    evidence=f"fewer than {_LEAST_INODES} free inodes on the file system of the block store. File systems without a "
+    "fixed inode count, such as Btrfs, always pass.",
+    remedy="delete files, or use a file system with more inodes",
+)
 
 
 def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]:
@@ -205,13 +255,21 @@ def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]
         yield FEW_INODES(name, expected, str(inodes), message=message)
 
 
-MEMORY_FULL = rule("memory-full", BLOCK)("""
-    A new member needs as much memory as the sequencer's node, both during the initial sync and afterwards. Evidence:
-    `MemAvailable` on the new member plus what its own node uses, compared with `RssAnon` of the sequencer's node.
-    Remedy: free up memory, or use a larger host. Otherwise the kernel would kill the node""")
-LITTLE_MEMORY = rule("little-memory", WARN)("""
-    Any member can become the leader. Evidence: `MemTotal` is less than half of the sequencer's.
-    Remedy: give this host about as much memory as the sequencer, because any member can become the leader""")
+MEMORY_FULL = declare_rule(
+    "memory-full",
+    BLOCK,
+    why="A new member needs as much memory as the sequencer's node, both during the initial sync and afterwards.",
+    evidence="`MemAvailable` on the new member plus what its own node uses, compared with `RssAnon` of the "
+    "sequencer's node.",
+    remedy="free up memory, or use a larger host. Otherwise the kernel would kill the node",
+)
+LITTLE_MEMORY = declare_rule(
+    "little-memory",
+    WARN,
+    why="Any member can become the leader.",
+    evidence="`MemTotal` is less than half of the sequencer's.",
+    remedy="give this host about as much memory as the sequencer, because any member can become the leader",
+)
 
 
 def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Verdict]:
@@ -230,13 +288,16 @@ def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | 
         yield LITTLE_MEMORY(name, f"about {wanted} like the sequencer", total, message=message)
 
 
-PORT_FREE = rule("port-free", OK)("The member can listen on its port.")
-PORT_TAKEN = rule("port-taken", BLOCK)("""
-    The member needs this port, either now or later: successive clusters of a chain alternate between two ports, so both
-    are reserved even if nothing listens on one of them. Evidence: the listening sockets and their processes, and the
-    configurations of other chains in `/etc/evnode-ha`.
-    Remedy: move the other process to a different port. For a Raft or handover port before the migration, you can
-    instead set evnode_raft_port so that it and the next port are free on all members""")
+PORT_FREE = declare_rule("port-free", OK, why="The member can listen on its port.")
+PORT_TAKEN = declare_rule(
+    "port-taken",
+    BLOCK,
+    why="The member needs this port, either now or later: successive clusters of a chain alternate between two "
+    "ports, so both are reserved even if nothing listens on one of them.",
+    evidence="the listening sockets and their processes, and the configurations of other chains in `/etc/evnode-ha`.",
+    remedy="move the other process to a different port. For a Raft or handover port before the migration, you can "
+    "instead set evnode_raft_port so that it and the next port are free on all members",
+)
 
 
 def own_ports(evidence: Evidence) -> Iterator[Verdict]:
@@ -311,21 +372,28 @@ def _ports_of_node(evidence: Evidence) -> set[int]:
     return {port for port in (evidence.node_port("p2p"), evidence.node_port("rpc")) if port is not None}
 
 
-DISK_FULL = rule("disk-full", BLOCK)("""
-    A full disk stops a node in the middle of a write. Evidence: the space available to unprivileged users on the file
-    system of the block store. Every member needs 256 MiB. A new member without blocks also needs the allocated size of
-    the sequencer's block store. The source of a copy needs space for a checkpoint: as much as was written to the block
-    store in the last hour, or nothing if the file system supports reflinks.
-    Message: Not enough disk space. The run needs {expected}, but only {found} is available.
-    Remedy: free up disk space, or use a larger disk""")
-DISK_SMALL = rule("disk-small", WARN)("""
-    After the migration, the free space would be less than the size of the block store, or less than 1 GiB, once the
-    Raft log has its full size. By default, that log keeps about 7,700 whole blocks on every member. Evidence: the same
-    as for `disk-full`, and the size of the sequencer's latest blocks.
-    Message: Disk space is enough for the migration, but leaves little room for growth: {found} is available, and
-    {expected} is recommended.
-    Remedy: plan for a larger disk, or lower raft.trailing_logs in evnode_config_overrides""")
-DISK = rule("disk", OK)("The disk has enough space for the block store.")
+DISK_FULL = declare_rule(
+    "disk-full",
+    BLOCK,
+    why="A full disk stops a node in the middle of a write.",
+    evidence="the space available to unprivileged users on the file system of the block store. Every member needs "
+    "256 MiB. A new member without blocks also needs the allocated size of the sequencer's block store. The source "
+    "of a copy needs space for a checkpoint: as much as was written to the block store in the last hour, or nothing "
+    "if the file system supports reflinks.",
+    message="Not enough disk space. The run needs {expected}, but only {found} is available",
+    remedy="free up disk space, or use a larger disk",
+)
+DISK_SMALL = declare_rule(
+    "disk-small",
+    WARN,
+    why="After the migration, the free space would be less than the size of the block store, or less than 1 GiB, "
+    "once the Raft log has its full size. By default, that log keeps about 7,700 whole blocks on every member.",
+    evidence="the same as for `disk-full`, and the size of the sequencer's latest blocks.",
+    message="Disk space is enough for the migration, but leaves little room for growth: {found} is available, and "
+    "{expected} is recommended",
+    remedy="plan for a larger disk, or lower raft.trailing_logs in evnode_config_overrides",
+)
+DISK = declare_rule("disk", OK, why="The disk has enough space for the block store.")
 
 
 def space(evidence: Evidence) -> Iterator[Verdict]:
@@ -361,21 +429,31 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
             yield DISK(name, f"{size(needed)} free at {path}", size(free))
 
 
-REACHABLE = rule("reachable", OK)("The facts of the host could be read.")
-PYTHON_TOO_OLD = rule("python-too-old", BLOCK)("""
-    The collection's modules need Python 3.9 or newer on the members. Evidence: the interpreter that Ansible uses on the
-    host.
-    Message: Ansible uses {found} on this host, but {expected} is required.
-    Remedy: install a newer Python, and point ansible_python_interpreter to it""")
-UNREACHABLE = rule("unreachable", BLOCK)("""
-    A member that is unreachable could not be set up, and would be missing from the quorum. Evidence: Ansible's SSH
-    connection.
-    Remedy: check ansible_host, SSH access and the network, then run preflight again. If the host is lost for good, see
-    docs/operate/members.md#replace-a-lost-host""")
-HOST_UNREAD = rule("host-unread", BLOCK)("""
-    The host cannot be checked without its facts. Evidence: the error message of the failed task.
-    Message: Gathering facts from this host failed: {found}.
-    Remedy: fix the reported error, then run preflight again""")
+REACHABLE = declare_rule("reachable", OK, why="The facts of the host could be read.")
+PYTHON_TOO_OLD = declare_rule(
+    "python-too-old",
+    BLOCK,
+    why="The collection's modules need Python 3.9 or newer on the members.",
+    evidence="the interpreter that Ansible uses on the host.",
+    message="Ansible uses {found} on this host, but {expected} is required",
+    remedy="install a newer Python, and point ansible_python_interpreter to it",
+)
+UNREACHABLE = declare_rule(
+    "unreachable",
+    BLOCK,
+    why="A member that is unreachable could not be set up, and would be missing from the quorum.",
+    evidence="Ansible's SSH connection.",
+    remedy="check ansible_host, SSH access and the network, then run preflight again. If the host is lost for good, "
+    "see docs/operate/members.md#replace-a-lost-host",
+)
+HOST_UNREAD = declare_rule(
+    "host-unread",
+    BLOCK,
+    why="The host cannot be checked without its facts.",
+    evidence="the error message of the failed task.",
+    message="Gathering facts from this host failed: {found}",
+    remedy="fix the reported error, then run preflight again",
+)
 
 
 def reachable(evidence: Evidence) -> Iterator[Verdict]:
@@ -394,8 +472,8 @@ def reachable(evidence: Evidence) -> Iterator[Verdict]:
                 "sudo-rs), or allow passwordless sudo"
             )
             yield NO_SUDO(name, "a sudo prompt that Ansible recognizes", reason, remedy)
-        elif _OLD_PYTHON in reason:
-            yield PYTHON_TOO_OLD(name, "Python 3.9 or newer", reason.rpartition("found ")[2])
+        elif host.old_python:
+            yield PYTHON_TOO_OLD(name, "Python 3.9 or newer", f"Python {host.old_python}")
         elif host.is_unreachable:
             message = f"The SSH connection failed: {host.error}"
             yield UNREACHABLE(name, "an SSH connection", reason, message=message)
@@ -405,12 +483,15 @@ def reachable(evidence: Evidence) -> Iterator[Verdict]:
             yield HOST_UNREAD(name, "facts of the host", reason)
 
 
-SLOW_TASKS = rule("slow-tasks", WARN)(f"""
-    A run has about fifty tasks, and each waits for the slowest member. Evidence: the task that gathers facts takes more
-    than {_TASK_S:g} s, measured on the controller.
-    Message: Gathering facts took {{found}}, more than the expected {_TASK_S:g} s. A run has about fifty tasks, and each
-    waits for the slowest host.
-    Remedy: look for slow DNS lookups in sshd, slow sudo, a slow disk or a slow network""")
+SLOW_TASKS = declare_rule(
+    "slow-tasks",
+    WARN,
+    why="A run has about fifty tasks, and each waits for the slowest member.",
+    evidence=f"the task that gathers facts takes more than {_TASK_S:g} s, measured on the controller.",
+    message=f"Gathering facts took {{found}}, more than the expected {_TASK_S:g} s. A run has about fifty tasks, and "
+    "each waits for the slowest host",
+    remedy="look for slow DNS lookups in sshd, slow sudo, a slow disk or a slow network",
+)
 
 
 def tasks(evidence: Evidence) -> Iterator[Verdict]:
@@ -425,11 +506,15 @@ def tasks(evidence: Evidence) -> Iterator[Verdict]:
         yield SLOW_TASKS(", ".join(slow), f"a task on the host within {_TASK_S:g} s", longest)
 
 
-FEW_FORKS = rule("few-forks", BLOCK, WARN)("""
-    The handover is a single task that must run on all members at the same time. With four forks, Ansible would never
-    start it on a fifth member. This is only a warning if the chain already runs as a cluster. Evidence:
-    `ansible_forks`, compared with the number of members.
-    Remedy: increase forks in ansible.cfg, or pass --forks""")
+FEW_FORKS = declare_rule(
+    "few-forks",
+    BLOCK,
+    WARN,
+    why="The handover is a single task that must run on all members at the same time. With four forks, Ansible would "
+    "never start it on a fifth member. This is only a warning if the chain already runs as a cluster.",
+    evidence="`ansible_forks`, compared with the number of members.",
+    remedy="increase forks in ansible.cfg, or pass --forks",
+)
 
 
 def forks(evidence: Evidence) -> Iterator[Verdict]:
@@ -442,18 +527,26 @@ def forks(evidence: Evidence) -> Iterator[Verdict]:
         yield FEW_FORKS("all", f"at least {count} forks", str(forks), severity=severity, message=message)
 
 
-CLOCK_UNSYNCHRONIZED = rule("clock-unsynchronized", WARN)("""
-    Block timestamps come from the leader's clock. Evidence: the kernel's estimate of its clock error (`adjtimex`). An
-    error of 16 s or more counts as unsynchronized.
-    Message: The system clock is not synchronized. Block timestamps come from the leader's clock.
-    Remedy: run chrony, systemd-timesyncd or another NTP client""")
-CLOCKS = rule("clocks", OK)("No clock offset between the members was detected.")
-CLOCK_OFFSET = rule("clock-offset", BLOCK, WARN)("""
-    A leader whose clock is behind the timestamp of the last block produces no blocks until its clock catches up. An
-    offset of more than half the block time is an error, and more than a tenth is a warning. Evidence: each host's
-    clock, compared with the controller's before and after it was read. Measurement uncertainty is subtracted from the
-    offset.
-    Remedy: synchronize the clocks with NTP. A leader whose clock is behind the last block cannot produce blocks""")
+CLOCK_UNSYNCHRONIZED = declare_rule(
+    "clock-unsynchronized",
+    WARN,
+    why="Block timestamps come from the leader's clock.",
+    evidence="the kernel's estimate of its clock error (`adjtimex`). An error of 16 s or more counts as "
+    "unsynchronized.",
+    message="The system clock is not synchronized. Block timestamps come from the leader's clock",
+    remedy="run chrony, systemd-timesyncd or another NTP client",
+)
+CLOCKS = declare_rule("clocks", OK, why="No clock offset between the members was detected.")
+CLOCK_OFFSET = declare_rule(
+    "clock-offset",
+    BLOCK,
+    WARN,
+    why="A leader whose clock is behind the timestamp of the last block produces no blocks until its clock catches "
+    "up. An offset of more than half the block time is an error, and more than a tenth is a warning.",
+    evidence="each host's clock, compared with the controller's before and after it was read. Measurement "
+    "uncertainty is subtracted from the offset.",
+    remedy="synchronize the clocks with NTP. A leader whose clock is behind the last block cannot produce blocks",
+)
 
 
 def clocks(evidence: Evidence) -> Iterator[Verdict]:

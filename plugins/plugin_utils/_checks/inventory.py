@@ -10,7 +10,7 @@ import ipaddress
 import math
 import typing as t
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .._node_config.member_files import NODE_ID, address_problem
 from .._settings.addresses import is_address
 from .._settings.rules import RULES
@@ -20,42 +20,68 @@ if t.TYPE_CHECKING:
 
     from .evidence import Evidence
 
-ONE_SEQUENCER = rule("one-sequencer", OK)("The inventory has one sequencer.")
-SEVERAL_SEQUENCERS = rule("several-sequencers", BLOCK)("""
-    The cluster can continue from only one block store. Evidence: the group `evnode_sequencer`.
-    Message: The group evnode_sequencer must have exactly one host, but has {found}.
-    Remedy: put only the host that currently produces blocks in the group evnode_sequencer""")
-NO_SEQUENCER = rule("no-sequencer", BLOCK)("""
-    This group tells the collection which host runs the chain. Evidence: the group `evnode_sequencer`.
-    Message: The group evnode_sequencer is empty.
-    Remedy: add the host that currently produces blocks to the group evnode_sequencer""")
-HOST_IN_BOTH_GROUPS = rule("host-in-both-groups", BLOCK)("""
-    A joiner's block store may be overwritten, but the sequencer's must never be. Evidence: the groups
-    `evnode_sequencer` and `evnode_joiners`.
-    Message: This host is in both evnode_sequencer and evnode_joiners.
-    Remedy: remove the host from one of the two groups""")
-HOST_IN_NO_GROUP = rule("host-in-no-group", BLOCK)("""
-    The host would count towards the quorum, but no stage would set it up. Evidence: the group `evnode_members`.
-    Message: This host is in evnode_members, but in neither evnode_sequencer nor evnode_joiners.
-    Remedy: add the host to evnode_joiners, or remove it from evnode_members""")
-TOO_FEW_MEMBERS = rule("too-few-members", BLOCK)("""
-    With one or two members, any failure stops block production, so the cluster would be no more available than the
-    single sequencer. Evidence: the number of members.
-    Message: A cluster needs at least 3 members to tolerate a failure, but the inventory has {found}.
-    Remedy: add hosts to evnode_joiners""")
-EVEN_MEMBERS = rule("even-members", BLOCK)("""
-    Four members tolerate one failure, just as three do, and a failure is more likely with four. A cutover also refuses
-    an even number if preflight is skipped. Evidence: the number of members.
-    Message: The inventory has {found} members. An even number tolerates no more failures than one member fewer, and
-    makes a failure more likely.
-    Remedy: add or remove one host in evnode_joiners""")
-MEMBER_COUNT = rule("member-count", OK)("The inventory has an odd number of members, and at least three.")
-SEED_SOURCE = rule("seed-source", BLOCK)("""
-    The block store can only be copied from a member that already has the chain. Evidence: `evnode_seed_from`, and the
-    mode of that member.
-    Message: The host in evnode_seed_from ({found}) is not a follower or Raft member, so the block store cannot be
-    copied from it.
-    Remedy: set evnode_seed_from to a member that is in sync, or leave it empty to copy from the sequencer""")
+ONE_SEQUENCER = declare_rule("one-sequencer", OK, why="The inventory has one sequencer.")
+SEVERAL_SEQUENCERS = declare_rule(
+    "several-sequencers",
+    BLOCK,
+    why="The cluster can continue from only one block store.",
+    evidence="the group `evnode_sequencer`.",
+    message="The group evnode_sequencer must have exactly one host, but has {found}",
+    remedy="put only the host that currently produces blocks in the group evnode_sequencer",
+)
+NO_SEQUENCER = declare_rule(
+    "no-sequencer",
+    BLOCK,
+    why="This group tells the collection which host runs the chain.",
+    evidence="the group `evnode_sequencer`.",
+    message="The group evnode_sequencer is empty",
+    remedy="add the host that currently produces blocks to the group evnode_sequencer",
+)
+HOST_IN_BOTH_GROUPS = declare_rule(
+    "host-in-both-groups",
+    BLOCK,
+    why="A joiner's block store may be overwritten, but the sequencer's must never be.",
+    evidence="the groups `evnode_sequencer` and `evnode_joiners`.",
+    message="This host is in both evnode_sequencer and evnode_joiners",
+    remedy="remove the host from one of the two groups",
+)
+HOST_IN_NO_GROUP = declare_rule(
+    "host-in-no-group",
+    BLOCK,
+    why="The host would count towards the quorum, but no stage would set it up.",
+    evidence="the group `evnode_members`.",
+    message="This host is in evnode_members, but in neither evnode_sequencer nor evnode_joiners",
+    remedy="add the host to evnode_joiners, or remove it from evnode_members",
+)
+TOO_FEW_MEMBERS = declare_rule(
+    "too-few-members",
+    BLOCK,
+    why="With one or two members, any failure stops block production, so the cluster would be no more available than "
+    "the single sequencer.",
+    evidence="the number of members.",
+    message="A cluster needs at least 3 members to tolerate a failure, but the inventory has {found}",
+    remedy="add hosts to evnode_joiners",
+)
+EVEN_MEMBERS = declare_rule(
+    "even-members",
+    BLOCK,
+    why="Four members tolerate one failure, just as three do, and a failure is more likely with four. A cutover also "
+    "refuses an even number if preflight is skipped.",
+    evidence="the number of members.",
+    message="The inventory has {found} members. An even number tolerates no more failures than one member fewer, and "
+    "makes a failure more likely",
+    remedy="add or remove one host in evnode_joiners",
+)
+MEMBER_COUNT = declare_rule("member-count", OK, why="The inventory has an odd number of members, and at least three.")
+SEED_SOURCE = declare_rule(
+    "seed-source",
+    BLOCK,
+    why="The block store can only be copied from a member that already has the chain.",
+    evidence="`evnode_seed_from`, and the mode of that member.",
+    message="The host in evnode_seed_from ({found}) is not a follower or Raft member, so the block store cannot be "
+    "copied from it",
+    remedy="set evnode_seed_from to a member that is in sync, or leave it empty to copy from the sequencer",
+)
 
 
 def inventory(evidence: Evidence) -> Iterator[Verdict]:
@@ -91,18 +117,28 @@ def inventory(evidence: Evidence) -> Iterator[Verdict]:
             yield SEED_SOURCE(source, "a member that holds the chain", source_mode)
 
 
-UNKNOWN_SETTING = rule("unknown-setting", BLOCK)("""
-    A variable that starts with `evnode_` but is not a known setting would be silently ignored. Evidence: the inventory
-    and `-e`.
-    Message: {found} is not a setting of this collection.
-    Remedy: correct its name, or remove it. See docs/reference/settings.md for all settings""")
-RAFT_PORT_RANGE = rule("raft-port-range", BLOCK)("""
-    The cluster uses this port and the next one. Evidence: `evnode_raft_port`.
-    Remedy: set evnode_raft_port to a port number in the range that the check result shows""")
-SETTING_RANGE = rule("setting-range", BLOCK)("""
-    A value such as a negative duration or a port above 65535 would fail in a later stage. Evidence: the value of the
-    setting.
-    Remedy: set it to a number in the range that the check result shows""")
+UNKNOWN_SETTING = declare_rule(
+    "unknown-setting",
+    BLOCK,
+    why="A variable that starts with `evnode_` but is not a known setting would be silently ignored.",
+    evidence="the inventory and `-e`.",
+    message="{found} is not a setting of this collection",
+    remedy="correct its name, or remove it. See docs/reference/settings.md for all settings",
+)
+RAFT_PORT_RANGE = declare_rule(
+    "raft-port-range",
+    BLOCK,
+    why="The cluster uses this port and the next one.",
+    evidence="`evnode_raft_port`.",
+    remedy="set evnode_raft_port to a port number in the range that the check result shows",
+)
+SETTING_RANGE = declare_rule(
+    "setting-range",
+    BLOCK,
+    why="A value such as a negative duration or a port above 65535 would fail in a later stage.",
+    evidence="the value of the setting.",
+    remedy="set it to a number in the range that the check result shows",
+)
 
 
 def settings(evidence: Evidence) -> Iterator[Verdict]:
@@ -123,12 +159,15 @@ def settings(evidence: Evidence) -> Iterator[Verdict]:
     yield from _ports_twice(evidence)
 
 
-PORT_USED_TWICE = rule("port-used-twice", BLOCK)("""
-    Two processes cannot listen on the same port, and a port that is closed to clients is also closed to members.
-    Evidence: `evnode_watch_port`, `evnode_copy_port` and `evnode_intake_ports`, compared with the Raft, handover, P2P
-    and RPC ports.
-    Remedy: set evnode_watch_port and evnode_copy_port to unused ports, and remove the Raft, handover and P2P ports from
-    evnode_intake_ports""")
+PORT_USED_TWICE = declare_rule(
+    "port-used-twice",
+    BLOCK,
+    why="Two processes cannot listen on the same port, and a port that is closed to clients is also closed to members.",
+    evidence="`evnode_watch_port`, `evnode_copy_port` and `evnode_intake_ports`, compared with the Raft, handover, "
+    "P2P and RPC ports.",
+    remedy="set evnode_watch_port and evnode_copy_port to unused ports, and remove the Raft, handover and P2P ports "
+    "from evnode_intake_ports",
+)
 
 
 def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
@@ -159,38 +198,59 @@ def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
             yield PORT_USED_TWICE("all", f"the {purpose} port open", found, remedy, message=message)
 
 
-DUPLICATE_ADDRESS = rule("duplicate-address", BLOCK)("""
-    Raft identifies members by their addresses, and the peer list cannot be corrected after the first start. Evidence:
-    `evnode_address` of each member.
-    Remedy: set evnode_address of each member to its own private address""")
-DISTINCT_ADDRESS = rule("distinct-address", OK)("No two members have the same address.")
-DUPLICATE_NODE_ID = rule("duplicate-node-id", BLOCK)("""
-    Two members with the same Raft node id count as one voter and replace each other. Evidence: `evnode_node_id` of each
-    member.
-    Remedy: give each member its own evnode_node_id""")
-DISTINCT_NODE_ID = rule("distinct-node-id", OK)("No two members have the same Raft node id.")
-DUPLICATE_PEER_ID = rule("duplicate-peer-id", BLOCK)("""
-    Nodes with the same peer id refuse to connect to each other, so a member that falls behind cannot catch up. This
-    happens when a whole home directory is copied. The `provision` stage generates a new key if `config/node_key.json`
-    is missing. Evidence: the peer id derived from `config/node_key.json` on each host.
-    Remedy: remove the copied config/node_key.json on the joiner. The next run generates a new one""")
-DISTINCT_PEER_ID = rule("distinct-peer-id", OK)("No two members have the same peer id.")
-BAD_NODE_ID = rule("bad-node-id", BLOCK)("""
-    Entries of `raft.peers` have the form `id@host:port`, so an id cannot contain `@`, `,` or whitespace. Evidence:
-    `evnode_node_id`.
-    Message: {found} is not a valid Raft node id.
-    Remedy: use only letters, digits, '.', '_' and '-' in evnode_node_id, and start with a letter or a digit""")
-BAD_ADDRESS = rule("bad-address", BLOCK)("""
-    A Raft member refuses to start on `0.0.0.0`. Other members cannot reach a loopback, multicast or link-local address,
-    and a DNS name may resolve to loopback on its own host. For a DNS name, the collection therefore uses the host's
-    only private address or, if it has several, the one in the network that all members share. If that does not give
-    exactly one address, you have to set it. Evidence: `evnode_address`, and the addresses of the host.
-    Message: The member's address is {found}.
-    Remedy: set evnode_address to the private IP address at which the other members reach this host""")
-PUBLIC_ADDRESS = rule("public-address", WARN)("""
-    The Raft port has no authentication, so anyone who can reach it can vote. Evidence: `evnode_address`.
-    Message: {found} is a public IP address, and the Raft port has no authentication.
-    Remedy: use private addresses, or restrict the Raft port to the members in your firewall""")
+DUPLICATE_ADDRESS = declare_rule(
+    "duplicate-address",
+    BLOCK,
+    why="Raft identifies members by their addresses, and the peer list cannot be corrected after the first start.",
+    evidence="`evnode_address` of each member.",
+    remedy="set evnode_address of each member to its own private address",
+)
+DISTINCT_ADDRESS = declare_rule("distinct-address", OK, why="No two members have the same address.")
+DUPLICATE_NODE_ID = declare_rule(
+    "duplicate-node-id",
+    BLOCK,
+    why="Two members with the same Raft node id count as one voter and replace each other.",
+    evidence="`evnode_node_id` of each member.",
+    remedy="give each member its own evnode_node_id",
+)
+DISTINCT_NODE_ID = declare_rule("distinct-node-id", OK, why="No two members have the same Raft node id.")
+DUPLICATE_PEER_ID = declare_rule(
+    "duplicate-peer-id",
+    BLOCK,
+    why="Nodes with the same peer id refuse to connect to each other, so a member that falls behind cannot catch up. "
+    "This happens when a whole home directory is copied. The `provision` stage generates a new key if "
+    "`config/node_key.json` is missing.",
+    evidence="the peer id derived from `config/node_key.json` on each host.",
+    remedy="remove the copied config/node_key.json on the joiner. The next run generates a new one",
+)
+DISTINCT_PEER_ID = declare_rule("distinct-peer-id", OK, why="No two members have the same peer id.")
+BAD_NODE_ID = declare_rule(
+    "bad-node-id",
+    BLOCK,
+    why="Entries of `raft.peers` have the form `id@host:port`, so an id cannot contain `@`, `,` or whitespace.",
+    evidence="`evnode_node_id`.",
+    message="{found} is not a valid Raft node id",
+    remedy="use only letters, digits, '.', '_' and '-' in evnode_node_id, and start with a letter or a digit",
+)
+BAD_ADDRESS = declare_rule(
+    "bad-address",
+    BLOCK,
+    why="A Raft member refuses to start on `0.0.0.0`. Other members cannot reach a loopback, multicast or link-local "
+    "address, and a DNS name may resolve to loopback on its own host. For a DNS name, the collection therefore uses "
+    "the host's only private address or, if it has several, the one in the network that all members share. If that "
+    "does not give exactly one address, you have to set it.",
+    evidence="`evnode_address`, and the addresses of the host.",
+    message="The member's address is {found}",
+    remedy="set evnode_address to the private IP address at which the other members reach this host",
+)
+PUBLIC_ADDRESS = declare_rule(
+    "public-address",
+    WARN,
+    why="The Raft port has no authentication, so anyone who can reach it can vote.",
+    evidence="`evnode_address`.",
+    message="{found} is a public IP address, and the Raft port has no authentication",
+    remedy="use private addresses, or restrict the Raft port to the members in your firewall",
+)
 
 
 def identities(evidence: Evidence) -> Iterator[Verdict]:
@@ -234,11 +294,15 @@ def identities(evidence: Evidence) -> Iterator[Verdict]:
             yield PUBLIC_ADDRESS(name, "a private IP address", str(member["address"]))
 
 
-ADDRESS_NOT_ON_HOST = rule("address-not-on-host", BLOCK)("""
-    A member cannot listen on an address that its host does not have. The host may be behind NAT, or the inventory may
-    have a typo. Evidence: the addresses of the host's interfaces.
-    Remedy: set evnode_address to one of the host's own addresses""")
-ADDRESS_ON_HOST = rule("address-on-host", OK)("The member's address is configured on its host.")
+ADDRESS_NOT_ON_HOST = declare_rule(
+    "address-not-on-host",
+    BLOCK,
+    why="A member cannot listen on an address that its host does not have. The host may be behind NAT, or the "
+    "inventory may have a typo.",
+    evidence="the addresses of the host's interfaces.",
+    remedy="set evnode_address to one of the host's own addresses",
+)
+ADDRESS_ON_HOST = declare_rule("address-on-host", OK, why="The member's address is configured on its host.")
 
 
 def addresses(evidence: Evidence) -> Iterator[Verdict]:

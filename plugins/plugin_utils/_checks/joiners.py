@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .execution import JWT_DIFFERS, execution
 from .verify import second_nodes
 
@@ -21,21 +21,30 @@ if t.TYPE_CHECKING:
     from .evidence import Evidence
 
 
-OLD_MEMBER = rule("old-member", WARN)("""
-    The host was a member of a cluster that no longer exists, and was offline when that cluster was dissolved. Evidence:
-    the mode of the host.
-    Message: This host is still configured as a member of a cluster that no longer exists.
-    Remedy: no action is needed. The sync stage reconfigures it as a follower""")
-UNIT_NAME_TAKEN = rule("unit-name-taken", BLOCK)("""
-    A new member's unit gets the same name as the sequencer's, and this host already has a unit with that name.
-    Evidence: the units known to systemd.
-    Remedy: remove that unit if it is not needed, or use a different host""")
-HALF_COPIED = rule("half-copied", BLOCK)("""
-    A copy to this host was interrupted. An incomplete block store may open normally although blocks are missing.
-    Evidence: the marker file that exists while a copy is in progress.
-    Message: An interrupted copy left incomplete data in {found}.
-    Remedy: run again with evnode_seed: copy, or empty the affected directories and remove the marker file .copying that
-    the check result shows""")
+OLD_MEMBER = declare_rule(
+    "old-member",
+    WARN,
+    why="The host was a member of a cluster that no longer exists, and was offline when that cluster was dissolved.",
+    evidence="the mode of the host.",
+    message="This host is still configured as a member of a cluster that no longer exists",
+    remedy="no action is needed. The sync stage reconfigures it as a follower",
+)
+UNIT_NAME_TAKEN = declare_rule(
+    "unit-name-taken",
+    BLOCK,
+    why="A new member's unit gets the same name as the sequencer's, and this host already has a unit with that name.",
+    evidence="the units known to systemd.",
+    remedy="remove that unit if it is not needed, or use a different host",
+)
+HALF_COPIED = declare_rule(
+    "half-copied",
+    BLOCK,
+    why="A copy to this host was interrupted. An incomplete block store may open normally although blocks are missing.",
+    evidence="the marker file that exists while a copy is in progress.",
+    message="An interrupted copy left incomplete data in {found}",
+    remedy="run again with evnode_seed: copy, or empty the affected directories and remove the marker file .copying "
+    "that the check result shows",
+)
 
 
 def joiners(evidence: Evidence) -> Iterator[Verdict]:
@@ -68,17 +77,24 @@ def joiners(evidence: Evidence) -> Iterator[Verdict]:
             yield from _environment(name, host, origin)
 
 
-SEQUENCER_PRUNED = rule("sequencer-pruned", BLOCK)("""
-    A new member without blocks cannot sync from a peer that has pruned the first block. It would follow only through
-    the DA layer, and be too late for the cutover. Evidence: the last pruned height that the sequencer reports.
-    Message: The sequencer has pruned {found}, so new members cannot fetch the chain from it.
-    Remedy: set evnode_seed: copy. In a running cluster, also set evnode_seed_from to a follower""")
-CLIENT_HISTORY_PRUNED = rule("client-history-pruned", WARN)("""
-    A new execution client executes all blocks from the block store, which is impossible after they were pruned.
-    Evidence: the last pruned height that the sequencer reports, and `evnode_execution_service`.
-    Message: The sequencer has pruned {found}, so an empty execution client on a new member cannot catch up.
-    Remedy: set evnode_execution_service to copy the client's data too, or restore a recent snapshot into each new
-    member's client""")
+SEQUENCER_PRUNED = declare_rule(
+    "sequencer-pruned",
+    BLOCK,
+    why="A new member without blocks cannot sync from a peer that has pruned the first block. It would follow only "
+    "through the DA layer, and be too late for the cutover.",
+    evidence="the last pruned height that the sequencer reports.",
+    message="The sequencer has pruned {found}, so new members cannot fetch the chain from it",
+    remedy="set evnode_seed: copy. In a running cluster, also set evnode_seed_from to a follower",
+)
+CLIENT_HISTORY_PRUNED = declare_rule(
+    "client-history-pruned",
+    WARN,
+    why="A new execution client executes all blocks from the block store, which is impossible after they were pruned.",
+    evidence="the last pruned height that the sequencer reports, and `evnode_execution_service`.",
+    message="The sequencer has pruned {found}, so an empty execution client on a new member cannot catch up",
+    remedy="set evnode_execution_service to copy the client's data too, or restore a recent snapshot into each new "
+    "member's client",
+)
 
 
 def pruned_history(evidence: Evidence) -> Iterator[Verdict]:
@@ -98,21 +114,26 @@ def pruned_history(evidence: Evidence) -> Iterator[Verdict]:
         yield CLIENT_HISTORY_PRUNED(sequencer, "all blocks, or evnode_execution_service", found)
 
 
-DIRECTORY_REFUSED = rule("directory-refused", BLOCK)("""
-    The service account must own the node's home with all its contents, the block store and the Raft directory. The
-    collection changes the owner of an existing root-owned directory only if it is empty and is not a system directory.
-    On the sequencer, the service account or root must be able to replace `evnode.yaml`. Evidence: owners, modes and
-    symlinks of these directories and their parents.
-    Message: A directory cannot be used for the node: {found}.
-    Remedy: change the directory's owner to the service account, move the directory away, or configure a different
-    one""")
-FILE_REFUSED = rule("file-refused", BLOCK)("""
-    The collection does not replace a key file that belongs to another account. It installs the binary only if all
-    parent directories are writable by root alone, because another account could otherwise replace the binary.
-    Evidence: owners and modes of these files and their parent directories on each new member.
-    Message: A file cannot be installed on this host: {found}.
-    Remedy: move the existing file away or change its owner to the service account, and make the binary's parent
-    directories writable by root only""")
+DIRECTORY_REFUSED = declare_rule(
+    "directory-refused",
+    BLOCK,
+    why="The service account must own the node's home with all its contents, the block store and the Raft directory. "
+    "The collection changes the owner of an existing root-owned directory only if it is empty and is not a system "
+    "directory. On the sequencer, the service account or root must be able to replace `evnode.yaml`.",
+    evidence="owners, modes and symlinks of these directories and their parents.",
+    message="A directory cannot be used for the node: {found}",
+    remedy="change the directory's owner to the service account, move the directory away, or configure a different one",
+)
+FILE_REFUSED = declare_rule(
+    "file-refused",
+    BLOCK,
+    why="The collection does not replace a key file that belongs to another account. It installs the binary only if "
+    "all parent directories are writable by root alone, because another account could otherwise replace the binary.",
+    evidence="owners and modes of these files and their parent directories on each new member.",
+    message="A file cannot be installed on this host: {found}",
+    remedy="move the existing file away or change its owner to the service account, and make the binary's parent "
+    "directories writable by root only",
+)
 
 
 def places(evidence: Evidence) -> Iterator[Verdict]:
@@ -121,15 +142,17 @@ def places(evidence: Evidence) -> Iterator[Verdict]:
         for refusal in host.get("refused_directories") or []:
             yield DIRECTORY_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
         for refusal in host.get("refused_files") or []:
-            if not _is_about_another_jwt_secret(evidence, name, refusal["found"]):
+            if not _is_about_another_jwt_secret(evidence, name, refusal["path"]):
                 yield FILE_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
 
 
-def _is_about_another_jwt_secret(evidence: Evidence, name: str, refusal: str) -> bool:
+def _is_about_another_jwt_secret(evidence: Evidence, name: str, path: str | None) -> bool:
     """Tell whether a refusal concerns a file that ``jwt-differs`` already tells the operator to replace."""
     jwt_file = evidence.sequencer["jwt_file"] if evidence.sequencer else None
-    return refusal.startswith(f"{jwt_file} ") and any(
-        (verdict.id, verdict.member) == (JWT_DIFFERS.id, name) for verdict in execution(evidence)
+    return (
+        path is not None
+        and path == jwt_file
+        and any((verdict.id, verdict.member) == (JWT_DIFFERS.id, name) for verdict in execution(evidence))
     )
 
 
@@ -145,18 +168,29 @@ def beside(evidence: Evidence) -> Iterator[Verdict]:
     yield from second_nodes(hosts, "node of this chain", remedy)
 
 
-OTHER_CHAIN = rule("other-chain", BLOCK)("""
-    The node's home directory contains a different chain. Evidence: the checksum of the genesis file in the home.
-    Remedy: move the node's home directory away on this host""")
-UNKNOWN_CHAIN = rule("unknown-chain", BLOCK)("""
-    The node's home directory contains blocks but no genesis file, so their chain is unknown. Evidence: the contents of
-    the home.
-    Remedy: move the node's home directory away on this host""")
-HOME_IN_USE = rule("home-in-use", WARN)("""
-    The node's home directory already contains blocks of this chain. They are kept, and the new member syncs from there,
-    unless the block store is copied. Evidence: the contents of the home.
-    Remedy: no action is needed. To sync this host from scratch instead, move the directory away""")
-HOME = rule("home", OK)("The new member's home directory contains no other chain.")
+OTHER_CHAIN = declare_rule(
+    "other-chain",
+    BLOCK,
+    why="The node's home directory contains a different chain.",
+    evidence="the checksum of the genesis file in the home.",
+    remedy="move the node's home directory away on this host",
+)
+UNKNOWN_CHAIN = declare_rule(
+    "unknown-chain",
+    BLOCK,
+    why="The node's home directory contains blocks but no genesis file, so their chain is unknown.",
+    evidence="the contents of the home.",
+    remedy="move the node's home directory away on this host",
+)
+HOME_IN_USE = declare_rule(
+    "home-in-use",
+    WARN,
+    why="The node's home directory already contains blocks of this chain. They are kept, and the new member syncs "
+    "from there, unless the block store is copied.",
+    evidence="the contents of the home.",
+    remedy="no action is needed. To sync this host from scratch instead, move the directory away",
+)
+HOME = declare_rule("home", OK, why="The new member's home directory contains no other chain.")
 
 
 def _home(name: str, host: HostFacts, profile: Profile | None, *, foreign: bool, copies: bool) -> Iterator[Verdict]:
@@ -179,11 +213,15 @@ def _home(name: str, host: HostFacts, profile: Profile | None, *, foreign: bool,
         yield HOME(name, f"no other chain in {home}", "none")
 
 
-BINARY_DIFFERS = rule("binary-differs", BLOCK)("""
-    All members must run the same version, because the formats of state, headers and Raft messages change between
-    versions. Evidence: the checksum of the binary.
-    Remedy: remove the binary on this host. The provision stage then copies the sequencer's binary""")
-BINARY = rule("binary", OK)("The new member has the sequencer's binary, or none yet.")
+BINARY_DIFFERS = declare_rule(
+    "binary-differs",
+    BLOCK,
+    why="All members must run the same version, because the formats of state, headers and Raft messages change "
+    "between versions.",
+    evidence="the checksum of the binary.",
+    remedy="remove the binary on this host. The provision stage then copies the sequencer's binary",
+)
+BINARY = declare_rule("binary", OK, why="The new member has the sequencer's binary, or none yet.")
 
 
 def _binary(name: str, host: HostFacts, profile: Profile | None) -> Verdict:
@@ -197,10 +235,14 @@ def _binary(name: str, host: HostFacts, profile: Profile | None) -> Verdict:
     return BINARY(name, f"the sequencer's {binary} or none", "equal" if checksum else "none yet")
 
 
-ENVIRONMENT_FILE_DIFFERS = rule("environment-file-differs", BLOCK)("""
-    New members get the sequencer's environment files. An existing file with other contents, such as `/etc/environment`,
-    is never overwritten. Evidence: the contents of each `EnvironmentFile=` of the sequencer's unit, on both hosts.
-    Remedy: make the file identical on both hosts, or give the sequencer's unit its own environment file""")
+ENVIRONMENT_FILE_DIFFERS = declare_rule(
+    "environment-file-differs",
+    BLOCK,
+    why="New members get the sequencer's environment files. An existing file with other contents, such as "
+    "`/etc/environment`, is never overwritten.",
+    evidence="the contents of each `EnvironmentFile=` of the sequencer's unit, on both hosts.",
+    remedy="make the file identical on both hosts, or give the sequencer's unit its own environment file",
+)
 
 
 def _environment(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
@@ -213,13 +255,19 @@ def _environment(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verd
             yield ENVIRONMENT_FILE_DIFFERS(name, expected, "different contents", message=message)
 
 
-RAFT_DIR_EMPTY = rule("raft-dir-empty", OK)("The Raft directory is empty.")
-RAFT_DIR_SEALED = rule("raft-dir-sealed", OK)("The Raft directory contains only what this collection wrote.")
-RAFT_DIR_NOT_EMPTY = rule("raft-dir-not-empty", BLOCK)("""
-    With Raft state from another cluster, a member either cannot start or helps to elect a leader with an outdated block
-    store. Evidence: the contents of the directory, and the collection's record of what it wrote there.
-    Remedy: find out which cluster the data belongs to. If none uses it, move the Raft directory away and run preflight
-    again""")
+RAFT_DIR_EMPTY = declare_rule("raft-dir-empty", OK, why="The Raft directory is empty.")
+RAFT_DIR_SEALED = declare_rule(
+    "raft-dir-sealed", OK, why="The Raft directory contains only what this collection wrote."
+)
+RAFT_DIR_NOT_EMPTY = declare_rule(
+    "raft-dir-not-empty",
+    BLOCK,
+    why="With Raft state from another cluster, a member either cannot start or helps to elect a leader with an "
+    "outdated block store.",
+    evidence="the contents of the directory, and the collection's record of what it wrote there.",
+    remedy="find out which cluster the data belongs to. If none uses it, move the Raft directory away and run "
+    "preflight again",
+)
 
 
 def raft_dirs(evidence: Evidence) -> Iterator[Verdict]:

@@ -11,26 +11,34 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import exchange_remedy
 
-from .._model.verdicts import WARN, Verdict, rule
+from .._model.verdicts import WARN, Verdict, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
     from .evidence import Evidence
 
-NO_SOCKET_DESTROY = rule("no-socket-destroy", WARN)("""
-    A member closes its connections to a dead leader with `ss --kill`, which silently does nothing if the kernel was
-    built without `CONFIG_INET_DIAG_DESTROY`. A failover can then take 8 s longer than usual, because the new leader
-    waits for the dead one. Evidence: `ss --kill` on a loopback connection that preflight opens itself.
-    Message: The kernel cannot close dead connections: a test connection stayed open after ss --kill.
-    Remedy: boot a kernel with CONFIG_INET_DIAG_DESTROY, or accept that a failover can take 8 s longer than usual""")
-NO_RENAME_EXCHANGE = rule("no-rename-exchange", WARN)("""
-    The store link keeps an old configuration from opening the block store and double-signing. It is installed with
-    `renameat2(RENAME_EXCHANGE)`, which OpenZFS supports only from 2.2 on. Without it the member runs without this
-    protection. Evidence: an exchange of two temporary symlinks next to the block store.
-    Message: The file system does not support {expected}. An old configuration could still open the block store and
-    double-sign.
-    Remedy: upgrade to OpenZFS 2.2 or later if the block store is on ZFS, or move it to ext4, XFS or Btrfs""")
+NO_SOCKET_DESTROY = declare_rule(
+    "no-socket-destroy",
+    WARN,
+    why="A member closes its connections to a dead leader with `ss --kill`, which silently does nothing if the "
+    "kernel was built without `CONFIG_INET_DIAG_DESTROY`. A failover can then take 8 s longer than usual, because "
+    "the new leader waits for the dead one.",
+    evidence="`ss --kill` on a loopback connection that preflight opens itself.",
+    message="The kernel cannot close dead connections: a test connection stayed open after ss --kill",
+    remedy="boot a kernel with CONFIG_INET_DIAG_DESTROY, or accept that a failover can take 8 s longer than usual",
+)
+NO_RENAME_EXCHANGE = declare_rule(
+    "no-rename-exchange",
+    WARN,
+    why="The store link keeps an old configuration from opening the block store and double-signing. It is installed "
+    "with `renameat2(RENAME_EXCHANGE)`, which OpenZFS supports only from 2.2 on. Without it the member runs without "
+    "this protection.",
+    evidence="an exchange of two temporary symlinks next to the block store.",
+    message="The file system does not support {expected}. An old configuration could still open the block store and "
+    "double-sign",
+    remedy="upgrade to OpenZFS 2.2 or later if the block store is on ZFS, or move it to ext4, XFS or Btrfs",
+)
 
 
 def missing_features(evidence: Evidence, name: str) -> Iterator[Verdict]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .._node_config.member_files import address_problem
 from .._node_config.timings import TimingError
 from .evidence import DA, is_loopback, measured_rtt_ms, raft_timings
@@ -24,11 +24,15 @@ _JITTER_WARN_MS = 25.0
 _RTT_WARN_MS = 100.0
 
 
-NETWORK_UNREAD = rule("network-unread", BLOCK)("""
-    The network tests did not run on this host, so its ports, packet loss, path MTU and connection to the DA node are
-    unchecked. Evidence: the error message of the failed task.
-    Message: The network tests (ports, packet loss, DA node) could not run on this host: {found}.
-    Remedy: fix the reported error, then run preflight again""")
+NETWORK_UNREAD = declare_rule(
+    "network-unread",
+    BLOCK,
+    why="The network tests did not run on this host, so its ports, packet loss, path MTU and connection to the DA "
+    "node are unchecked.",
+    evidence="the error message of the failed task.",
+    message="The network tests (ports, packet loss, DA node) could not run on this host: {found}",
+    remedy="fix the reported error, then run preflight again",
+)
 
 
 def measured(evidence: Evidence) -> Iterator[Verdict]:
@@ -38,32 +42,50 @@ def measured(evidence: Evidence) -> Iterator[Verdict]:
             yield NETWORK_UNREAD(name, "measurements of its connections", reason)
 
 
-NO_ROUTE = rule("no-route", BLOCK)("""
-    Raft and P2P need connectivity between every pair of members, in both directions. Evidence: 20 TCP connection
-    attempts to the Raft port. A refused connection counts as a response.
-    Message: TCP connection attempts got no response: {found}.
-    Remedy: check the routes and firewalls between these two hosts""")
-PACKET_LOSS = rule("packet-loss", BLOCK, WARN)(f"""
-    Lost heartbeats trigger elections, and a leader that loses its lease exits. A loss of {_LOSS_BLOCK_RATIO:.0%} or
-    more is an error, and any other loss is a warning. Evidence: the same 20 connection attempts as for `no-route`.
-    Message: Packet loss between these hosts: {{found}}. Lost heartbeats can trigger elections.
-    Remedy: fix the network between these two hosts""")
-PATH_MTU = rule("path-mtu", BLOCK)("""
-    Small packets arrive but full-size packets are dropped, so connections open and then hang. Evidence: `ping` with
-    packets of the route's MTU and the Don't Fragment flag.
-    Remedy: allow ICMP 'fragmentation needed' messages, or lower the interface MTU to the path MTU""")
-JITTER = rule("jitter", WARN)(f"""
-    The Raft timeouts are derived from the maximum measured RTT, which is unreliable if jitter is high. `raft.*_timeout`
-    in `evnode_config_overrides` overrides them. Evidence: the mean difference between successive RTT samples is above
-    {_JITTER_WARN_MS:g} ms.
-    Message: Network jitter is {{found}}, above the recommended maximum of {_JITTER_WARN_MS:g} ms.
-    Remedy: find out what delays packets between these two hosts, or increase raft.*_timeout in
-    evnode_config_overrides""")
-LONG_WAY = rule("long-way", WARN)(f"""
-    Every block waits for acknowledgement from a quorum. Evidence: the maximum RTT is above {_RTT_WARN_MS:g} ms.
-    Message: The RTT is up to {{found}}, above the recommended maximum of {_RTT_WARN_MS:g} ms. Every block waits for a
-    quorum.
-    Remedy: place the members closer together, or accept slower block production""")
+NO_ROUTE = declare_rule(
+    "no-route",
+    BLOCK,
+    why="Raft and P2P need connectivity between every pair of members, in both directions.",
+    evidence="20 TCP connection attempts to the Raft port. A refused connection counts as a response.",
+    message="TCP connection attempts got no response: {found}",
+    remedy="check the routes and firewalls between these two hosts",
+)
+PACKET_LOSS = declare_rule(
+    "packet-loss",
+    BLOCK,
+    WARN,
+    why="Lost heartbeats trigger elections, and a leader that loses its lease exits. A loss of "
+    f"{_LOSS_BLOCK_RATIO:.0%} or more is an error, and any other loss is a warning.",
+    evidence="the same 20 connection attempts as for `no-route`.",
+    message="Packet loss between these hosts: {found}. Lost heartbeats can trigger elections",
+    remedy="fix the network between these two hosts",
+)
+PATH_MTU = declare_rule(
+    "path-mtu",
+    BLOCK,
+    why="Small packets arrive but full-size packets are dropped, so connections open and then hang.",
+    evidence="`ping` with packets of the route's MTU and the Don't Fragment flag.",
+    remedy="allow ICMP 'fragmentation needed' messages, or lower the interface MTU to the path MTU",
+)
+JITTER = declare_rule(
+    "jitter",
+    WARN,
+    why="The Raft timeouts are derived from the maximum measured RTT, which is unreliable if jitter is high. "
+    "`raft.*_timeout` in `evnode_config_overrides` overrides them.",
+    evidence=f"the mean difference between successive RTT samples is above {_JITTER_WARN_MS:g} ms.",
+    message=f"Network jitter is {{found}}, above the recommended maximum of {_JITTER_WARN_MS:g} ms",
+    remedy="find out what delays packets between these two hosts, or increase raft.*_timeout in "
+    "evnode_config_overrides",
+)
+LONG_WAY = declare_rule(
+    "long-way",
+    WARN,
+    why="Every block waits for acknowledgement from a quorum.",
+    evidence=f"the maximum RTT is above {_RTT_WARN_MS:g} ms.",
+    message=f"The RTT is up to {{found}}, above the recommended maximum of {_RTT_WARN_MS:g} ms. Every block waits for "
+    "a quorum",
+    remedy="place the members closer together, or accept slower block production",
+)
 
 
 def mesh(evidence: Evidence) -> Iterator[Verdict]:
@@ -97,12 +119,17 @@ def mesh(evidence: Evidence) -> Iterator[Verdict]:
         yield _timing(evidence)
 
 
-RAFT_TIMINGS = rule("raft-timings", BLOCK, OK)("""
-    A member refuses to start with inconsistent timeouts, such as a leader lease longer than the heartbeat timeout, or
-    an election timeout shorter than it. If the check passes, its result lists the timeouts that the members get.
-    Evidence: the RTT between all members, and `raft.*_timeout` in `evnode_config_overrides`.
-    Message: The Raft timeouts are invalid: {found}.
-    Remedy: correct raft.*_timeout in evnode_config_overrides""")
+RAFT_TIMINGS = declare_rule(
+    "raft-timings",
+    BLOCK,
+    OK,
+    why="A member refuses to start with inconsistent timeouts, such as a leader lease longer than the heartbeat "
+    "timeout, or an election timeout shorter than it. If the check passes, its result lists the timeouts that the "
+    "members get.",
+    evidence="the RTT between all members, and `raft.*_timeout` in `evnode_config_overrides`.",
+    message="The Raft timeouts are invalid: {found}",
+    remedy="correct raft.*_timeout in evnode_config_overrides",
+)
 
 
 def _timing(evidence: Evidence) -> Verdict:
@@ -114,15 +141,19 @@ def _timing(evidence: Evidence) -> Verdict:
     return RAFT_TIMINGS("all", f"timeouts for an RTT of {measured_rtt_ms(evidence):g} ms", listed, severity=OK)
 
 
-PORT_REACHED = rule("port-reached", OK)("The first host can reach the port on the second.")
-PORT_FILTERED = rule("port-filtered", BLOCK)("""
-    A firewall drops or rejects connections that the members need. Evidence: a TCP connection from each member to the
-    Raft ports and the P2P port of every other member, from a privileged source port as in a handover. With
-    `evnode_seed: copy`, new members also test `evnode_copy_port` on the source. If no node uses a port, preflight
-    briefly listens on it. A refused connection to a Raft port on which a member is listening counts as blocked,
-    except from a new member: the run adds it to the Raft firewall after preflight, and then tests that port again.
-    Remedy: open evnode_raft_port, the port after it, the P2P port and the copy port between the members in all
-    firewalls, also for source ports below 1024""")
+PORT_REACHED = declare_rule("port-reached", OK, why="The first host can reach the port on the second.")
+PORT_FILTERED = declare_rule(
+    "port-filtered",
+    BLOCK,
+    why="A firewall drops or rejects connections that the members need.",
+    evidence="a TCP connection from each member to the Raft ports and the P2P port of every other member, from a "
+    "privileged source port as in a handover. With `evnode_seed: copy`, new members also test `evnode_copy_port` on "
+    "the source. If no node uses a port, preflight briefly listens on it. A refused connection to a Raft port on "
+    "which a member is listening counts as blocked, except from a new member: the run adds it to the Raft firewall "
+    "after preflight, and then tests that port again.",
+    remedy="open evnode_raft_port, the port after it, the P2P port and the copy port between the members in all "
+    "firewalls, also for source ports below 1024",
+)
 
 
 def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
@@ -152,14 +183,18 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
     yield from _random_copy_port(evidence)
 
 
-COPY_PORT_FILTERED = rule("copy-port-filtered", BLOCK)("""
-    With the default `evnode_copy_port: 0`, the source of a copy listens on a random port, which a firewall such as ufw
-    or firewalld blocks. Evidence: a TCP connection from each new member to an unused port of the source, on which
-    preflight briefly listens. A fixed `evnode_copy_port` is checked by `port-filtered`.
-    Message: The block store would be copied over a random port (evnode_copy_port is 0), and a firewall blocks such
-    ports.
-    Remedy: set evnode_copy_port to an unused port and open it from the new members to the source, or set evnode_seed:
-    follow""")
+COPY_PORT_FILTERED = declare_rule(
+    "copy-port-filtered",
+    BLOCK,
+    why="With the default `evnode_copy_port: 0`, the source of a copy listens on a random port, which a firewall "
+    "such as ufw or firewalld blocks.",
+    evidence="a TCP connection from each new member to an unused port of the source, on which preflight briefly "
+    "listens. A fixed `evnode_copy_port` is checked by `port-filtered`.",
+    message="The block store would be copied over a random port (evnode_copy_port is 0), and a firewall blocks such "
+    "ports",
+    remedy="set evnode_copy_port to an unused port and open it from the new members to the source, or set "
+    "evnode_seed: follow",
+)
 
 
 def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
@@ -233,13 +268,17 @@ def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]
     return closed
 
 
-RAFT_PORT_OPEN = rule("raft-port-open", WARN)("""
-    The Raft transport has no encryption or authentication, so anyone who can reach the port can impersonate a member.
-    Evidence: a connection from the controller while preflight listens on the port. This is skipped if the controller is
-    a member.
-    Message: Raft has no authentication, and is reachable from outside the cluster: {found}.
-    Remedy: with evnode_close_raft_ports: true, the run restricts the cluster's Raft port to the members. Otherwise do
-    that in your own firewall""")
+RAFT_PORT_OPEN = declare_rule(
+    "raft-port-open",
+    WARN,
+    why="The Raft transport has no encryption or authentication, so anyone who can reach the port can impersonate a "
+    "member.",
+    evidence="a connection from the controller while preflight listens on the port. This is skipped if the "
+    "controller is a member.",
+    message="Raft has no authentication, and is reachable from outside the cluster: {found}",
+    remedy="with evnode_close_raft_ports: true, the run restricts the cluster's Raft port to the members. Otherwise "
+    "do that in your own firewall",
+)
 
 
 def open_to_others(evidence: Evidence) -> Iterator[Verdict]:
@@ -256,21 +295,29 @@ def open_to_others(evidence: Evidence) -> Iterator[Verdict]:
         yield RAFT_PORT_OPEN(", ".join(reached), "Raft ports for members only", open_ports)
 
 
-DA_REACHED = rule("da-reached", OK)("The host can reach the DA node.")
-DA_UNREACHABLE = rule("da-unreachable", BLOCK, WARN)("""
-    Any member can become the leader, and the leader publishes to the DA layer. This is an error if the sequencer can
-    reach the DA node. It is a warning if the sequencer cannot either, for example because of a proxy or because the DA
-    node is down. Evidence: a TCP connection from each member to `da.address`, taken from `evnode_config_overrides` or
-    from the sequencer.
-    Remedy: allow the connection, run a DA node on this host, or set a different da.address in evnode_config_overrides.
-    Any member can become the leader and then needs the DA node""")
+DA_REACHED = declare_rule("da-reached", OK, why="The host can reach the DA node.")
+DA_UNREACHABLE = declare_rule(
+    "da-unreachable",
+    BLOCK,
+    WARN,
+    why="Any member can become the leader, and the leader publishes to the DA layer. This is an error if the "
+    "sequencer can reach the DA node. It is a warning if the sequencer cannot either, for example because of a proxy "
+    "or because the DA node is down.",
+    evidence="a TCP connection from each member to `da.address`, taken from `evnode_config_overrides` or from the "
+    "sequencer.",
+    remedy="allow the connection, run a DA node on this host, or set a different da.address in "
+    "evnode_config_overrides. Any member can become the leader and then needs the DA node",
+)
 
 
-DA_SILENT = rule("da-silent", BLOCK)("""
-    A running sequencer keeps producing blocks while its DA node hangs, but a node that starts in that state produces
-    none for minutes, and a cutover restarts the nodes. Evidence: an HTTP request to `da.address` from each member. Any
-    response counts.
-    Remedy: restart the DA node, or set a different da.address in evnode_config_overrides, then run again""")
+DA_SILENT = declare_rule(
+    "da-silent",
+    BLOCK,
+    why="A running sequencer keeps producing blocks while its DA node hangs, but a node that starts in that state "
+    "produces none for minutes, and a cutover restarts the nodes.",
+    evidence="an HTTP request to `da.address` from each member. Any response counts.",
+    remedy="restart the DA node, or set a different da.address in evnode_config_overrides, then run again",
+)
 
 
 def _data_availability(evidence: Evidence, name: str, answer: PortAnswer) -> Verdict:

@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_f
     VARIABLE_NAME,
 )
 
-from .._model.verdicts import BLOCK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, WARN, Verdict, declare_rule
 from .._node_config import effective as _effective
 from .._node_config.member_files import override_problems
 from .._node_config.timings import TimingError, timings
@@ -37,14 +37,19 @@ _PER_HOST = re.compile(
 _RESERVED_VARIABLES = frozenset({ARGUMENTS_VARIABLE, "DB_PATH", "LIBP2P_TCP_REUSEPORT"})
 
 
-CONFIG_OVERRIDE = rule("config-override", BLOCK, WARN)("""
-    The override would have no effect, or the node would reject it. Either the collection manages this key itself, or
-    the key is a whole section, is misspelled, or has a value of the wrong type, such as a duration without a unit.
-    Or it differs between members although it has to be the same. A run that starts stopped members only warns.
-    Evidence: `evnode_config_overrides` and `evnode_environment`, compared with the `--help` output of the sequencer's
-    binary.
-    Message: Invalid value in evnode_config_overrides: {found}.
-    Remedy: correct or remove the key in evnode_config_overrides""")
+CONFIG_OVERRIDE = declare_rule(
+    "config-override",
+    BLOCK,
+    WARN,
+    why="The override would have no effect, or the node would reject it. Either the collection manages this key "
+    "itself, or the key is a whole section, is misspelled, or has a value of the wrong type, such as a duration "
+    "without a unit. Or it differs between members although it has to be the same. A run that starts stopped members "
+    "only warns.",
+    evidence="`evnode_config_overrides` and `evnode_environment`, compared with the `--help` output of the "
+    "sequencer's binary.",
+    message="Invalid value in evnode_config_overrides: {found}",
+    remedy="correct or remove the key in evnode_config_overrides",
+)
 
 
 def overrides(evidence: Evidence) -> Iterator[Verdict]:

@@ -15,7 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_add
     shared_services,
 )
 
-from .._model.verdicts import BLOCK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, WARN, Verdict, declare_rule
 from .evidence import is_loopback, value
 
 if t.TYPE_CHECKING:
@@ -25,20 +25,27 @@ if t.TYPE_CHECKING:
 
 _LISTENERS = ("rpc.address", "instrumentation.prometheus_listen_addr", "instrumentation.pprof_listen_addr")
 
-OTHER_LISTENER = rule("other-listener", BLOCK)("""
-    In listen addresses, the collection replaces the sequencer's `evnode_address` with each member's own. It cannot
-    replace any other address of the sequencer's host, and the other members cannot bind to it. Evidence: the listen
-    addresses of the node and the application, compared with the addresses of the host's interfaces.
-    Message: The sequencer listens on an address that only this host has, so the other members could not use the same
-    configuration: {found}.
-    Remedy: make the sequencer listen on its evnode_address, 127.0.0.1 or 0.0.0.0, or set a different value for the
-    members in evnode_config_overrides or evnode_application_flags""")
-SERVICE_ON_SEQUENCER = rule("service-on-sequencer", WARN)("""
-    All members would use a service on the sequencer's host, which makes that host a single point of failure. Evidence:
-    URLs with an address of the sequencer's host in `da.address` and in the application's flags.
-    Message: All members would depend on a service on this host, and lose it if the host goes down: {found}.
-    Remedy: to give each member its own instance, set da.address in evnode_config_overrides, or set the flag in
-    evnode_application_flags of each member""")
+OTHER_LISTENER = declare_rule(
+    "other-listener",
+    BLOCK,
+    why="In listen addresses, the collection replaces the sequencer's `evnode_address` with each member's own. It "
+    "cannot replace any other address of the sequencer's host, and the other members cannot bind to it.",
+    evidence="the listen addresses of the node and the application, compared with the addresses of the host's "
+    "interfaces.",
+    message="The sequencer listens on an address that only this host has, so the other members could not use the "
+    "same configuration: {found}",
+    remedy="make the sequencer listen on its evnode_address, 127.0.0.1 or 0.0.0.0, or set a different value for the "
+    "members in evnode_config_overrides or evnode_application_flags",
+)
+SERVICE_ON_SEQUENCER = declare_rule(
+    "service-on-sequencer",
+    WARN,
+    why="All members would use a service on the sequencer's host, which makes that host a single point of failure.",
+    evidence="URLs with an address of the sequencer's host in `da.address` and in the application's flags.",
+    message="All members would depend on a service on this host, and lose it if the host goes down: {found}",
+    remedy="to give each member its own instance, set da.address in evnode_config_overrides, or set the flag in "
+    "evnode_application_flags of each member",
+)
 
 
 def own_addresses(evidence: Evidence) -> Iterator[Verdict]:

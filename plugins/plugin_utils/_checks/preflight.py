@@ -24,7 +24,7 @@ from . import (
     selinux,
     sequencer,
 )
-from .evidence import Evidence, named_pauses
+from .evidence import Evidence, add_restart_downtime
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -122,7 +122,7 @@ def judge(evidence: Evidence) -> list[Verdict]:
     if is_blocked(verdicts):
         skipped |= {"da-unchecked"}  # the error is usually why the DA node could not be probed
     verdicts = [verdict for verdict in verdicts if verdict.id not in skipped]
-    return worst_first(joined(named_pauses(_causes(verdicts), evidence)))
+    return worst_first(joined(add_restart_downtime(_causes(verdicts), evidence)))
 
 
 def _without_input(evidence: Evidence) -> frozenset[str]:

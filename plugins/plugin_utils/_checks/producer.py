@@ -14,7 +14,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 
-from .._model.verdicts import BLOCK, Verdict, rule
+from .._model.verdicts import BLOCK, Verdict, declare_rule
 from .._node_config.problems import NOT_EVNODE, UNIT_INACTIVE, rule_of
 from .evidence import value
 
@@ -42,14 +42,17 @@ _REMEDIES = {
 """By how the node was started, where the general remedy is not enough."""
 
 
-NO_UNIT = rule("no-unit", BLOCK)("""
-    The node that produces blocks does not run in a systemd system unit. The members' units are derived from the
-    sequencer's, so it needs one first. If `evnode_service` is not the unit that produces blocks, preflight reports only
-    one of `no-unit`, `unit-missing`, `not-evnode` and `unit-inactive`, and skips all checks that compare with the
-    sequencer. Evidence: every node process on the host with its parents, cgroup and terminal, and `docker inspect` or
-    `podman inspect` (limited to 10 s and 1 MiB of output).
-    Remedy: leave the node running, and move it into a systemd unit with --tags adopt
-
+NO_UNIT = declare_rule(
+    "no-unit",
+    BLOCK,
+    why="The node that produces blocks does not run in a systemd system unit. The members' units are derived from "
+    "the sequencer's, so it needs one first. If `evnode_service` is not the unit that produces blocks, preflight "
+    "reports only one of `no-unit`, `unit-missing`, `not-evnode` and `unit-inactive`, and skips all checks that "
+    "compare with the sequencer.",
+    evidence="every node process on the host with its parents, cgroup and terminal, and `docker inspect` or `podman "
+    "inspect` (limited to 10 s and 1 MiB of output).",
+    remedy="leave the node running, and move it into a systemd unit with --tags adopt",
+    steps="""
     The check result and `--tags status` show how the node was started. Before you stop the node, make sure that nothing
     restarts it, because two nodes with the same key can double-sign. Check the following:
 
@@ -70,23 +73,27 @@ NO_UNIT = rule("no-unit", BLOCK)("""
     2. Prevent the old node from restarting (`docker update --restart=no <container>`), and stop it with enough time for
        a clean shutdown (`docker stop --time 30 <container>`).
     3. Move its home directory, change the owner to the service account, and start the unit. Block production continues
-       with the next block. Never copy the home directory: two block stores can lead to double-signing.""")
+       with the next block. Never copy the home directory: two block stores can lead to double-signing.""",
+)
 
 
-SEQUENCER_OUTDATED = rule("sequencer-outdated", BLOCK)("""
-    The host in `evnode_sequencer` runs with state from before a cluster that still exists, for example after a VM
-    snapshot was restored. Its node double-signs heights that the cluster has already produced. In this state, no
-    command removes the members from their cluster. Evidence: the mode and the latest cluster number on every host.
-    Remedy: stop the node's unit on this host immediately, then follow docs/operate/backup.md#restored-hosts""")
+SEQUENCER_OUTDATED = declare_rule(
+    "sequencer-outdated",
+    BLOCK,
+    why="The host in `evnode_sequencer` runs with state from before a cluster that still exists, for example after a "
+    "VM snapshot was restored. Its node double-signs heights that the cluster has already produced. In this state, "
+    "no command removes the members from their cluster.",
+    evidence="the mode and the latest cluster number on every host.",
+    remedy="stop the node's unit on this host immediately, then follow docs/operate/backup.md#restored-hosts",
+)
 
 
 def producer(evidence: Evidence) -> Iterator[Verdict]:
     """Yield one verdict if the unit runs no node, or one of before a living cluster; nothing otherwise."""
-    if evidence.options["outdated"]:
-        # The first sentence is the finding. The rest is its remedy, which depends on whether this host may be right.
-        finding, _period, remedy = str(evidence.options["outdated"]).partition(". ")
+    if outdated := evidence.options["outdated"]:
+        finding, remedy = outdated["finding"], outdated["remedy"]
         yield SEQUENCER_OUTDATED(
-            evidence.sequencers[0], "the newest state of the chain", f"{finding}.", remedy[:1].lower() + remedy[1:]
+            evidence.sequencers[0], "the newest state of the chain", finding, remedy[:1].lower() + remedy[1:]
         )
         return
     problems = {problem["id"]: problem for problem in evidence.sequencer["problems"]} if evidence.sequencer else {}
@@ -125,12 +132,16 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
         yield issue(name, _EXPECTED, f"{unit_state}. No node is running on this host", remedy)
 
 
-SECOND_SEQUENCER = rule("second-sequencer", BLOCK)("""
-    Another host runs a sequencer of this chain, for example because it was cloned from the sequencer's disk. Both sign
-    different blocks at the same heights. Evidence: the state, settings and genesis of the unit on every host.
-    Message: SPLIT BRAIN: this host also runs {found}.
-    Remedy: check that your clients and full nodes do not follow this host. Stop and disable its unit immediately. Then
-    remove the unit, and move the node's home directory away, because its blocks are not part of the chain""")
+SECOND_SEQUENCER = declare_rule(
+    "second-sequencer",
+    BLOCK,
+    why="Another host runs a sequencer of this chain, for example because it was cloned from the sequencer's disk. "
+    "Both sign different blocks at the same heights.",
+    evidence="the state, settings and genesis of the unit on every host.",
+    message="SPLIT BRAIN: this host also runs {found}",
+    remedy="check that your clients and full nodes do not follow this host. Stop and disable its unit immediately. "
+    "Then remove the unit, and move the node's home directory away, because its blocks are not part of the chain",
+)
 
 
 def second_sequencers(evidence: Evidence) -> Iterator[Verdict]:
@@ -147,20 +158,31 @@ def second_sequencers(evidence: Evidence) -> Iterator[Verdict]:
             )
 
 
-NODE_KEY_REPLACED = rule("node-key-replaced", BLOCK)("""
-    New members connect to the sequencer using the peer id of its key file, but the running node has a different peer
-    id. Evidence: the node's RPC response and `config/node_key.json`.
-    Remedy: restore the previous node_key.json, or restart the sequencer""")
-STORE_ELSEWHERE = rule("store-elsewhere", BLOCK)("""
-    The running node does not use the block store that is configured, so as a member it would start with a different
-    one. Evidence: the node's open files, compared with `db_path`.
-    Remedy: set db_path to the block store that the node uses, or restart the sequencer to apply the configured
-    value""")
-P2P_ELSEWHERE = rule("p2p-elsewhere", BLOCK)("""
-    Nothing listens on the configured P2P port, so new members could not sync from the sequencer. Evidence:
-    `p2p.listen_address`, and the listening sockets.
-    Remedy: set p2p.listen_address to the address that the node uses, or restart the sequencer to apply the configured
-    value""")
+NODE_KEY_REPLACED = declare_rule(
+    "node-key-replaced",
+    BLOCK,
+    why="New members connect to the sequencer using the peer id of its key file, but the running node has a "
+    "different peer id.",
+    evidence="the node's RPC response and `config/node_key.json`.",
+    remedy="restore the previous node_key.json, or restart the sequencer{downtime}",
+)
+STORE_ELSEWHERE = declare_rule(
+    "store-elsewhere",
+    BLOCK,
+    why="The running node does not use the block store that is configured, so as a member it would start with a "
+    "different one.",
+    evidence="the node's open files, compared with `db_path`.",
+    remedy="set db_path to the block store that the node uses, or restart the sequencer{downtime} to apply the "
+    "configured value",
+)
+P2P_ELSEWHERE = declare_rule(
+    "p2p-elsewhere",
+    BLOCK,
+    why="Nothing listens on the configured P2P port, so new members could not sync from the sequencer.",
+    evidence="`p2p.listen_address`, and the listening sockets.",
+    remedy="set p2p.listen_address to the address that the node uses, or restart the sequencer{downtime} to apply "
+    "the configured value",
+)
 
 
 def places(evidence: Evidence) -> Iterator[Verdict]:

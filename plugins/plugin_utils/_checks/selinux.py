@@ -10,18 +10,22 @@ import re
 import shlex
 import typing as t
 
-from .._model.verdicts import WARN, Verdict, rule
+from .._model.verdicts import WARN, Verdict, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
     from .evidence import Evidence
 
-SELINUX_LABEL = rule("selinux-label", WARN)("""
-    SELinux is enforcing, and the default label of the node's binary or of an environment file is not one that systemd
-    is known to execute or read. New members get a working label, and an upgrade keeps it. But `restorecon` or a full
-    relabel resets it, and the node then fails at its next start. Evidence: the host's file context rules for these
-    paths. Remedy: add a rule for the path with `semanage fcontext`""")
+SELINUX_LABEL = declare_rule(
+    "selinux-label",
+    WARN,
+    why="SELinux is enforcing, and the default label of the node's binary or of an environment file is not one that "
+    "systemd is known to execute or read. New members get a working label, and an upgrade keeps it. But `restorecon` "
+    "or a full relabel resets it, and the node then fails at its next start.",
+    evidence="the host's file context rules for these paths.",
+    remedy="add a rule for the path with `semanage fcontext`",
+)
 
 
 def labels(evidence: Evidence) -> Iterator[Verdict]:

@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .._node_config.problems import rule_of
 from .evidence import is_loopback, value
 
@@ -31,12 +31,17 @@ _SINGLE_SEQUENCER_ONLY = frozenset(
 _NOT_TESTED: KmsAccess = {"readable": None, "user": "", "command": "", "reason": None}
 
 
-SEQUENCER_UNREAD = rule("sequencer-unread", BLOCK)("""
-    Every member's configuration is derived from the running sequencer. Evidence: the error message of the task that
-    inspects the sequencer's unit, process and files.
-    Message: The sequencer's configuration could not be read: {found}.
-    Remedy: fix the reported error, then run preflight again""")
-SEQUENCER = rule("sequencer", OK)("Nothing in the sequencer's unit, files or settings prevents a migration.")
+SEQUENCER_UNREAD = declare_rule(
+    "sequencer-unread",
+    BLOCK,
+    why="Every member's configuration is derived from the running sequencer.",
+    evidence="the error message of the task that inspects the sequencer's unit, process and files.",
+    message="The sequencer's configuration could not be read: {found}",
+    remedy="fix the reported error, then run preflight again",
+)
+SEQUENCER = declare_rule(
+    "sequencer", OK, why="Nothing in the sequencer's unit, files or settings prevents a migration."
+)
 
 
 def sequencer(evidence: Evidence) -> Iterator[Verdict]:
@@ -60,7 +65,13 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
         if identity == "da_address_missing" and overrides.get("da.address"):
             continue
         finding, remedy = str(problem["found"]), str(problem["remedy"])
-        yield rule_of(problem)(name, "a sequencer that can be migrated", finding, remedy)
+        yield rule_of(problem)(
+            name,
+            "a sequencer that can be migrated",
+            finding,
+            remedy,
+            ends_with_restart=problem.get("ends_with_restart", False),
+        )
     if not problems:
         wrapper, binary = profile["wrapper"], profile["binary"]
         without = f"; members start {binary} without {wrapper}" if wrapper else ""
@@ -71,13 +82,16 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
     yield from _settings(evidence, profile, name)
 
 
-SIGNER_IS_PROPOSER = rule("signer-is-proposer", OK)("The key is the one that signs the chain's blocks.")
-SIGNER_LOCKED = rule("signer-locked", BLOCK)("""
-    The signing key cannot be decrypted with the passphrase, so no member could start. Evidence: an attempt to open the
-    key with the node's own binary, in a separate process.
-    Message: The signing key could not be opened with its passphrase, so no member could start: {found}.
-    Remedy: correct passphrase_file or signer_path in evnode_overrides""")
-SIGNER_OPENS = rule("signer-opens", OK)("The passphrase opens the signing key.")
+SIGNER_IS_PROPOSER = declare_rule("signer-is-proposer", OK, why="The key is the one that signs the chain's blocks.")
+SIGNER_LOCKED = declare_rule(
+    "signer-locked",
+    BLOCK,
+    why="The signing key cannot be decrypted with the passphrase, so no member could start.",
+    evidence="an attempt to open the key with the node's own binary, in a separate process.",
+    message="The signing key could not be opened with its passphrase, so no member could start: {found}",
+    remedy="correct passphrase_file or signer_path in evnode_overrides",
+)
+SIGNER_OPENS = declare_rule("signer-opens", OK, why="The passphrase opens the signing key.")
 
 
 def _signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
@@ -94,19 +108,27 @@ def _signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict
         yield SIGNER_OPENS(name, "a passphrase that opens the signer", "it does")
 
 
-KMS_READ = rule("kms-read", OK)("This host can read the public key from the KMS.")
-KMS_REFUSED = rule("kms-refused", BLOCK, WARN)("""
-    A node cannot start without access to its key. This is only a warning if the same command does not succeed on the
-    sequencer either, because the node may have credentials that the command lacks. Evidence: `aws kms get-public-key`
-    or `gcloud kms keys versions get-public-key`, run as the service account, or as `nobody` if that account does not
-    exist yet or is root. The permission to sign is not tested.
-    Message: This host cannot read the chain's public key from the KMS: {found}.
-    Remedy: grant this host permission to read the public key and to sign before the migration""")
-SIGNER_IN_KMS = rule("signer-in-kms", WARN)("""
-    The signing key is in a KMS, so each member needs its own access to it. That access could not be tested on this
-    host. Evidence: `signer.signer_type`. The test needs `aws` or `gcloud` on the host, and supports no other provider.
-    Message: The signing key is in a KMS, and this host's access to it was {found}.
-    Remedy: grant this host permission to read the public key and to sign, and test that manually""")
+KMS_READ = declare_rule("kms-read", OK, why="This host can read the public key from the KMS.")
+KMS_REFUSED = declare_rule(
+    "kms-refused",
+    BLOCK,
+    WARN,
+    why="A node cannot start without access to its key. This is only a warning if the same command does not succeed "
+    "on the sequencer either, because the node may have credentials that the command lacks.",
+    evidence="`aws kms get-public-key` or `gcloud kms keys versions get-public-key`, run as the service account, or "
+    "as `nobody` if that account does not exist yet or is root. The permission to sign is not tested.",
+    message="This host cannot read the chain's public key from the KMS: {found}",
+    remedy="grant this host permission to read the public key and to sign before the migration",
+)
+SIGNER_IN_KMS = declare_rule(
+    "signer-in-kms",
+    WARN,
+    why="The signing key is in a KMS, so each member needs its own access to it. That access could not be tested on "
+    "this host.",
+    evidence="`signer.signer_type`. The test needs `aws` or `gcloud` on the host, and supports no other provider.",
+    message="The signing key is in a KMS, and this host's access to it was {found}",
+    remedy="grant this host permission to read the public key and to sign, and test that manually",
+)
 
 
 def _kms(evidence: Evidence) -> Iterator[Verdict]:
@@ -129,31 +151,48 @@ def _kms(evidence: Evidence) -> Iterator[Verdict]:
             yield SIGNER_IN_KMS(name, expected, failure, remedy)
 
 
-RAFT_PORT_CLASH = rule("raft-port-clash", BLOCK)("""
-    The node cannot use one port for two purposes, and would exit at startup. Evidence: the sequencer's
-    `p2p.listen_address` and `rpc.address`, compared with `evnode_raft_port` and the next port.
-    Remedy: set evnode_raft_port so that it and the next port are unused""")
-NAMESPACE_UNKNOWN = rule("namespace-unknown", WARN)("""
-    The running node did not report its DA namespaces, so they could not be compared with its settings. Evidence: the
-    node's RPC.
-    Message: The node did not report its DA namespaces, so they could not be checked.
-    Remedy: make sure that the node responds at its RPC address, then run preflight again""")
-BLANKS_IN_PEERS = rule("blanks-in-peers", WARN)("""
-    The node silently ignores a peer whose address contains whitespace. Evidence: `p2p.peers`.
-    Message: p2p.peers contains whitespace, and the node silently ignores such entries: {found}.
-    Remedy: remove the whitespace from p2p.peers""")
-PENDING_LIMIT = rule("pending-limit", WARN)("""
-    A header is pending until it has been submitted to the DA layer. A leader with more pending headers than this limit
-    produces no blocks, and a member that synced as a follower counts all of its headers as pending. Evidence:
-    `node.max_pending_headers_and_data`.
-    Message: node.max_pending_headers_and_data is {found}. A new leader with more pending headers (not yet submitted to
-    the DA layer) than that produces no blocks.
-    Remedy: increase the limit, or set it to 0 (no limit) until the cluster has submitted all headers to the DA
-    layer""")
-RPC_EXPOSED = rule("rpc-exposed", WARN)("""
-    The node's RPC has no authentication. Evidence: `rpc.address`.
-    Message: The node's RPC listens on {found} and has no authentication.
-    Remedy: bind rpc.address to loopback, or restrict the port in your firewall""")
+RAFT_PORT_CLASH = declare_rule(
+    "raft-port-clash",
+    BLOCK,
+    why="The node cannot use one port for two purposes, and would exit at startup.",
+    evidence="the sequencer's `p2p.listen_address` and `rpc.address`, compared with `evnode_raft_port` and the next "
+    "port.",
+    remedy="set evnode_raft_port so that it and the next port are unused",
+)
+NAMESPACE_UNKNOWN = declare_rule(
+    "namespace-unknown",
+    WARN,
+    why="The running node did not report its DA namespaces, so they could not be compared with its settings.",
+    evidence="the node's RPC.",
+    message="The node did not report its DA namespaces, so they could not be checked",
+    remedy="make sure that the node responds at its RPC address, then run preflight again",
+)
+BLANKS_IN_PEERS = declare_rule(
+    "blanks-in-peers",
+    WARN,
+    why="The node silently ignores a peer whose address contains whitespace.",
+    evidence="`p2p.peers`.",
+    message="p2p.peers contains whitespace, and the node silently ignores such entries: {found}",
+    remedy="remove the whitespace from p2p.peers",
+)
+PENDING_LIMIT = declare_rule(
+    "pending-limit",
+    WARN,
+    why="A header is pending until it has been submitted to the DA layer. A leader with more pending headers than "
+    "this limit produces no blocks, and a member that synced as a follower counts all of its headers as pending.",
+    evidence="`node.max_pending_headers_and_data`.",
+    message="node.max_pending_headers_and_data is {found}. A new leader with more pending headers (not yet submitted "
+    "to the DA layer) than that produces no blocks",
+    remedy="increase the limit, or set it to 0 (no limit) until the cluster has submitted all headers to the DA layer",
+)
+RPC_EXPOSED = declare_rule(
+    "rpc-exposed",
+    WARN,
+    why="The node's RPC has no authentication.",
+    evidence="`rpc.address`.",
+    message="The node's RPC listens on {found} and has no authentication",
+    remedy="bind rpc.address to loopback, or restrict the port in your firewall",
+)
 
 
 def _settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
@@ -179,14 +218,17 @@ def _settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdi
         yield RPC_EXPOSED(name, "an RPC on loopback", rpc)
 
 
-FORCED_INCLUSION = rule("forced-inclusion", WARN)("""
-    A member that becomes the leader again first reads every DA height since it was last the leader, one per block time,
-    and produces no blocks until it is done. After a day this takes hours. If the DA layer's block time is not longer
-    than the chain's, it never finishes. The same applies to the original sequencer after a rollback. A full node that
-    keeps the setting may reject the blocks of a cluster that does not have it. Evidence:
-    `da.forced_inclusion_namespace`, `node.block_time` and `da.block_time`.
-    Remedy: plan for this downtime after a failover or a rollback, or remove da.forced_inclusion_namespace from all
-    nodes of the chain, including full nodes""")
+FORCED_INCLUSION = declare_rule(
+    "forced-inclusion",
+    WARN,
+    why="A member that becomes the leader again first reads every DA height since it was last the leader, one per "
+    "block time, and produces no blocks until it is done. After a day this takes hours. If the DA layer's block time "
+    "is not longer than the chain's, it never finishes. The same applies to the original sequencer after a rollback. "
+    "A full node that keeps the setting may reject the blocks of a cluster that does not have it.",
+    evidence="`da.forced_inclusion_namespace`, `node.block_time` and `da.block_time`.",
+    remedy="plan for this downtime after a failover or a rollback, or remove da.forced_inclusion_namespace from all "
+    "nodes of the chain, including full nodes",
+)
 
 
 def _forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:

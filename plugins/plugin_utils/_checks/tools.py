@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.tools import install_command
 
-from .._model.verdicts import BLOCK, WARN, Verdict, rule
+from .._model.verdicts import BLOCK, WARN, Verdict, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -42,14 +42,18 @@ _DEAD_CONNECTIONS = Need(
 )
 _PATH_MTU = Need(("ping",), "to check the path MTU", WARN)
 
-TOOL_MISSING = rule("tool-missing", BLOCK, WARN)("""
-    A tool that this run needs is not installed on the host. It is an error if a stage would fail. The tools of systemd,
-    coreutils and util-linux and `ip` are always required, `useradd` and `groupadd` on new members, OpenSSH, `tar` and
-    `xargs` with `evnode_seed: copy`, and `nft` with `evnode_intake_ports`. It is a warning if only a protection or a
-    check would be missing: `nft` with `evnode_close_raft_ports`, `ss` and `ping`. Evidence: the `bin` and `sbin`
-    directories in `/`, `/usr` and `/usr/local`.
-    Message: Not installed on this host: {expected}.
-    Remedy: install the missing packages. The check result prints the apt or dnf command""")
+TOOL_MISSING = declare_rule(
+    "tool-missing",
+    BLOCK,
+    WARN,
+    why="A tool that this run needs is not installed on the host. It is an error if a stage would fail. The tools of "
+    "systemd, coreutils and util-linux and `ip` are always required, `useradd` and `groupadd` on new members, "
+    "OpenSSH, `tar` and `xargs` with `evnode_seed: copy`, and `nft` with `evnode_intake_ports`. It is a warning if "
+    "only a protection or a check would be missing: `nft` with `evnode_close_raft_ports`, `ss` and `ping`.",
+    evidence="the `bin` and `sbin` directories in `/`, `/usr` and `/usr/local`.",
+    message="Not installed on this host: {expected}",
+    remedy="install the missing packages. The check result prints the apt or dnf command",
+)
 
 
 def missing_tools(evidence: Evidence, name: str) -> Iterator[Verdict]:

@@ -15,7 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 
 from .._model.hosts import UnreadableHost, only_readable
 from .._model.running_nodes import MAX_LAG, block_age_s, block_times, height_of, responding
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, rule, worst_first
+from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule, worst_first
 from .._node_config.unfit import NAMESPACE_DIFFERS
 
 if t.TYPE_CHECKING:
@@ -81,11 +81,14 @@ def producing(chain: Chain, earlier: Mapping[str, Status]) -> str:
     return f"No cluster leader was seen producing blocks, and {answer_count}. Run --tags status for details."
 
 
-NO_BLOCK = rule("no-block", BLOCK)("""
-    The cluster has a leader, but it does not produce blocks. Evidence: the leader's height, read twice, and the age of
-    its latest block.
-    Message: This member is the leader but is not producing blocks: {found}.
-    Remedy: check the node's journal, and see docs/troubleshoot/outage.md#leader-produces-no-blocks""")
+NO_BLOCK = declare_rule(
+    "no-block",
+    BLOCK,
+    why="The cluster has a leader, but it does not produce blocks.",
+    evidence="the leader's height, read twice, and the age of its latest block.",
+    message="This member is the leader but is not producing blocks: {found}",
+    remedy="check the node's journal, and see docs/troubleshoot/outage.md#leader-produces-no-blocks",
+)
 
 
 def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[Verdict]:
@@ -105,14 +108,23 @@ def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -
     return verdicts
 
 
-MEMBER_SILENT = rule("member-silent", BLOCK)("""
-    A member whose node does not respond cannot take over if the leader fails. Evidence: the node's RPC.
-    Message: The node's status could not be read: {found}.
-    Remedy: check the journal of the node's unit on this host, then run verify again""")
-QUORUM = rule("quorum", BLOCK, OK)("""
-    Without a quorum, the cluster cannot produce blocks. Evidence: the number of members that respond.
-    Remedy: start the members that are down. The cluster cannot produce blocks without a quorum. See
-    docs/troubleshoot/outage.md#quorum-lost""")
+MEMBER_SILENT = declare_rule(
+    "member-silent",
+    BLOCK,
+    why="A member whose node does not respond cannot take over if the leader fails.",
+    evidence="the node's RPC.",
+    message="The node's status could not be read: {found}",
+    remedy="check the journal of the node's unit on this host, then run verify again",
+)
+QUORUM = declare_rule(
+    "quorum",
+    BLOCK,
+    OK,
+    why="Without a quorum, the cluster cannot produce blocks.",
+    evidence="the number of members that respond.",
+    remedy="start the members that are down. The cluster cannot produce blocks without a quorum. See "
+    "docs/troubleshoot/outage.md#quorum-lost",
+)
 
 
 def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str, str]) -> list[Verdict]:
@@ -154,13 +166,19 @@ def nodes_beside(statuses: Mapping[str, Beside], *, may_sign: bool) -> dict[str,
     return processes
 
 
-SECOND_NODE = rule("second-node", BLOCK, WARN, OK)("""
-    Another node process for this chain runs outside the unit. If it has the signing key, it can double-sign. This is
-    only a warning if its account cannot read the key. Evidence: the binary, flags and home of every process on the
-    member, including containers. The result shows what started the process.
-    Message: Another node that may produce blocks for this chain is running outside the unit: {found}.
-    Remedy: find out which node produces the chain's blocks. Then stop the extra process, and disable whatever started
-    it""")
+SECOND_NODE = declare_rule(
+    "second-node",
+    BLOCK,
+    WARN,
+    OK,
+    why="Another node process for this chain runs outside the unit. If it has the signing key, it can double-sign. "
+    "This is only a warning if its account cannot read the key.",
+    evidence="the binary, flags and home of every process on the member, including containers. The result shows what "
+    "started the process.",
+    message="Another node that may produce blocks for this chain is running outside the unit: {found}",
+    remedy="find out which node produces the chain's blocks. Then stop the extra process, and disable whatever "
+    "started it",
+)
 
 
 def second_nodes(statuses: Mapping[str, Beside], what: str, remedy: str) -> list[Verdict]:
@@ -180,16 +198,26 @@ def second_nodes(statuses: Mapping[str, Beside], what: str, remedy: str) -> list
     return verdicts or [SECOND_NODE(_ALL, f"no {what} beside the units", "none", severity=OK)]
 
 
-HEIGHT_WENT_BACK = rule("height-went-back", BLOCK)("""
-    A member whose height is below the last block before the cutover has lost blocks or never had them. As the leader,
-    it would double-sign those heights. Evidence: the height of each member.
-    Remedy: do not let this member become the leader. Copy its block store again: see
-    docs/operate/members.md#rebuild-a-member""")
-SEAM = rule("seam", BLOCK, WARN, OK)("""
-    The continuity check. Block N is the last block before the cutover. If its hash, or the parent hash of block N+1,
-    differs from the hash recorded at the cutover, the chain has forked. This is a warning while block N+1 does not
-    exist yet. Evidence: blocks N and N+1 on every member.
-    Remedy: keep this member's data, and follow docs/troubleshoot/fork.md#fork""")
+HEIGHT_WENT_BACK = declare_rule(
+    "height-went-back",
+    BLOCK,
+    why="A member whose height is below the last block before the cutover has lost blocks or never had them. As the "
+    "leader, it would double-sign those heights.",
+    evidence="the height of each member.",
+    remedy="do not let this member become the leader. Copy its block store again: see "
+    "docs/operate/members.md#rebuild-a-member",
+)
+SEAM = declare_rule(
+    "seam",
+    BLOCK,
+    WARN,
+    OK,
+    why="The continuity check. Block N is the last block before the cutover. If its hash, or the parent hash of "
+    "block N+1, differs from the hash recorded at the cutover, the chain has forked. This is a warning while block "
+    "N+1 does not exist yet.",
+    evidence="blocks N and N+1 on every member.",
+    remedy="keep this member's data, and follow docs/troubleshoot/fork.md#fork",
+)
 
 
 def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -237,14 +265,21 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     return verdicts
 
 
-HASH_UNKNOWN = rule("hash-unknown", BLOCK)("""
-    A block that cannot be read cannot be compared between members. Evidence: the same blocks as for `hash-differs`.
-    Remedy: run verify again. If the block is still unreadable, the block store may be pruned or damaged""")
-HASH_DIFFERS = rule("hash-differs", BLOCK)("""
-    Members have different blocks at the same height, which means that the chain has forked. Evidence: the blocks around
-    the cutover and the latest blocks, on every member.
-    Remedy: keep this member's data, and follow docs/troubleshoot/fork.md#fork""")
-HASH_EQUAL = rule("hash-equal", OK)("All members that have this block agree on its hash.")
+HASH_UNKNOWN = declare_rule(
+    "hash-unknown",
+    BLOCK,
+    why="A block that cannot be read cannot be compared between members.",
+    evidence="the same blocks as for `hash-differs`.",
+    remedy="run verify again. If the block is still unreadable, the block store may be pruned or damaged",
+)
+HASH_DIFFERS = declare_rule(
+    "hash-differs",
+    BLOCK,
+    why="Members have different blocks at the same height, which means that the chain has forked.",
+    evidence="the blocks around the cutover and the latest blocks, on every member.",
+    remedy="keep this member's data, and follow docs/troubleshoot/fork.md#fork",
+)
+HASH_EQUAL = declare_rule("hash-equal", OK, why="All members that have this block agree on its hash.")
 
 
 def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -275,21 +310,32 @@ def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict
     return verdicts
 
 
-SECOND_HISTORY = rule("second-history", WARN)("""
-    A leader failed while its last block was being replicated, and the next leader produced a different block at the
-    same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is not part
-    of the chain. Evidence: on every member, the parent hash of each block, compared with the hash of the previous
-    block. The result shows the height, both hashes, and the members that have the canonical block.
-    Remedy: while another member is the leader, run --tags rebuild with evnode_rebuild set to this member's name.
-    See docs/troubleshoot/fork.md#orphaned-block""")
-HISTORY_UNREAD = rule("history-unread", WARN)("""
-    It is unknown whether this member has an orphaned block. Evidence: the same as for `second-history`.
-    Message: This member could not be checked for orphaned blocks: {found}.
-    Remedy: run verify again. If the warning persists, this ev-node version computes header hashes differently""")
-ONE_HISTORY = rule("one-history", OK)("""
-    Every block in the member's block store builds on the previous one. The result shows the first block that was
-    compared. The member's watch service compares all blocks, and a run compares at most the latest 1,000 beyond
-    that.""")
+SECOND_HISTORY = declare_rule(
+    "second-history",
+    WARN,
+    why="A leader failed while its last block was being replicated, and the next leader produced a different block "
+    "at the same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is "
+    "not part of the chain.",
+    evidence="on every member, the parent hash of each block, compared with the hash of the previous block. The "
+    "result shows the height, both hashes, and the members that have the canonical block.",
+    remedy="while another member is the leader, run --tags rebuild with evnode_rebuild set to this member's name. "
+    "See docs/troubleshoot/fork.md#orphaned-block",
+)
+HISTORY_UNREAD = declare_rule(
+    "history-unread",
+    WARN,
+    why="It is unknown whether this member has an orphaned block.",
+    evidence="the same as for `second-history`.",
+    message="This member could not be checked for orphaned blocks: {found}",
+    remedy="run verify again. If the warning persists, this ev-node version computes header hashes differently",
+)
+ONE_HISTORY = declare_rule(
+    "one-history",
+    OK,
+    why="Every block in the member's block store builds on the previous one. The result shows the first block that "
+    "was compared. The member's watch service compares all blocks, and a run compares at most the latest 1,000 "
+    "beyond that.",
+)
 
 
 def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -334,21 +380,32 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
     return verdicts
 
 
-RAFT_OFF = rule("raft-off", BLOCK)("""
-    A member that runs without Raft causes a split brain, unless too few other members are running to elect a leader.
-    Evidence: the nodes' RPC responses.
-    Message: This member's node is running with Raft disabled.
-    Remedy: if the other members have a leader, stop this member's unit immediately and run the playbook again without
-    tags. Otherwise use --tags status to find the member with the latest blocks before you start any other""")
-LEADER = rule("leader", BLOCK, OK)("""
-    Without a leader, the cluster produces no blocks. A former leader steps down when its lease expires. Evidence: the
-    members that report being the leader.
-    Remedy: wait for the election to finish, then run verify again. If there is still no leader, see
-    docs/troubleshoot/outage.md#no-leader""")
-NODE_ID_SHARED = rule("node-id-shared", BLOCK)("""
-    Two members with the same Raft node id count as one voter and replace each other in the cluster. Evidence: the node
-    ids of the members that respond.
-    Remedy: give each member its own node id""")
+RAFT_OFF = declare_rule(
+    "raft-off",
+    BLOCK,
+    why="A member that runs without Raft causes a split brain, unless too few other members are running to elect a "
+    "leader.",
+    evidence="the nodes' RPC responses.",
+    message="This member's node is running with Raft disabled",
+    remedy="if the other members have a leader, stop this member's unit immediately and run the playbook again "
+    "without tags. Otherwise use --tags status to find the member with the latest blocks before you start any other",
+)
+LEADER = declare_rule(
+    "leader",
+    BLOCK,
+    OK,
+    why="Without a leader, the cluster produces no blocks. A former leader steps down when its lease expires.",
+    evidence="the members that report being the leader.",
+    remedy="wait for the election to finish, then run verify again. If there is still no leader, see "
+    "docs/troubleshoot/outage.md#no-leader",
+)
+NODE_ID_SHARED = declare_rule(
+    "node-id-shared",
+    BLOCK,
+    why="Two members with the same Raft node id count as one voter and replace each other in the cluster.",
+    evidence="the node ids of the members that respond.",
+    remedy="give each member its own node id",
+)
 
 
 def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -386,10 +443,14 @@ def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     return verdicts
 
 
-FOLLOWER_LAGS = rule("follower-lags", BLOCK, OK)(f"""
-    A member that does not catch up must not become the leader. Evidence: its height is more than {MAX_LAG} blocks
-    behind the latest block that existed when it was read.
-    Remedy: search its journal for 'failed to sync'. Do not let it become the leader until it has caught up""")
+FOLLOWER_LAGS = declare_rule(
+    "follower-lags",
+    BLOCK,
+    OK,
+    why="A member that does not catch up must not become the leader.",
+    evidence=f"its height is more than {MAX_LAG} blocks behind the latest block that existed when it was read.",
+    remedy="search its journal for 'failed to sync'. Do not let it become the leader until it has caught up",
+)
 
 
 def _applying(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -409,21 +470,31 @@ def _applying(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     return verdicts or [FOLLOWER_LAGS(_ALL, f"members at most {MAX_LAG} blocks behind", "all in sync", severity=OK)]
 
 
-EXECUTION_SILENT = rule("execution-silent", BLOCK)("""
-    Without its execution client, a member can neither produce nor sync blocks. Evidence: the client's JSON-RPC, queried
-    on its own host.
-    Message: The execution client does not respond: {found}.
-    Remedy: check the execution client's unit and journal. Without it, this member can neither produce nor sync
-    blocks""")
-EXECUTION_DIFFERS = rule("execution-differs", BLOCK)("""
-    An execution client has a different block than the others. Evidence: the block hashes at the same heights.
-    Remedy: while another member is the leader, stop this node and its execution client, and copy the data of both from
-    a member that agrees with the majority""")
-EXECUTION_BEHIND = rule("execution-behind", BLOCK)(f"""
-    The execution client is not importing its node's blocks. Evidence: the client's latest block, compared with the
-    node's. The limit is one block in preflight, and {MAX_LAG} blocks in `verify`.
-    Remedy: check the Engine API connection and the JWT secret between the node and its execution client""")
-EXECUTION_EQUAL = rule("execution-equal", OK)("All execution clients have the same blocks.")
+EXECUTION_SILENT = declare_rule(
+    "execution-silent",
+    BLOCK,
+    why="Without its execution client, a member can neither produce nor sync blocks.",
+    evidence="the client's JSON-RPC, queried on its own host.",
+    message="The execution client does not respond: {found}",
+    remedy="check the execution client's unit and journal. Without it, this member can neither produce nor sync blocks",
+)
+EXECUTION_DIFFERS = declare_rule(
+    "execution-differs",
+    BLOCK,
+    why="An execution client has a different block than the others.",
+    evidence="the block hashes at the same heights.",
+    remedy="while another member is the leader, stop this node and its execution client, and copy the data of both "
+    "from a member that agrees with the majority",
+)
+EXECUTION_BEHIND = declare_rule(
+    "execution-behind",
+    BLOCK,
+    why="The execution client is not importing its node's blocks.",
+    evidence="the client's latest block, compared with the node's. The limit is one block in preflight, and "
+    f"{MAX_LAG} blocks in `verify`.",
+    remedy="check the Engine API connection and the JWT secret between the node and its execution client",
+)
+EXECUTION_EQUAL = declare_rule("execution-equal", OK, why="All execution clients have the same blocks.")
 
 
 def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -458,11 +529,15 @@ def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     return verdicts or [EXECUTION_EQUAL(", ".join(clients), "equal execution clients", "equal")]
 
 
-TIME_GOES_BACK = rule("time-goes-back", BLOCK)("""
-    Each block's timestamp must be later than the previous one, so a leader whose clock is behind cannot produce blocks.
-    Evidence: the timestamps in the latest headers.
-    Remedy: check the clocks of all members. A leader whose clock is behind cannot produce blocks""")
-TIME_GROWS = rule("time-grows", OK)("Each block's timestamp is later than the previous one.")
+TIME_GOES_BACK = declare_rule(
+    "time-goes-back",
+    BLOCK,
+    why="Each block's timestamp must be later than the previous one, so a leader whose clock is behind cannot "
+    "produce blocks.",
+    evidence="the timestamps in the latest headers.",
+    remedy="check the clocks of all members. A leader whose clock is behind cannot produce blocks",
+)
+TIME_GROWS = declare_rule("time-grows", OK, why="Each block's timestamp is later than the previous one.")
 
 
 def _time_grows(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -480,10 +555,14 @@ def _time_grows(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
     return verdicts or [TIME_GROWS(_ALL, "growing block times", "growing")]
 
 
-PEER_ID_SHARED = rule("peer-id-shared", BLOCK)("""
-    Nodes with the same peer id refuse to connect to each other. Evidence: the peer ids of the members that respond.
-    Remedy: remove the copied config/node_key.json on all but one of them, then run provision again""")
-PEER_IDS = rule("peer-ids", OK)("No two members that respond have the same peer id.")
+PEER_ID_SHARED = declare_rule(
+    "peer-id-shared",
+    BLOCK,
+    why="Nodes with the same peer id refuse to connect to each other.",
+    evidence="the peer ids of the members that respond.",
+    remedy="remove the copied config/node_key.json on all but one of them, then run provision again",
+)
+PEER_IDS = declare_rule("peer-ids", OK, why="No two members that respond have the same peer id.")
 
 
 def _distinct_peers(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
@@ -522,16 +601,23 @@ def _namespaces(status: Status) -> str | None:
     return f"{namespaces['header']}/{namespaces['data']}" if namespaces else None
 
 
-NAMESPACE_EQUAL = rule("namespace-equal", OK)("All members use the same DA namespaces.")
-CHAIN_DIFFERS = rule("chain-differs", BLOCK)("""
-    A member serves a different chain than the majority. Evidence: the chain id that each node reports.
-    Remedy: compare the home directory of this member's node with that of the other members""")
-CHAIN_EQUAL = rule("chain-equal", OK)("All members serve the same chain.")
-PROPOSER_DIFFERS = rule("proposer-differs", BLOCK)("""
-    A member expects a different signer than the majority, so it rejects their blocks. Evidence: the next proposer that
-    each node reports.
-    Remedy: compare the genesis files and signing keys of the members""")
-PROPOSER_EQUAL = rule("proposer-equal", OK)("All members expect the same signer.")
+NAMESPACE_EQUAL = declare_rule("namespace-equal", OK, why="All members use the same DA namespaces.")
+CHAIN_DIFFERS = declare_rule(
+    "chain-differs",
+    BLOCK,
+    why="A member serves a different chain than the majority.",
+    evidence="the chain id that each node reports.",
+    remedy="compare the home directory of this member's node with that of the other members",
+)
+CHAIN_EQUAL = declare_rule("chain-equal", OK, why="All members serve the same chain.")
+PROPOSER_DIFFERS = declare_rule(
+    "proposer-differs",
+    BLOCK,
+    why="A member expects a different signer than the majority, so it rejects their blocks.",
+    evidence="the next proposer that each node reports.",
+    remedy="compare the genesis files and signing keys of the members",
+)
+PROPOSER_EQUAL = declare_rule("proposer-equal", OK, why="All members expect the same signer.")
 
 
 _CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Verdict]], ...] = (

@@ -56,14 +56,17 @@ def describe(inventory: Inventory) -> ChainFacts:
     profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
     stages = _stages(inventory)
-    outdated = _members.living_cluster(hosts, sequencer)
+    outdated = _members.find_outdated_sequencer(hosts, sequencer)
     state = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
     if state == "unknown" and _members.follows_its_cluster(hosts, sequencer):
         state = "committed"
         if "rebuild" in stages:
-            outdated = ""  # an interrupted rebuild of this host leaves it as a full node
+            outdated = None  # an interrupted rebuild of this host leaves it as a full node
         elif outdated:
-            outdated = f"If a rebuild of {sequencer} was interrupted, run it again. Otherwise: {outdated}"
+            outdated = {
+                "finding": f"If a rebuild of {sequencer} was interrupted, run it again.",
+                "remedy": f"Otherwise: {outdated['finding']} {outdated['remedy']}",
+            }
     unread = unreadable(inventory.readings, "sequencer")
     down = _availability.tolerated_members(inventory, stages, hosts, unread)
     if not down:

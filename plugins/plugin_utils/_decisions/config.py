@@ -166,13 +166,13 @@ def rollback_check(inventory: Inventory) -> ConfigCheck:
         lines.append(f"WARNING: The rollback may revert settings, because they could not be compared: {exc.message}")
         return {"invalid": bool(errors), "lines": lines, "states": {}}
     lines += _derivation_note(inventory, original)
-    kept = [key for key in carried_overrides(inputs.overrides) if not any(c.startswith(f"{key}:") for c in changes)]
+    kept = [key for key in carried_overrides(inputs.overrides) if key not in changes]
     if kept:
         lines.append(f"The single sequencer on {name} keeps these overrides: {', '.join(kept)}.")
     if changes:
         until = ", until the new cluster starts" if inventory.chain["state"] == "regroup" else ""
         lines.append(f"WARNING: These settings change when {name} becomes the single sequencer{until}:")
-        lines += [f"  {change}" for change in changes]
+        lines += [f"  {change}" for change in changes.values()]
     return {"invalid": bool(errors), "lines": lines, "states": {}}
 
 

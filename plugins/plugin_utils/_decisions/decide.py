@@ -243,8 +243,8 @@ def start(inventory: Inventory) -> None:
     """Raise DecisionError if the run must not change anything: unknown producer, or another plan was approved."""
     _refuse_without_node(inventory)
     chain, name = inventory.chain, inventory.sequencer
-    if chain["outdated"]:
-        raise DecisionError(f"{chain['outdated']} Nothing was changed.")
+    if outdated := chain["outdated"]:
+        raise DecisionError(f"{outdated['finding']} {outdated['remedy']} Nothing was changed.")
     if chain["state"] == "unknown":
         raise DecisionError(
             f"{name} is not known to run as the sequencer or as a cluster member "

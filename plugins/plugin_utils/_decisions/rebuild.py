@@ -10,7 +10,7 @@ import typing as t
 
 from .._model.running_nodes import height_of
 from .._model.verdicts import BLOCK
-from .running import RunningError, describe_lag, find_leader, split_by_sync
+from .running import RunningError, find_leader, require_quorum_without_joiners
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -29,13 +29,15 @@ def rebuild(inventory: Inventory) -> RebuildPlan:
     """
     (member,), quorum = inventory.chain["joining"], inventory.chain["cluster"]["quorum"]
     _refuse_during_fork(inventory, member)
-    in_sync, lagging = split_by_sync(inventory)
-    if len(in_sync) < quorum:
-        raise RunningError(
-            f"Cannot rebuild {member}: {quorum} other members must have the complete Raft log, and the number that do "
-            f"is {len(in_sync)}. Not in sync: {describe_lag(lagging)}. {member} may hold the only copy of some blocks. "
-            "Nothing was changed. Fix these members, and run again."
+
+    def refusal(needed: int, in_sync: int, lag: str) -> str:
+        return (
+            f"Cannot rebuild {member}: {needed} other members must have the complete Raft log, and the number that do "
+            f"is {in_sync}. Not in sync: {lag}. {member} may hold the only copy of some blocks. Nothing was changed. "
+            "Fix these members, and run again."
         )
+
+    in_sync = require_quorum_without_joiners(inventory, refusal)
     leader = find_leader(inventory)
     if leader == member:
         raise RunningError(

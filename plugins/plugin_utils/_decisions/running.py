@@ -17,7 +17,7 @@ from .._node_config.timings import HEARTBEAT, duration_ms, timings
 from .availability import REPLACE_HINT
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Callable, Mapping
 
     from .._model.results import Drilled, Fault, Level
     from .._model.status import Status
@@ -29,20 +29,31 @@ class RunningError(HaError):
 
 
 def replace(inventory: Inventory) -> Level:
-    """Return ``holders``, the members with the whole Raft log. Raises RunningError if they are no quorum.
+    """Return ``holders``, the members that are in sync. Raises RunningError if a replacement may not join yet."""
+    joining = ", ".join(inventory.chain["joining"])
 
-    A blank member votes for any candidate. Together with members that lag it could be a quorum without the newest
-    blocks, and sign them again. So a quorum of the other members has to hold every entry that any of them held before.
-    """
-    joining, quorum = ", ".join(inventory.chain["joining"]), inventory.chain["cluster"]["quorum"]
-    holders, lagging = split_by_sync(inventory)
-    if len(holders) < quorum:
-        raise RunningError(
+    def refusal(quorum: int, in_sync: int, lag: str) -> str:
+        return (
             f"{joining} was not started: {quorum} other members must have the complete Raft log first, and the number "
-            f"that do is {len(holders)}. Not in sync: {describe_lag(lagging)}. An empty member could form a quorum "
-            "with lagging ones and double-sign blocks. Wait until they have caught up, or fix them, and run again."
+            f"that do is {in_sync}. Not in sync: {lag}. An empty member could form a quorum with lagging ones and "
+            "double-sign blocks. Wait until they have caught up, or fix them, and run again."
         )
-    return {"holders": holders}
+
+    return {"holders": require_quorum_without_joiners(inventory, refusal)}
+
+
+def require_quorum_without_joiners(inventory: Inventory, refusal: Callable[[int, int, str], str]) -> list[str]:
+    """Return the members in sync, not counting joiners. Raises RunningError unless they are a quorum.
+
+    A member with an empty Raft log votes for any candidate. Together with lagging members it could form a quorum that
+    lacks the latest blocks, and sign those heights again. So a quorum of the other members must have every log entry.
+    ``refusal`` builds the message from the quorum, the number of members in sync, and what the others lack.
+    """
+    quorum = inventory.chain["cluster"]["quorum"]
+    in_sync, lagging = split_by_sync(inventory)
+    if len(in_sync) < quorum:
+        raise RunningError(refusal(quorum, len(in_sync), describe_lag(lagging)))
+    return in_sync
 
 
 def margin(inventory: Inventory) -> Level:

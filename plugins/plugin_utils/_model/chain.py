@@ -63,6 +63,13 @@ class StatusRow(t.TypedDict):
     trouble: t.Sequence[str]
 
 
+class OutdatedSequencer(t.TypedDict):
+    """Why the state on the host in evnode_sequencer cannot be trusted, and what to do. Both are sentences."""
+
+    finding: str
+    remedy: str
+
+
 class ChainFacts(t.TypedDict):
     """``state``: ``single``, ``committed``, ``cluster``, ``regroup``, ``replace`` or ``unknown``.
 
@@ -88,7 +95,7 @@ class ChainFacts(t.TypedDict):
     peer_ids: t.Mapping[str, str]
     unread: t.Mapping[str, str]
     down: t.Sequence[str]
-    outdated: str
+    outdated: OutdatedSequencer | None
     outage: bool
     lacks_quorum: bool
     lost: t.Sequence[str]

@@ -17,6 +17,8 @@ class Refusal(t.TypedDict):
     expected: str
     found: str
     remedy: str
+    path: str | None
+    is_unauthorized: bool
 
 
 class Clock(t.TypedDict):

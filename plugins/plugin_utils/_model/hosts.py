@@ -23,11 +23,13 @@ _T = t.TypeVar("_T")
 class UnreadableHost(t.NamedTuple):
     """Stands for the result of a module that has failed on a host, or has not run there.
 
-    ``is_unreachable``: Ansible could not connect to the host.
+    ``is_unreachable``: Ansible could not connect to the host. ``old_python``: the version of its Python, if that is too
+    old for the module.
     """
 
     error: str
     is_unreachable: bool = False
+    old_python: str | None = None
 
     @property
     def reason(self) -> str:

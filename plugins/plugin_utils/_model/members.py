@@ -21,7 +21,7 @@ from .hosts import Host
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
-    from .chain import MemberFacts
+    from .chain import MemberFacts, OutdatedSequencer
 
 
 def settings_apart(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
@@ -61,16 +61,16 @@ def migration_state(modes: Mapping[str, str | None], sequencer: str | None) -> s
     return "cluster" if all(mode == "raft" for mode in modes.values()) else "committed"
 
 
-def living_cluster(hosts: Mapping[str, Host], sequencer: str) -> str:
-    """Return why the cluster lives on although the host in ``evnode_sequencer`` says otherwise; empty if it does not.
+def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> OutdatedSequencer | None:
+    """Return why the host in ``evnode_sequencer`` is out of step with a cluster that still exists, None if it is not.
 
-    That host runs an old state, from a snapshot or a backup, where another host has been a member of a newer cluster.
-    Where a quorum of the cluster that it has left is still in it, nobody can tell from here which side counts.
+    If another host has been a member of a newer cluster, that host runs old state from a snapshot or a backup. If it
+    has left a cluster that still has a quorum, the controller cannot tell which side is right.
     """
     host = hosts.get(sequencer, Host())
     members = [name for name, other in hosts.items() if name != sequencer and other.mode in ("raft", LOST)]
     if host.mode in (None, "absent", LOST) or not members:
-        return ""
+        return None
     number, newest = host.cluster, max(hosts[name].cluster for name in members)
     wipe = (
         f"To make {sequencer} a member again, put another member into evnode_sequencer, remove the node's home "
@@ -79,19 +79,21 @@ def living_cluster(hosts: Mapping[str, Host], sequencer: str) -> str:
     if newest > number:
         newer = [name for name in members if hosts[name].cluster == newest]
         known = f"only knows cluster {number}" if number else "knows no cluster"
-        return (
-            f"{sequencer} has outdated state, for example from a restored snapshot: {_listed(newer)} in cluster "
-            f"{newest}, but {sequencer} {known}. Stop its unit immediately to prevent double-signing. {wipe}"
-        )
+        return {
+            "finding": f"{sequencer} has outdated state, for example from a restored snapshot: {_listed(newer)} in "
+            f"cluster {newest}, but {sequencer} {known}.",
+            "remedy": f"Stop its unit immediately to prevent double-signing. {wipe}",
+        }
     size = max(len(hosts[name].membership) for name in members)
     if host.mode == "raft" or not size or len(members) < quorum(size):
-        return ""
-    return (
-        f"Possible split brain: {sequencer} is set up as the single sequencer, but {_listed(members)} still in "
-        f"cluster {newest}, enough for a quorum. Run --tags status to see which side produces the chain's blocks. If "
-        f"it is the cluster, stop the unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the units on "
-        "the other hosts and remove the node's home directory there."
-    )
+        return None
+    return {
+        "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but {_listed(members)} still "
+        f"in cluster {newest}, enough for a quorum.",
+        "remedy": "Run --tags status to see which side produces the chain's blocks. If it is the cluster, stop the "
+        f"unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the units on the other hosts and remove "
+        "the node's home directory there.",
+    }
 
 
 def _listed(names: Sequence[str]) -> str:

@@ -11,12 +11,19 @@ import typing as t
 from .status import Namespaces
 
 
-class Problem(t.TypedDict):
-    """``id`` is that of a verdict, with underscores."""
-
+class _ProblemRequired(t.TypedDict):
     id: str
     found: str
     remedy: str
+
+
+class Problem(_ProblemRequired, total=False):
+    """A problem of the sequencer. ``id`` is the id of its check, with underscores.
+
+    ``ends_with_restart``: the remedy is not the check's default, and its last step is a restart of the sequencer.
+    """
+
+    ends_with_restart: bool
 
 
 class SettingFacts(t.TypedDict):

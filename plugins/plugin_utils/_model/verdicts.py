@@ -14,7 +14,7 @@ from collections import Counter
 from itertools import zip_longest
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import Iterable, Sequence
 
 OK, WARN, BLOCK = "ok", "warn", "block"
 _RANK = {BLOCK: 0, WARN: 1, OK: 2}
@@ -25,12 +25,12 @@ _MAX_HOST_COLUMN = 16  # a longer list of hosts shifts only its own first line
 
 
 class Rule(t.NamedTuple):
-    """Declares a verdict. Checks call it to issue one, and ``make docs`` lists it in docs/reference/checks.md.
+    """The declaration of a check. Call it to report a result. ``make docs`` lists it in docs/reference/checks.md.
 
-    ``severities``: those that it may have, the usual one first. ``why``: the reason for the check. ``evidence``: what
-    the check looks at, with its limits. ``remedy``: what to do, unless a check says something else. ``steps``: Markdown
-    for a section of its own, where the remedy does not fit into one line. ``message``: the sentence that the operator
-    reads, unless a check passes its own; a template that may use ``{expected}`` and ``{found}``.
+    ``severities``: those that a result may have, the default first. ``why``: the reason for the check. ``evidence``:
+    what the check examines, and its limits. ``remedy`` and ``message``: the defaults for a result. ``message`` is a
+    template that may use ``{expected}`` and ``{found}``. ``steps``: Markdown for a section of its own, if the remedy
+    does not fit into one line. ``downtime_at``: see ``Verdict``.
     """
 
     id: str
@@ -40,50 +40,65 @@ class Rule(t.NamedTuple):
     remedy: str
     steps: str
     message: str
+    downtime_at: int | None
 
     def __call__(
-        self, member: str, expected: str, found: str, remedy: str = "", *, severity: str = "", message: str = ""
+        self,
+        member: str,
+        expected: str,
+        found: str,
+        remedy: str = "",
+        *,
+        severity: str = "",
+        message: str = "",
+        ends_with_restart: bool = False,
     ) -> Verdict:
+        """Return a result. ``ends_with_restart``: the last step of ``remedy`` is a restart of the sequencer."""
         if severity and severity not in self.severities:
             raise ValueError(f"{self.id} is declared with {self.severities}, not with {severity}")
         severity = severity or self.severities[0]
         if severity == OK:
             return Verdict(self, severity, member, expected, found, remedy, "")
         message = message or self.message.format(expected=expected, found=found)
-        return Verdict(self, severity, member, expected, found, remedy or self.remedy, _with_period(message))
+        remedy = remedy or self.remedy
+        downtime_at = len(remedy) if ends_with_restart else self.downtime_at if remedy == self.remedy else None
+        return Verdict(self, severity, member, expected, found, remedy, _with_period(message), downtime_at)
 
 
 RULES: dict[str, Rule] = {}
 """All rules of the modules that were imported, by id."""
 
 
-def rule(identity: str, *severities: str) -> Callable[[str], Rule]:
-    """Declare a rule; its text follows in a second call, with any steps in further paragraphs.
+def declare_rule(
+    identity: str,
+    *severities: str,
+    why: str,
+    evidence: str = "",
+    message: str = "{found}",
+    remedy: str = "",
+    steps: str = "",
+) -> Rule:
+    """Declare a check; see ``Rule`` for the fields.
 
-    ``rule("swapping", WARN)("Why it matters. Evidence: /proc. Message: The host has {found}. Remedy: free memory")``
-
-    Without ``Message:``, what a check has found has to be a sentence by itself.
+    Without ``message``, what the check has found must be a sentence by itself. A ``remedy`` that restarts the sequencer
+    has ``{downtime}`` at the place where preflight inserts the expected downtime.
     """
-
-    def declare(text: str) -> Rule:
-        if identity in RULES:
-            raise ValueError(f"{identity} is declared twice")
-        summary, _blank_line, steps = inspect.cleandoc(text).partition("\n\n")
-        reason, _label, remedy = " ".join(summary.split()).partition(" Remedy: ")
-        reason, _label, message = reason.partition(" Message: ")
-        why, _label, evidence = reason.partition(" Evidence: ")
-        RULES[identity] = Rule(
-            identity, severities, why, evidence, remedy, steps, message.removesuffix(".") or "{found}"
-        )
-        return RULES[identity]
-
-    return declare
+    if identity in RULES:
+        raise ValueError(f"{identity} is declared twice")
+    before, placeholder, after = remedy.partition("{downtime}")
+    downtime_at = len(before) if placeholder else None
+    RULES[identity] = Rule(
+        identity, severities, why, evidence, before + after, inspect.cleandoc(steps), message, downtime_at
+    )
+    return RULES[identity]
 
 
 class Verdict(t.NamedTuple):
-    """One finding. ``severity``: ``ok``, ``warn`` (does not stop a run), ``block``; ``member`` may be a pair or all.
+    """The result of a check. ``severity``: ``ok``, ``warn`` or ``block``. Only ``block`` stops a run.
 
-    ``message`` is the sentence that is printed. It is empty for ``ok``.
+    ``member`` may also be a list of members, a pair, or ``all``. ``message`` is the sentence that is printed, and is
+    empty for ``ok``. ``downtime_at``: if the remedy restarts the sequencer, the position in it at which the expected
+    downtime belongs.
     """
 
     rule: Rule
@@ -93,6 +108,7 @@ class Verdict(t.NamedTuple):
     found: str
     remedy: str
     message: str
+    downtime_at: int | None = None
 
     @property
     def id(self) -> str:
@@ -100,7 +116,7 @@ class Verdict(t.NamedTuple):
 
     def as_dict(self) -> dict[str, str]:
         fields = self._asdict()
-        fields.pop("rule")
+        del fields["rule"], fields["downtime_at"]
         return {"id": self.id, **fields, "why": self.rule.why}
 
 

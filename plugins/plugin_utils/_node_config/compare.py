@@ -219,11 +219,11 @@ def _variable_drift(original: Original, inputs: Inputs, address: str, on_disk: O
         )
 
 
-def rollback_changes(start: Snapshot, original: Original, inputs: Inputs, on_disk: OnDisk) -> list[str]:
-    """Return a sentence for each setting of the member that the single sequencer will not have when it starts."""
+def rollback_changes(start: Snapshot, original: Original, inputs: Inputs, on_disk: OnDisk) -> dict[str, str]:
+    """Return, by key, a sentence for each setting that the single sequencer will not have when it starts."""
     current = in_effect(on_disk)
     if current is None:
-        return []
+        return {}
     service, own_unit = f"{on_disk['unit']}.service", has_own_unit(on_disk)
     carried = as_texts(carried_overrides(inputs.overrides))
     running, starting = current.values(), start.values()
@@ -234,7 +234,7 @@ def rollback_changes(start: Snapshot, original: Original, inputs: Inputs, on_dis
         else "and restart it, after the rollback"
     )
     masked = _masked_keys(original, inputs, on_disk)
-    sentences = []
+    sentences = {}
     for key in sorted({*differing_keys(running, starting), *carried}):
         if is_cluster_only(key) or (is_generated(key) and key not in carried):
             continue
@@ -256,5 +256,5 @@ def rollback_changes(start: Snapshot, original: Original, inputs: Inputs, on_dis
             reason = "This is the value from the inventory."
         else:
             reason = f"To keep it, set {_setting_for(key)}."
-        sentences.append(f"{describe_change(key, before, after, masked)}. {reason}")
+        sentences[key] = f"{describe_change(key, before, after, masked)}. {reason}"
     return sentences

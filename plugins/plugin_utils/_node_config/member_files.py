@@ -274,7 +274,9 @@ class _Builder:
             raise MemberConfigError(
                 f"p2p.listen_address {self.listen!r} must be an address such as /ip4/0.0.0.0/tcp/7676"
             )
-        for _rule, finding, remedy in unfit(self.settings, (request.profile.get("namespaces") or {}).get("header")):
+        for _rule, finding, remedy, _restarts in unfit(
+            self.settings, (request.profile.get("namespaces") or {}).get("header")
+        ):
             raise MemberConfigError(f"{finding}; {remedy}")
 
     def _member(self, name: str) -> Member:

@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
 
 from .._model.readings import NO_ANSWER
-from .._model.verdicts import BLOCK, RULES, WARN, rule
+from .._model.verdicts import BLOCK, RULES, WARN, declare_rule
 from .member_files import RAFT_SETTINGS
 from .unfit import BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
 
@@ -77,46 +77,75 @@ def find_problems(reading: Reading, probed: Probed, proposer: str | None) -> Non
     _check_secret_permissions(reading, paths)
 
 
-UNIT_MISSING = rule("unit-missing", BLOCK)("""
-    The unit in `evnode_service` does not exist. Evidence: the units known to systemd, and every node process on the
-    host.
-    Remedy: set evnode_service to the name of the sequencer's unit""")
-UNIT_INACTIVE = rule("unit-inactive", BLOCK)("""
-    The chain must be producing blocks before a migration. Evidence: the unit's main process, and every node process on
-    the host.
-    Remedy: start the sequencer. It must be producing blocks before the migration""")
-NOT_EVNODE = rule("not-evnode", BLOCK)("""
-    The unit's main process is not an ev-node, and it does not have exactly one ev-node among its descendants. Evidence:
-    the unit's command line, and every node process on the host.
-    Remedy: set evnode_service to the unit that runs the node""")
-SEVERAL_COMMANDS = rule("several-commands", BLOCK)("""
-    The members' units can have only one `ExecStart=` command. Evidence: the unit files.
-    Remedy: keep only the ExecStart= line that starts the node""")
-EXEC_PREFIX = rule("exec-prefix", BLOCK)("""
-    With the prefix `+` or `!`, the node does not run as the account in `User=`. Evidence: `ExecStart=`.
-    Remedy: remove the prefix, and set the account with User=""")
-FEW_OPEN_FILES = rule("few-open-files", WARN)(f"""
-    The block store, each peer and each client use file descriptors, and members inherit the sequencer's limit.
-    Evidence: `LimitNOFILE=` of the unit is below {_MIN_OPEN_FILES}.
-    Remedy: set LimitNOFILE= to {_MIN_OPEN_FILES} or more. Members get the same limit""")
-UNIT_FILE_WRITABLE = rule("unit-file-writable", BLOCK)("""
-    The service account can write to a unit file, and can therefore make systemd run commands as root. Evidence: owners,
-    groups, ACLs and modes of the unit files and all their parent directories.
-    Message: The service account can change the unit and so run commands as root: {found}.
-    Remedy: install root-owned unit files in /etc/systemd/system, and run systemctl daemon-reload. The node needs no
-    restart""")
-ROOT_COMMAND_EXPOSED = rule("root-command-exposed", WARN)("""
-    The unit runs a command as root (prefix `+` or `!`, or `PermissionsStartOnly=yes`), and the service account can
-    write to that command's executable or to an environment file of the unit. The account can therefore become root,
-    with or without a cluster: every command of a unit gets the variables from these files, including `LD_PRELOAD`. If
-    the node also reads such a file itself, make it group-readable (`chmod g+r`). Evidence: the unit, and owners,
-    groups, ACLs and modes of these files and all their parent directories.
-    Remedy: make the file and its parent directories writable by root only, then review its contents. The node needs no
-    restart""")
-UNIT_NOT_LOADED = rule("unit-not-loaded", BLOCK)("""
-    The members' units are derived from the unit as systemd loaded it, but its files have changed since then. Evidence:
-    `NeedDaemonReload` of the unit.
-    Remedy: run systemctl daemon-reload""")
+UNIT_MISSING = declare_rule(
+    "unit-missing",
+    BLOCK,
+    why="The unit in `evnode_service` does not exist.",
+    evidence="the units known to systemd, and every node process on the host.",
+    remedy="set evnode_service to the name of the sequencer's unit",
+)
+UNIT_INACTIVE = declare_rule(
+    "unit-inactive",
+    BLOCK,
+    why="The chain must be producing blocks before a migration.",
+    evidence="the unit's main process, and every node process on the host.",
+    remedy="start the sequencer. It must be producing blocks before the migration",
+)
+NOT_EVNODE = declare_rule(
+    "not-evnode",
+    BLOCK,
+    why="The unit's main process is not an ev-node, and it does not have exactly one ev-node among its descendants.",
+    evidence="the unit's command line, and every node process on the host.",
+    remedy="set evnode_service to the unit that runs the node",
+)
+SEVERAL_COMMANDS = declare_rule(
+    "several-commands",
+    BLOCK,
+    why="The members' units can have only one `ExecStart=` command.",
+    evidence="the unit files.",
+    remedy="keep only the ExecStart= line that starts the node",
+)
+EXEC_PREFIX = declare_rule(
+    "exec-prefix",
+    BLOCK,
+    why="With the prefix `+` or `!`, the node does not run as the account in `User=`.",
+    evidence="`ExecStart=`.",
+    remedy="remove the prefix, and set the account with User=",
+)
+FEW_OPEN_FILES = declare_rule(
+    "few-open-files",
+    WARN,
+    why="The block store, each peer and each client use file descriptors, and members inherit the sequencer's limit.",
+    evidence=f"`LimitNOFILE=` of the unit is below {_MIN_OPEN_FILES}.",
+    remedy=f"set LimitNOFILE= to {_MIN_OPEN_FILES} or more. Members get the same limit",
+)
+UNIT_FILE_WRITABLE = declare_rule(
+    "unit-file-writable",
+    BLOCK,
+    why="The service account can write to a unit file, and can therefore make systemd run commands as root.",
+    evidence="owners, groups, ACLs and modes of the unit files and all their parent directories.",
+    message="The service account can change the unit and so run commands as root: {found}",
+    remedy="install root-owned unit files in /etc/systemd/system, and run systemctl daemon-reload. The node needs no "
+    "restart",
+)
+ROOT_COMMAND_EXPOSED = declare_rule(
+    "root-command-exposed",
+    WARN,
+    why="The unit runs a command as root (prefix `+` or `!`, or `PermissionsStartOnly=yes`), and the service account "
+    "can write to that command's executable or to an environment file of the unit. The account can therefore become "
+    "root, with or without a cluster: every command of a unit gets the variables from these files, including "
+    "`LD_PRELOAD`. If the node also reads such a file itself, make it group-readable (`chmod g+r`).",
+    evidence="the unit, and owners, groups, ACLs and modes of these files and all their parent directories.",
+    remedy="make the file and its parent directories writable by root only, then review its contents. The node needs "
+    "no restart",
+)
+UNIT_NOT_LOADED = declare_rule(
+    "unit-not-loaded",
+    BLOCK,
+    why="The members' units are derived from the unit as systemd loaded it, but its files have changed since then.",
+    evidence="`NeedDaemonReload` of the unit.",
+    remedy="run systemctl daemon-reload",
+)
 
 
 def _check_unit(reading: Reading, probed: Probed) -> None:
@@ -164,15 +193,19 @@ def _check_unit(reading: Reading, probed: Probed) -> None:
         _check_process(reading, process, probed)
 
 
-PATH_OUTSIDE_HOME = rule("path-outside-home", BLOCK)("""
-    On every member, the collection accesses the node's home, block store, signing key, passphrase and JWT secret as
-    root. A file that the service account can write may therefore only specify paths inside the node's home, and only a
-    home inside the account's own home directory. This applies to `evnode.yaml` and to each `EnvironmentFile=`.
-    It also applies to relative paths if a script starts the node, because the account can choose the working directory.
-    Evidence: these files, with owners, groups, ACLs and modes of each file and all its parent directories.
-    Message: A path that the service account controls cannot be used as root: {found}.
-    Remedy: confirm the path by setting it in evnode_overrides, or make the file that sets it writable by root only. The
-    node needs no restart""")
+PATH_OUTSIDE_HOME = declare_rule(
+    "path-outside-home",
+    BLOCK,
+    why="On every member, the collection accesses the node's home, block store, signing key, passphrase and JWT "
+    "secret as root. A file that the service account can write may therefore only specify paths inside the node's "
+    "home, and only a home inside the account's own home directory. This applies to `evnode.yaml` and to each "
+    "`EnvironmentFile=`. It also applies to relative paths if a script starts the node, because the account can "
+    "choose the working directory.",
+    evidence="these files, with owners, groups, ACLs and modes of each file and all its parent directories.",
+    message="A path that the service account controls cannot be used as root: {found}",
+    remedy="confirm the path by setting it in evnode_overrides, or make the file that sets it writable by root only. "
+    "The node needs no restart",
+)
 
 
 def _check_home(reading: Reading) -> bool:
@@ -184,11 +217,14 @@ def _check_home(reading: Reading) -> bool:
     return True
 
 
-OTHER_BINARY = rule("other-program", BLOCK)("""
-    The running binary is not the one in the unit. Either the unit was changed after the start, or the service account
-    started a different binary. The sequencer's other settings are not checked. Evidence: the binary in the unit,
-    compared with that of the process.
-    Remedy: put the binary that the cluster should run in ExecStart=, and restart the sequencer""")
+OTHER_BINARY = declare_rule(
+    "other-program",
+    BLOCK,
+    why="The running binary is not the one in the unit. Either the unit was changed after the start, or the service "
+    "account started a different binary. The sequencer's other settings are not checked.",
+    evidence="the binary in the unit, compared with that of the process.",
+    remedy="put the binary that the cluster should run in ExecStart=, and restart the sequencer{downtime}",
+)
 
 
 def _check_running_binary(reading: Reading, probed: Probed) -> bool:
@@ -206,14 +242,17 @@ def _check_running_binary(reading: Reading, probed: Probed) -> bool:
     return True
 
 
-STARTED_BY_SCRIPT = rule("started-by-script", BLOCK)("""
-    The unit starts the node through a script or a supervisor such as cosmovisor, and this wrapper cannot be bypassed.
-    Normally, members start the node directly, with its current command line, working directory and environment. Root
-    installs the binary on all members, so its path must appear in the unit, or in a script that the unit runs and only
-    root can write. A rollback restores the wrapper. Evidence: the unit's processes, and the scripts in its command
-    line.
-    Remedy: change the unit to start the node directly, or have the script start it with exec, and restart the
-    sequencer""")
+STARTED_BY_SCRIPT = declare_rule(
+    "started-by-script",
+    BLOCK,
+    why="The unit starts the node through a script or a supervisor such as cosmovisor, and this wrapper cannot be "
+    "bypassed. Normally, members start the node directly, with its current command line, working directory and "
+    "environment. Root installs the binary on all members, so its path must appear in the unit, or in a script that "
+    "the unit runs and only root can write. A rollback restores the wrapper.",
+    evidence="the unit's processes, and the scripts in its command line.",
+    remedy="change the unit to start the node directly, or have the script start it with exec, and restart the "
+    "sequencer{downtime}",
+)
 
 
 def _check_wrapper(reading: Reading) -> None:
@@ -233,15 +272,20 @@ def _check_wrapper(reading: Reading) -> None:
             STARTED_BY_SCRIPT,
             f"{reading.raw['unit']}.service starts the node through {command}, which {finding}",
             remedy,
+            ends_with_restart=problem != reading.unconfirmed_binary,
         )
 
 
-EV_ABCI = rule("ev-abci", BLOCK)("""
-    An ev-abci node uses the same key to sign blocks and as its P2P identity. Nodes with the same identity refuse to
-    connect to each other, so such a chain cannot run as a cluster. The sequencer's other settings are not checked.
-    Evidence: the node's home has `config/priv_validator_key.json` and no `signer.json`.
-    Remedy: keep this chain on a single sequencer. The signing key is also the node's P2P identity, so a second node
-    cannot use it""")
+EV_ABCI = declare_rule(
+    "ev-abci",
+    BLOCK,
+    why="An ev-abci node uses the same key to sign blocks and as its P2P identity. Nodes with the same identity "
+    "refuse to connect to each other, so such a chain cannot run as a cluster. The sequencer's other settings are "
+    "not checked.",
+    evidence="the node's home has `config/priv_validator_key.json` and no `signer.json`.",
+    remedy="keep this chain on a single sequencer. The signing key is also the node's P2P identity, so a second node "
+    "cannot use it",
+)
 
 
 def _check_framework(reading: Reading, probed: Probed) -> bool:
@@ -255,27 +299,45 @@ def _check_framework(reading: Reading, probed: Probed) -> bool:
     return True
 
 
-BINARY_REPLACED = rule("binary-replaced", BLOCK)("""
-    The binary on disk is not the one that is running. Members would get the version on disk, and the state format
-    changes between versions. Evidence: the checksum of the file, compared with that of the running binary.
-    Remedy: restart the sequencer with the binary that the cluster should run""")
-UNIT_CHANGED = rule("unit-changed", BLOCK)("""
-    The unit's arguments differ from those of the running node. Members get the unit's arguments, because an account can
-    start its own process with any arguments. Evidence: the unit and its environment files, compared with the command
-    line of the process.
-    Remedy: restart the sequencer, or revert the change to its unit or environment files""")
-CONFINED = rule("confined", WARN)(f"""
-    An AppArmor profile or SELinux policy written for the single sequencer may prevent the node from reading its new
-    configuration or writing its Raft log. Evidence: `/proc/<pid>/attr/current` of the node.
-    Remedy: allow access to the Raft directory and to the files under {CONFIG_DIR} in that policy, on all members""")
-OTHER_ACCOUNT = rule("other-account", BLOCK)("""
-    The node runs as a different account than the one in the unit, so files would get the wrong owner. Evidence: the uid
-    of the process.
-    Remedy: correct User= in the unit, and restart the sequencer""")
-YAML_NEWER = rule("yaml-newer", WARN)("""
-    The node reads `evnode.yaml` only at startup, and the file has been modified since. Members get its current
-    contents. Evidence: the file's modification time, compared with the start time of the process.
-    Remedy: check that the file has the settings that the cluster should use. Members get its current contents""")
+BINARY_REPLACED = declare_rule(
+    "binary-replaced",
+    BLOCK,
+    why="The binary on disk is not the one that is running. Members would get the version on disk, and the state "
+    "format changes between versions.",
+    evidence="the checksum of the file, compared with that of the running binary.",
+    remedy="restart the sequencer{downtime} with the binary that the cluster should run",
+)
+UNIT_CHANGED = declare_rule(
+    "unit-changed",
+    BLOCK,
+    why="The unit's arguments differ from those of the running node. Members get the unit's arguments, because an "
+    "account can start its own process with any arguments.",
+    evidence="the unit and its environment files, compared with the command line of the process.",
+    remedy="restart the sequencer{downtime}, or revert the change to its unit or environment files",
+)
+CONFINED = declare_rule(
+    "confined",
+    WARN,
+    why="An AppArmor profile or SELinux policy written for the single sequencer may prevent the node from reading "
+    "its new configuration or writing its Raft log.",
+    evidence="`/proc/<pid>/attr/current` of the node.",
+    remedy=f"allow access to the Raft directory and to the files under {CONFIG_DIR} in that policy, on all members",
+)
+OTHER_ACCOUNT = declare_rule(
+    "other-account",
+    BLOCK,
+    why="The node runs as a different account than the one in the unit, so files would get the wrong owner.",
+    evidence="the uid of the process.",
+    remedy="correct User= in the unit, and restart the sequencer{downtime}",
+)
+YAML_NEWER = declare_rule(
+    "yaml-newer",
+    WARN,
+    why="The node reads `evnode.yaml` only at startup, and the file has been modified since. Members get its current "
+    "contents.",
+    evidence="the file's modification time, compared with the start time of the process.",
+    remedy="check that the file has the settings that the cluster should use. Members get its current contents",
+)
 
 
 def _arguments_differ(reading: Reading) -> bool:
@@ -318,53 +380,83 @@ def _check_process(reading: Reading, process: ProcessFacts, probed: Probed) -> N
         reading.add_problem(YAML_NEWER, f"{raw['yaml']['path']} was modified after the node started")
 
 
-HOME_UNKNOWN = rule("home-unknown", BLOCK)("""
-    The node's home holds its configuration, keys and block store, so the checks that need them are skipped. Without
-    `--home`, ev-node uses `$HOME/.<application>`, with a name that is compiled into the binary. Evidence:
-    `evnode_overrides`, `--home`, or the default that `<binary> start --help` prints; and whether the service account
-    can read a genesis, a node key or an `evnode.yaml` there.
-    Message: The node's home directory was not found: {found}.
-    Remedy: set home in evnode_overrides to the directory that the node uses, or add --home to its command line and
-    restart the sequencer""")
-YAML_MISSING = rule("yaml-missing", WARN)("""
-    A node without `evnode.yaml` is configured correctly only if all its settings are flags. Evidence:
-    `config/evnode.yaml` in the node's home.
-    Remedy: restore the file, unless all settings are on the command line""")
-YAML_BROKEN = rule("yaml-broken", BLOCK)("""
-    The node silently ignores an invalid `evnode.yaml`. The collection also rejects a valid file that uses aliases, is
-    larger than 256 KiB, is nested more than 32 levels deep, or has more than 10,000 keys and values. Evidence: the
-    file, parsed the way the node parses it.
-    Remedy: fix the file, and check that it matches the settings that the chain currently uses""")
-YAML_UNREADABLE = rule("yaml-unreadable", BLOCK)("""
-    A node that cannot read `evnode.yaml` silently starts with default settings. Evidence: an attempt to read the file
-    as the service account.
-    Remedy: make the file readable by the service account, and restart the sequencer""")
-GENESIS_MISSING = rule("genesis-missing", BLOCK)("""
-    The genesis file is needed to check that a new member belongs to the same chain. Evidence: `config/genesis.json` in
-    the node's home, read as the service account.
-    Remedy: restore the file, and make it readable by the service account""")
-NODE_KEY_MISSING = rule("node-key-missing", BLOCK)("""
-    The node's peer id is derived from this key. Evidence: `config/node_key.json`.
-    Remedy: restore the file, and make it readable by the service account""")
-BINARY_MISSING = rule("binary-missing", BLOCK)("""
-    Members get a copy of the sequencer's binary, but the file does not exist. Evidence: the path of the binary in the
-    unit.
-    Remedy: restore the binary at this path, or correct binary in evnode_overrides if it is set""")
-BINARY_NOT_EXECUTABLE = rule("binary-not-executable", BLOCK)("""
-    The service account cannot execute the binary, so the node could not be restarted. Evidence: the account's
-    permissions.
-    Remedy: give the service account execute permission on the binary and all its parent directories""")
-BINARY_WITHOUT_RAFT = rule("binary-without-raft", BLOCK)(f"""
-    The binary does not support all required Raft settings. It would ignore them and not start as a member. Evidence:
-    the binary's `--help` output.
-    Remedy: upgrade the single sequencer to ev-node {version.OLDEST_TESTED} or later as a separate step, then
-    migrate""")
-VERSION_UNTESTED = rule("version-untested", WARN)(f"""
-    The collection is tested with {version.TESTED}, and flags, RPC and Raft behaviour change between versions. Evidence:
-    the ev-node module in the binary's Go build information, or the output of `<binary> version`. There is no warning if
-    neither has a version.
-    Remedy: if the version is older, upgrade the single sequencer first. If it is newer, check for a newer release of
-    this collection, or try migration and rollback on a test chain first""")
+HOME_UNKNOWN = declare_rule(
+    "home-unknown",
+    BLOCK,
+    why="The node's home holds its configuration, keys and block store, so the checks that need them are skipped. "
+    "Without `--home`, ev-node uses `$HOME/.<application>`, with a name that is compiled into the binary.",
+    evidence="`evnode_overrides`, `--home`, or the default that `<binary> start --help` prints; and whether the "
+    "service account can read a genesis, a node key or an `evnode.yaml` there.",
+    message="The node's home directory was not found: {found}",
+    remedy="set home in evnode_overrides to the directory that the node uses, or add --home to its command line and "
+    "restart the sequencer{downtime}",
+)
+YAML_MISSING = declare_rule(
+    "yaml-missing",
+    WARN,
+    why="A node without `evnode.yaml` is configured correctly only if all its settings are flags.",
+    evidence="`config/evnode.yaml` in the node's home.",
+    remedy="restore the file, unless all settings are on the command line",
+)
+YAML_BROKEN = declare_rule(
+    "yaml-broken",
+    BLOCK,
+    why="The node silently ignores an invalid `evnode.yaml`. The collection also rejects a valid file that uses "
+    "aliases, is larger than 256 KiB, is nested more than 32 levels deep, or has more than 10,000 keys and values.",
+    evidence="the file, parsed the way the node parses it.",
+    remedy="fix the file, and check that it matches the settings that the chain currently uses",
+)
+YAML_UNREADABLE = declare_rule(
+    "yaml-unreadable",
+    BLOCK,
+    why="A node that cannot read `evnode.yaml` silently starts with default settings.",
+    evidence="an attempt to read the file as the service account.",
+    remedy="make the file readable by the service account, and restart the sequencer{downtime}",
+)
+GENESIS_MISSING = declare_rule(
+    "genesis-missing",
+    BLOCK,
+    why="The genesis file is needed to check that a new member belongs to the same chain.",
+    evidence="`config/genesis.json` in the node's home, read as the service account.",
+    remedy="restore the file, and make it readable by the service account",
+)
+NODE_KEY_MISSING = declare_rule(
+    "node-key-missing",
+    BLOCK,
+    why="The node's peer id is derived from this key.",
+    evidence="`config/node_key.json`.",
+    remedy="restore the file, and make it readable by the service account",
+)
+BINARY_MISSING = declare_rule(
+    "binary-missing",
+    BLOCK,
+    why="Members get a copy of the sequencer's binary, but the file does not exist.",
+    evidence="the path of the binary in the unit.",
+    remedy="restore the binary at this path, or correct binary in evnode_overrides if it is set",
+)
+BINARY_NOT_EXECUTABLE = declare_rule(
+    "binary-not-executable",
+    BLOCK,
+    why="The service account cannot execute the binary, so the node could not be restarted.",
+    evidence="the account's permissions.",
+    remedy="give the service account execute permission on the binary and all its parent directories",
+)
+BINARY_WITHOUT_RAFT = declare_rule(
+    "binary-without-raft",
+    BLOCK,
+    why="The binary does not support all required Raft settings. It would ignore them and not start as a member.",
+    evidence="the binary's `--help` output.",
+    remedy=f"upgrade the single sequencer to ev-node {version.OLDEST_TESTED} or later as a separate step, then migrate",
+)
+VERSION_UNTESTED = declare_rule(
+    "version-untested",
+    WARN,
+    why=f"The collection is tested with {version.TESTED}, and flags, RPC and Raft behaviour change between versions.",
+    evidence="the ev-node module in the binary's Go build information, or the output of `<binary> version`. There is "
+    "no warning if neither has a version.",
+    remedy="if the version is older, upgrade the single sequencer first. If it is newer, check for a newer release "
+    "of this collection, or try migration and rollback on a test chain first",
+)
 
 
 def _check_binary(reading: Reading, probed: Probed) -> None:
@@ -408,7 +500,10 @@ def _has_home(reading: Reading, probed: Probed) -> bool:
         if not any(rule_of(problem) in causes for problem in reading.problems):
             override = "" if raw["wrapper"] else "set home in evnode_overrides (no restart), or "
             reading.add_problem(
-                HOME_UNKNOWN, f"the command line has no --home, and {raw['home_error']}", override + add_flag
+                HOME_UNKNOWN,
+                f"the command line has no --home, and {raw['home_error']}",
+                override + add_flag,
+                ends_with_restart=True,
             )
         return False
     if probed.get("genesis") or probed.get("peer_id") or raw["yaml"].get("readable"):
@@ -472,20 +567,30 @@ def _check_files(reading: Reading, probed: Probed) -> None:
         )
 
 
-ENVIRONMENT_FILE_UNREAD = rule("environment-file-unread", BLOCK)("""
-    If the service account can write or replace an environment file, the collection reads it as that account, up to 64
-    KiB. This file is larger or the account cannot read it, so members would start without its variables. Evidence:
-    owners, groups, ACLs and modes of the file and all its parent directories.
-    Message: An environment file could not be read: {found}.
-    Remedy: make the file readable by the service account, and keep it within 64 KiB. The node needs no restart""")
-ENVIRONMENT_FILE_PATTERN = rule("environment-file-pattern", BLOCK)("""
-    A wildcard can match different files on each host, and systemd ignores relative paths, so members could start
-    without the variables. Evidence: `EnvironmentFile=`.
-    Remedy: list each file by its absolute path, without wildcards""")
-ENVIRONMENT_FILE_MISSING = rule("environment-file-missing", BLOCK)("""
-    systemd does not start a unit whose environment file is missing, so the sequencer could not be restarted. Evidence:
-    `EnvironmentFile=`, and whether the file exists.
-    Remedy: restore the file, or make it optional by prefixing its path with '-' in the unit""")
+ENVIRONMENT_FILE_UNREAD = declare_rule(
+    "environment-file-unread",
+    BLOCK,
+    why="If the service account can write or replace an environment file, the collection reads it as that account, "
+    "up to 64 KiB. This file is larger or the account cannot read it, so members would start without its variables.",
+    evidence="owners, groups, ACLs and modes of the file and all its parent directories.",
+    message="An environment file could not be read: {found}",
+    remedy="make the file readable by the service account, and keep it within 64 KiB. The node needs no restart",
+)
+ENVIRONMENT_FILE_PATTERN = declare_rule(
+    "environment-file-pattern",
+    BLOCK,
+    why="A wildcard can match different files on each host, and systemd ignores relative paths, so members could "
+    "start without the variables.",
+    evidence="`EnvironmentFile=`.",
+    remedy="list each file by its absolute path, without wildcards",
+)
+ENVIRONMENT_FILE_MISSING = declare_rule(
+    "environment-file-missing",
+    BLOCK,
+    why="systemd does not start a unit whose environment file is missing, so the sequencer could not be restarted.",
+    evidence="`EnvironmentFile=`, and whether the file exists.",
+    remedy="restore the file, or make it optional by prefixing its path with '-' in the unit",
+)
 
 
 def _check_environment_files(reading: Reading, paths: Mapping[str, Access]) -> None:
@@ -512,10 +617,14 @@ def _check_environment_files(reading: Reading, paths: Mapping[str, Access]) -> N
             )
 
 
-BAD_FLAG = rule("bad-flag", BLOCK)("""
-    The node would reject this command line, or one of its arguments cannot be written to a member's configuration.
-    Evidence: the unit's command line.
-    Remedy: correct the command line in the unit""")
+BAD_FLAG = declare_rule(
+    "bad-flag",
+    BLOCK,
+    why="The node would reject this command line, or one of its arguments cannot be written to a member's "
+    "configuration.",
+    evidence="the unit's command line.",
+    remedy="correct the command line in the unit",
+)
 
 
 def _check_argument_text(reading: Reading) -> None:
@@ -526,22 +635,41 @@ def _check_argument_text(reading: Reading) -> None:
         reading.add_problem(BAD_FLAG, exc.message)
 
 
-DUPLICATE_FLAG = rule("duplicate-flag", WARN)("""
-    If a flag is repeated, only its last value takes effect. Evidence: the command line.
-    Remedy: keep only the last occurrence, which is the one in effect""")
-SECRET_ON_COMMAND_LINE = rule("secret-on-command-line", WARN)("""
-    Every account on the host can read a process's command line. Evidence: the command line. The check result does not
-    show the value.
-    Remedy: move the secret to evnode.yaml, or use the variant of the flag that reads it from a file""")
-NOT_AGGREGATOR = rule("not-aggregator", BLOCK)("""
-    This node does not produce blocks, so it is not the sequencer. Evidence: `node.aggregator`.
-    Remedy: set evnode_service to the sequencer's unit""")
-RAFT_ALREADY_ON = rule("raft-already-on", BLOCK)("""
-    The node is a member of a Raft cluster that this collection did not create. Evidence: `raft.enable`.
-    Remedy: check evnode_sequencer and evnode_service. Only a single sequencer without Raft can be migrated""")
-P2P_ON_LOOPBACK = rule("p2p-on-loopback", BLOCK)("""
-    New members could not connect to the sequencer. Evidence: `p2p.listen_address`.
-    Remedy: set p2p.listen_address to 0.0.0.0 or the host's private address, and restart the sequencer""")
+DUPLICATE_FLAG = declare_rule(
+    "duplicate-flag",
+    WARN,
+    why="If a flag is repeated, only its last value takes effect.",
+    evidence="the command line.",
+    remedy="keep only the last occurrence, which is the one in effect",
+)
+SECRET_ON_COMMAND_LINE = declare_rule(
+    "secret-on-command-line",
+    WARN,
+    why="Every account on the host can read a process's command line.",
+    evidence="the command line. The check result does not show the value.",
+    remedy="move the secret to evnode.yaml, or use the variant of the flag that reads it from a file",
+)
+NOT_AGGREGATOR = declare_rule(
+    "not-aggregator",
+    BLOCK,
+    why="This node does not produce blocks, so it is not the sequencer.",
+    evidence="`node.aggregator`.",
+    remedy="set evnode_service to the sequencer's unit",
+)
+RAFT_ALREADY_ON = declare_rule(
+    "raft-already-on",
+    BLOCK,
+    why="The node is a member of a Raft cluster that this collection did not create.",
+    evidence="`raft.enable`.",
+    remedy="check evnode_sequencer and evnode_service. Only a single sequencer without Raft can be migrated",
+)
+P2P_ON_LOOPBACK = declare_rule(
+    "p2p-on-loopback",
+    BLOCK,
+    why="New members could not connect to the sequencer.",
+    evidence="`p2p.listen_address`.",
+    remedy="set p2p.listen_address to 0.0.0.0 or the host's private address, and restart the sequencer{downtime}",
+)
 
 
 def _check_settings(reading: Reading, probed: Probed) -> None:
@@ -562,7 +690,8 @@ def _check_settings(reading: Reading, probed: Probed) -> None:
     required = {DA_ADDRESS_MISSING: "da.address", NAMESPACE_MISSING: "da.namespace"}
     for unfit_setting in unfit(reading.settings, node_namespace):
         if unfit_setting.rule not in required or reading.knows(required[unfit_setting.rule]):
-            reading.add_problem(*unfit_setting)
+            rule, finding, remedy, ends_with_restart = unfit_setting
+            reading.add_problem(rule, finding, remedy, ends_with_restart=ends_with_restart)
     if not reading.is_on("node.aggregator") and reading.is_alone and reading.knows("node.aggregator"):
         reading.add_problem(NOT_AGGREGATOR, "node.aggregator is disabled, so this node does not produce blocks")
     if reading.is_on("raft.enable") and reading.is_alone:
@@ -572,22 +701,31 @@ def _check_settings(reading: Reading, probed: Probed) -> None:
         reading.add_problem(P2P_ON_LOOPBACK, f"p2p.listen_address is {listen}, which no other host can reach")
 
 
-RPC_SILENT = rule("rpc-silent", BLOCK)("""
-    The collection reads height, block hash and namespaces from the RPC before, during and after the cutover. Evidence:
-    no response within 5 s.
-    Remedy: check the node's journal to see what it is waiting for. The migration needs the RPC to verify the chain""")
-CHAIN_STALLED = rule("chain-stalled", BLOCK)("""
-    A chain that produces no blocks now will not produce any as a cluster, and this could not be distinguished from a
-    failed migration. Evidence: the latest block is older than both 10 s and five block times (five lazy intervals in
-    lazy mode).
-    Message: Block production has stopped: {found}.
-    Remedy: restore block production first. The node's journal shows what it is waiting for, such as the DA layer or the
-    execution client""")
-BLOCK_TIME_MISSED = rule("block-time-missed", WARN)(f"""
-    The sequencer produces blocks more slowly than configured, and a leader must also wait for a quorum. Evidence: the
-    median interval between the latest nine blocks is more than {_MAX_INTERVAL_FACTOR} times the block time.
-    Not checked in lazy mode.
-    Remedy: find out what slows the sequencer down. A cluster leader does the same work, and also waits for a quorum""")
+RPC_SILENT = declare_rule(
+    "rpc-silent",
+    BLOCK,
+    why="The collection reads height, block hash and namespaces from the RPC before, during and after the cutover.",
+    evidence="no response within 5 s.",
+    remedy="check the node's journal to see what it is waiting for. The migration needs the RPC to verify the chain",
+)
+CHAIN_STALLED = declare_rule(
+    "chain-stalled",
+    BLOCK,
+    why="A chain that produces no blocks now will not produce any as a cluster, and this could not be distinguished "
+    "from a failed migration.",
+    evidence="the latest block is older than both 10 s and five block times (five lazy intervals in lazy mode).",
+    message="Block production has stopped: {found}",
+    remedy="restore block production first. The node's journal shows what it is waiting for, such as the DA layer or "
+    "the execution client",
+)
+BLOCK_TIME_MISSED = declare_rule(
+    "block-time-missed",
+    WARN,
+    why="The sequencer produces blocks more slowly than configured, and a leader must also wait for a quorum.",
+    evidence=f"the median interval between the latest nine blocks is more than {_MAX_INTERVAL_FACTOR} times the block "
+    "time. Not checked in lazy mode.",
+    remedy="find out what slows the sequencer down. A cluster leader does the same work, and also waits for a quorum",
+)
 
 
 def _check_chain(reading: Reading, node: NodeAnswer) -> None:
@@ -613,29 +751,49 @@ def _check_chain(reading: Reading, node: NodeAnswer) -> None:
         )
 
 
-SIGNER_MISSING = rule("signer-missing", BLOCK)("""
-    Members get a copy of the signing key, but the file does not exist. Evidence: the path that the node uses.
-    Message: The signing key {found}.
-    Remedy: set signer_path in evnode_overrides""")
-SIGNER_NOT_PROPOSER = rule("signer-not-proposer", BLOCK)("""
-    A member with the wrong key follows without errors, but exits when it becomes the leader. Evidence: the key's
-    address, compared with the next proposer of the running chain or with the genesis.
-    Remedy: set signer_path in evnode_overrides to the key that signs the chain's blocks""")
-PASSPHRASE_FILE_MISSING = rule("passphrase-file-missing", BLOCK)("""
-    The node reads the signing key's passphrase only from a file given by a flag. Evidence: the command line, and
-    whether the file exists.
-    Remedy: set passphrase_file in evnode_overrides""")
-PASSPHRASE_FILE_UNREADABLE = rule("passphrase-file-unreadable", BLOCK)("""
-    The service account cannot read the passphrase, so the node could not start. Evidence: the account's permissions.
-    Remedy: make the file readable by the service account""")
-JWT_FILE_MISSING = rule("jwt-file-missing", BLOCK)("""
-    Without the JWT secret, the node cannot authenticate to its execution client. Evidence: the command line, and
-    whether the file exists.
-    Remedy: set jwt_file in evnode_overrides""")
-JWT_FILE_UNREADABLE = rule("jwt-file-unreadable", BLOCK)("""
-    The service account cannot read the JWT secret that the execution client requires. Evidence: the account's
-    permissions.
-    Remedy: make the file readable by the service account""")
+SIGNER_MISSING = declare_rule(
+    "signer-missing",
+    BLOCK,
+    why="Members get a copy of the signing key, but the file does not exist.",
+    evidence="the path that the node uses.",
+    message="The signing key {found}",
+    remedy="set signer_path in evnode_overrides",
+)
+SIGNER_NOT_PROPOSER = declare_rule(
+    "signer-not-proposer",
+    BLOCK,
+    why="A member with the wrong key follows without errors, but exits when it becomes the leader.",
+    evidence="the key's address, compared with the next proposer of the running chain or with the genesis.",
+    remedy="set signer_path in evnode_overrides to the key that signs the chain's blocks",
+)
+PASSPHRASE_FILE_MISSING = declare_rule(
+    "passphrase-file-missing",
+    BLOCK,
+    why="The node reads the signing key's passphrase only from a file given by a flag.",
+    evidence="the command line, and whether the file exists.",
+    remedy="set passphrase_file in evnode_overrides",
+)
+PASSPHRASE_FILE_UNREADABLE = declare_rule(
+    "passphrase-file-unreadable",
+    BLOCK,
+    why="The service account cannot read the passphrase, so the node could not start.",
+    evidence="the account's permissions.",
+    remedy="make the file readable by the service account",
+)
+JWT_FILE_MISSING = declare_rule(
+    "jwt-file-missing",
+    BLOCK,
+    why="Without the JWT secret, the node cannot authenticate to its execution client.",
+    evidence="the command line, and whether the file exists.",
+    remedy="set jwt_file in evnode_overrides",
+)
+JWT_FILE_UNREADABLE = declare_rule(
+    "jwt-file-unreadable",
+    BLOCK,
+    why="The service account cannot read the JWT secret that the execution client requires.",
+    evidence="the account's permissions.",
+    remedy="make the file readable by the service account",
+)
 
 
 def _has_signer_file(probed: Probed) -> bool:
@@ -676,10 +834,13 @@ def _check_signer(reading: Reading, signer: SignerFile, proposer: str | None, pr
         )
 
 
-SECRET_FILE_OPEN = rule("secret-file-open", WARN)("""
-    Every account on the host can read the signing key, its passphrase or the JWT secret. Evidence: an attempt to open
-    the file as an unprivileged account.
-    Remedy: remove access for other users (chmod o=). Members get the file with mode 0600""")
+SECRET_FILE_OPEN = declare_rule(
+    "secret-file-open",
+    WARN,
+    why="Every account on the host can read the signing key, its passphrase or the JWT secret.",
+    evidence="an attempt to open the file as an unprivileged account.",
+    remedy="remove access for other users (chmod o=). Members get the file with mode 0600",
+)
 
 
 def _check_secret_permissions(reading: Reading, paths: Mapping[str, Access]) -> None:

@@ -69,8 +69,10 @@ class Reading:
         self.yaml_known = raw.get("home") != "" and raw["yaml"].get("readable") is not False
         self.settings = self._settings()
 
-    def add_problem(self, rule: Rule, finding: str, remedy: str = "") -> None:
+    def add_problem(self, rule: Rule, finding: str, remedy: str = "", *, ends_with_restart: bool = False) -> None:
         problem: Problem = {"id": rule.id.replace("-", "_"), "found": finding, "remedy": remedy or rule.remedy}
+        if ends_with_restart:
+            problem["ends_with_restart"] = True
         if problem not in self.problems:  # several checks read the same setting
             self.problems.append(problem)
 

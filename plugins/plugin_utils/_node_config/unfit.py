@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import bare_hex
 
-from .._model.verdicts import BLOCK, rule
+from .._model.verdicts import BLOCK, declare_rule
 from .effective import SettingError, is_on, namespace_hex, seconds, text_of
 
 if t.TYPE_CHECKING:
@@ -28,18 +28,26 @@ class Unfit(t.NamedTuple):
     rule: Rule
     found: str
     remedy: str
+    ends_with_restart: bool = False
 
 
-BAD_SETTING = rule("bad-setting", BLOCK)("""
-    The node would reject or misread the value. Examples are a duration without a unit, an address without a port, and a
-    `db_path` in `evnode_overrides` that is not the node's block store. Evidence: the flags, `evnode.yaml` and
-    `evnode_overrides`.
-    Remedy: correct the setting in the unit's flags, evnode.yaml or evnode_overrides""")
-NAMESPACE_DIFFERS = rule("namespace-differs", BLOCK)("""
-    The node uses a different DA namespace than its settings or the majority of members, so blocks would be published to
-    the wrong one. Evidence: the namespace that the node reports, compared with `da.namespace` in preflight and with the
-    other members in `verify`.
-    Remedy: set da.namespace to the namespace that holds the chain's blobs, and restart the node""")
+BAD_SETTING = declare_rule(
+    "bad-setting",
+    BLOCK,
+    why="The node would reject or misread the value. Examples are a duration without a unit, an address without a "
+    "port, and a `db_path` in `evnode_overrides` that is not the node's block store.",
+    evidence="the flags, `evnode.yaml` and `evnode_overrides`.",
+    remedy="correct the setting in the unit's flags, evnode.yaml or evnode_overrides",
+)
+NAMESPACE_DIFFERS = declare_rule(
+    "namespace-differs",
+    BLOCK,
+    why="The node uses a different DA namespace than its settings or the majority of members, so blocks would be "
+    "published to the wrong one.",
+    evidence="the namespace that the node reports, compared with `da.namespace` in preflight and with the other "
+    "members in `verify`.",
+    remedy="set da.namespace to the namespace that holds the chain's blobs, and restart the node",
+)
 
 
 def unfit(settings: Settings, namespace: str | None) -> Iterator[Unfit]:
@@ -56,18 +64,31 @@ def unfit(settings: Settings, namespace: str | None) -> Iterator[Unfit]:
             f"The running node uses DA namespace {namespace}, but da.namespace {name!r} corresponds to "
             f"{namespace_hex(name)}",
             "set da.namespace to the one that holds the chain's blobs, and restart the sequencer",
+            ends_with_restart=True,
         )
 
 
-PROMOTABLE = rule("promotable", BLOCK)("""
-    Raft cannot be combined with promotable mode, and the node would refuse to start. Evidence: `node.promotable`.
-    Remedy: set node.promotable to false""")
-BASED_SEQUENCER = rule("based-sequencer", BLOCK)("""
-    On a based chain the DA layer orders the transactions, so it needs no cluster. Evidence: `node.based_sequencer`.
-    Remedy: do not migrate a based chain. If the chain is not meant to be based, set node.based_sequencer to false""")
-LIGHT_NODE = rule("light-node", BLOCK)("""
-    A light node does not produce blocks. Evidence: `node.light`.
-    Remedy: set node.light to false""")
+PROMOTABLE = declare_rule(
+    "promotable",
+    BLOCK,
+    why="Raft cannot be combined with promotable mode, and the node would refuse to start.",
+    evidence="`node.promotable`.",
+    remedy="set node.promotable to false",
+)
+BASED_SEQUENCER = declare_rule(
+    "based-sequencer",
+    BLOCK,
+    why="On a based chain the DA layer orders the transactions, so it needs no cluster.",
+    evidence="`node.based_sequencer`.",
+    remedy="do not migrate a based chain. If the chain is not meant to be based, set node.based_sequencer to false",
+)
+LIGHT_NODE = declare_rule(
+    "light-node",
+    BLOCK,
+    why="A light node does not produce blocks.",
+    evidence="`node.light`.",
+    remedy="set node.light to false",
+)
 
 
 def _check_modes(settings: Settings) -> Iterator[Unfit]:
@@ -80,9 +101,13 @@ def _check_modes(settings: Settings) -> Iterator[Unfit]:
             yield Unfit(issue, f"{key} is enabled, but {why}", issue.remedy)
 
 
-CATCHUP_TIMEOUT = rule("catchup-timeout", BLOCK)("""
-    With Raft enabled, the node refuses to start if this setting is above zero. Evidence: `node.catchup_timeout`.
-    Remedy: remove the setting, or set it to 0s in evnode_config_overrides""")
+CATCHUP_TIMEOUT = declare_rule(
+    "catchup-timeout",
+    BLOCK,
+    why="With Raft enabled, the node refuses to start if this setting is above zero.",
+    evidence="`node.catchup_timeout`.",
+    remedy="remove the setting, or set it to 0s in evnode_config_overrides",
+)
 
 
 def _check_catchup(settings: Settings) -> Iterator[Unfit]:
@@ -92,10 +117,13 @@ def _check_catchup(settings: Settings) -> Iterator[Unfit]:
         yield Unfit(CATCHUP_TIMEOUT, finding, CATCHUP_TIMEOUT.remedy)
 
 
-LAZY_INTERVAL = rule("lazy-interval", BLOCK)("""
-    In lazy mode, the node refuses to start unless the lazy block interval is longer than the block time. Evidence:
-    `node.lazy_block_interval`.
-    Remedy: increase node.lazy_block_interval""")
+LAZY_INTERVAL = declare_rule(
+    "lazy-interval",
+    BLOCK,
+    why="In lazy mode, the node refuses to start unless the lazy block interval is longer than the block time.",
+    evidence="`node.lazy_block_interval`.",
+    remedy="increase node.lazy_block_interval",
+)
 
 
 def _check_lazy_mode(settings: Settings) -> Iterator[Unfit]:
@@ -104,15 +132,23 @@ def _check_lazy_mode(settings: Settings) -> Iterator[Unfit]:
         yield Unfit(LAZY_INTERVAL, "node.lazy_block_interval must be longer than node.block_time", LAZY_INTERVAL.remedy)
 
 
-DA_ADDRESS_MISSING = rule("da-address-missing", BLOCK)("""
-    Without this setting, ev-node 1.1 and older use port 7980 on localhost, where the other members would not find the
-    sequencer's DA node. Later versions have no default. Setting `da.address` in `evnode_config_overrides` needs no
-    restart of the sequencer. Evidence: `da.address`.
-    Remedy: set da.address in evnode_config_overrides to an address that every member can reach""")
-NAMESPACE_MISSING = rule("namespace-missing", BLOCK)("""
-    Without `da.namespace`, the node generates a new namespace at every start, so each member would publish to a
-    different one. Evidence: the flags and `evnode.yaml`.
-    Remedy: set da.namespace to the namespace that holds the chain's blobs, and restart the sequencer""")
+DA_ADDRESS_MISSING = declare_rule(
+    "da-address-missing",
+    BLOCK,
+    why="Without this setting, ev-node 1.1 and older use port 7980 on localhost, where the other members would not "
+    "find the sequencer's DA node. Later versions have no default. Setting `da.address` in `evnode_config_overrides` "
+    "needs no restart of the sequencer.",
+    evidence="`da.address`.",
+    remedy="set da.address in evnode_config_overrides to an address that every member can reach",
+)
+NAMESPACE_MISSING = declare_rule(
+    "namespace-missing",
+    BLOCK,
+    why="Without `da.namespace`, the node generates a new namespace at every start, so each member would publish to "
+    "a different one.",
+    evidence="the flags and `evnode.yaml`.",
+    remedy="set da.namespace to the namespace that holds the chain's blobs, and restart the sequencer{downtime}",
+)
 
 
 def _check_da(settings: Settings) -> Iterator[Unfit]:

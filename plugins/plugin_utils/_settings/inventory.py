@@ -297,7 +297,9 @@ def failure_of(result: Registered | None) -> UnreadableHost | None:
         message = re.split("(?:via|over) ssh: ", str(result.get("msg", "no message")))[-1]
         return UnreadableHost(" ".join(readable(message).split()), is_unreachable=True)
     if result.get("failed") or result.get("exception"):
-        return UnreadableHost(readable(str(result.get("msg", "failed without a message"))))
+        return UnreadableHost(
+            readable(str(result.get("msg", "failed without a message"))), old_python=result.get("old_python")
+        )
     return None
 
 

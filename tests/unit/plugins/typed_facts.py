@@ -13,7 +13,11 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.client import Clients
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence, Options
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import ChainFacts, MemberFacts
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import (
+    ChainFacts,
+    MemberFacts,
+    OutdatedSequencer,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import (
     DaAccess,
     DaProgress,
@@ -65,6 +69,7 @@ def fields(kind: t.Any) -> dict[str, t.Any]:
     """Return the type of each key of a TypedDict."""
     # Their modules import these names for the type checker only.
     names = {
+        "OutdatedSequencer": OutdatedSequencer,
         "Clients": Clients, "DaStatus": DaStatus, "Profile": Profile, "RaftLogEstimate": RaftLogEstimate,
         "Mapping": collections.abc.Mapping, "Sequence": collections.abc.Sequence,
     }  # fmt: skip
@@ -142,7 +147,7 @@ def make_evidence(*args: t.Any, **kwargs: t.Any) -> Evidence:
         hosts={
             name: complete(HostFacts, host)
             if _was_read(host)
-            else UnreadableHost(host.get("msg", "no answer"), host.get("unreachable", False))
+            else UnreadableHost(host.get("msg", "no answer"), host.get("unreachable", False), host.get("old_python"))
             for name, host in hosts.items()
         },
         members=complete(t.Sequence[MemberFacts], given.members),

@@ -230,7 +230,7 @@ def test_an_unreadable_member_may_be_the_leader() -> None:
 @pytest.mark.parametrize("mode", ["raft", "follower"])
 def test_a_rebuild_is_a_replacement_and_can_be_resumed(member: str, mode: str) -> None:
     result = chain(with_profile(cluster(3, evnode_rebuild=member), member, mode=mode), "rebuild")
-    assert (result["state"], result["joining"], result["outdated"]) == ("replace", [member], "")
+    assert (result["state"], result["joining"], result["outdated"]) == ("replace", [member], None)
     assert result["seed"] == "follow" and result["seed_from"] != member
 
 

@@ -52,19 +52,19 @@ def test_host_with_stale_state_is_reported_and_nothing_is_done(sequencer: dict[s
 
 def test_one_newer_member_reveals_stale_state() -> None:
     chain = chain_of({**OLD, "mode": "unmanaged"}, {}, RAFT)
-    assert "node-3 is in cluster 1, but node-1 knows no cluster" in chain["outdated"]
+    assert "node-3 is in cluster 1, but node-1 knows no cluster" in chain["outdated"]["finding"]
 
 
 def test_member_that_missed_a_rollback_is_not_a_live_cluster() -> None:
     back = {**PROFILE, "mode": "unmanaged", "cluster": 1}
     chain = chain_of(back, {"mode": "follower", "cluster": 1}, RAFT)
-    assert (chain["state"], chain["outdated"], chain["cluster"]["number"]) == ("single", "", 2)
+    assert (chain["state"], chain["outdated"], chain["cluster"]["number"]) == ("single", None, 2)
 
 
 def test_quorum_that_returns_after_a_rollback_needs_the_operator() -> None:
     chain = chain_of({**PROFILE, "cluster": 1}, RAFT, RAFT)
     assert chain["state"] == "unknown"
-    assert "Run --tags status to see which side produces the chain's blocks" in chain["outdated"]
+    assert "Run --tags status to see which side produces the chain's blocks" in chain["outdated"]["remedy"]
 
 
 @pytest.mark.parametrize("profiles", [(LOST, RAFT, RAFT), (RAFT, LOST, RAFT), (LOST, LOST, LOST)])

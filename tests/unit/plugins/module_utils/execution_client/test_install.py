@@ -332,7 +332,7 @@ def test_the_operators_client_is_tested_without_the_secret(machine: Machine, rpc
     assert client.jwt_refusal(source, machine.target) is None
     rpc.secret = b"another"
     refusal = client.jwt_refusal(source, machine.target)
-    assert refusal and "answered 401" in refusal.found
+    assert refusal and refusal.is_unauthorized and "answered 401" in refusal.found
 
 
 def test_a_client_port_that_another_process_uses_is_refused(machine: Machine) -> None:

@@ -13,7 +13,11 @@ from pkgutil import iter_modules
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionClient, ExecutionError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import (
+    ExecutionClient,
+    ExecutionError,
+    UnauthorizedError,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import python_problem
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils import _checks
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import hosts, preflight, producer
@@ -230,7 +234,7 @@ BLOCKS: list[tuple[str, str, Callable[[World], t.Any]]] = [
     ("systemd-too-old", "node-2", change_host("node-2", systemd_version=239)),
     ("no-network-namespace", "node-2", change_host("node-2", isolation_problem="Operation not permitted")),
     ("no-systemd", "node-2", change_host("node-2", systemd_version=None)),
-    ("python-too-old", "node-2", fails("node-2", failed=True, msg=python_problem((3, 8, 10)))),
+    ("python-too-old", "node-2", fails("node-2", failed=True, msg=python_problem((3, 8, 10)), old_python="3.8.10")),
     ("other-architecture", "node-2", change_host("node-2", architecture="aarch64")),
     ("network-file-system", "node-2", change_host("node-2", fstypes={"/srv/h/data": "nfs4"})),
     ("unit-name-taken", "node-2", change_host("node-2", unit_exists=True, unit_active=True)),
@@ -641,10 +645,10 @@ def test_a_raft_port_may_refuse_only_new_members(world, joining, reported):
 
 
 def test_remedy_that_restarts_the_sequencer_states_the_downtime(world):
-    entry = {"id": "namespace_missing", "found": "none", "remedy": "set it, and restart the sequencer"}
+    entry = {"id": "namespace_missing", "found": "none", "remedy": "set it, and start again", "ends_with_restart": True}
     world["sequencer"].update(problems=[entry], block_time_s=3.0)
     (remedy,) = (verdict.remedy for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
-    assert remedy == "set it, and restart the sequencer (about 8 s of downtime)"
+    assert remedy == "set it, and start again (about 8 s of downtime)"
 
 
 TYPES = {
@@ -917,7 +921,12 @@ def test_a_rejected_jwt_is_recognized_in_the_real_error_message(
     server = serve(f"HTTP/1.1 {status} Error\r\n\r\n".encode())
     with pytest.raises(ExecutionError) as caught:
         ExecutionClient(f"http://{server.address}", timeout=30).engine_methods()
-    refusal = {"expected": "an accepted JWT", "found": caught.value.message, "remedy": "fix the client"}
+    refusal = {
+        "expected": "an accepted JWT",
+        "found": caught.value.message,
+        "remedy": "fix the client",
+        "is_unauthorized": isinstance(caught.value, UnauthorizedError),
+    }
     with_clients(world)
     world["options"]["clients"] = Clients({}, "", {}, {"node-3": {"needed": False, "refused": [refusal]}})
     assert found(world) == {(check_id, "block", "node-3")}
@@ -933,7 +942,12 @@ def test_a_rejected_jwt_is_recognized_in_the_real_error_message(
 )
 def test_a_different_jwt_secret_is_one_finding(world: World, path: str, mark: str, expected: set[str]) -> None:
     with_clients(world)
-    refusal = {"expected": "no file", "found": f"{path} already exists, and is owned by user 0", "remedy": "move it"}
+    refusal = {
+        "expected": "no file",
+        "found": f"{path} already exists, and is owned by user 0",
+        "remedy": "move it",
+        "path": path,
+    }
     change_host("node-3", jwt_mark=mark, refused_files=[refusal])(world)
     assert found(world) == {(check_id, "block", "node-3") for check_id in expected}
 

@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.producer import producer
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.members import Host, living_cluster
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.members import Host, find_outdated_sequencer
 from tests.unit.plugins.plugin_utils.checks.test_preflight import NAMES, host
 from tests.unit.plugins.plugin_utils.node_config.test_profile import YAML, Case
 from tests.unit.plugins.typed_facts import make_evidence
@@ -255,6 +255,6 @@ def test_a_sequencer_is_only_to_be_stopped_if_it_is_known_to_be_outdated(cluster
     member = Host(mode="raft", cluster=1, membership=dict.fromkeys(NAMES[:3], ""))
     hosts = {"node-1": Host(mode="single", cluster=cluster), "node-2": member, "node-3": member}
     chain = Chain()
-    options = {**chain.options, "outdated": living_cluster(hosts, "node-1")}
+    options = {**chain.options, "outdated": find_outdated_sequencer(hosts, "node-1")}
     (result,) = producer(make_evidence(chain.profile(), chain.hosts, [], ["node-1"], chain.joiners, {}, {}, options))
     assert result.remedy.startswith(first_step)

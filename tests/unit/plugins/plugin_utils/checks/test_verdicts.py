@@ -11,14 +11,14 @@ import re
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import preflight, verify  # noqa: F401 (they declare the rules)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import named_pauses
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import add_restart_downtime
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.inventory import EVEN_MEMBERS, PUBLIC_ADDRESS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import (
     BLOCK,
     OK,
     RULES,
     WARN,
-    rule,
+    declare_rule,
     table,
 )
 from tests.unit.plugins.typed_facts import make_evidence
@@ -32,7 +32,7 @@ def test_a_severity_that_is_not_declared_is_refused() -> None:
 
 def test_an_id_is_declared_once() -> None:
     with pytest.raises(ValueError, match="even-members is declared twice"):
-        rule("even-members", WARN)("Another reason.")
+        declare_rule("even-members", WARN, why="Another reason.")
 
 
 FAILING = [check for check in RULES.values() if check.severities != (OK,)]
@@ -52,9 +52,11 @@ def test_every_message_template_can_be_filled() -> None:
 def test_every_remedy_that_restarts_the_sequencer_gets_its_downtime() -> None:
     restarting = [check for check in FAILING if re.search(r"\brestart (the |its )?(single )?sequencer", check.remedy)]
     evidence = make_evidence({}, {}, [], [], [], {}, {}, {})
-    results = list(named_pauses([check("node-1", "x", "y") for check in restarting], evidence))
+    results = list(add_restart_downtime([check("node-1", "x", "y") for check in restarting], evidence))
     assert len(results) > 10
     assert [result.id for result in results if "(about 4 s of downtime)" not in result.remedy] == []
+    assert all("restart the sequencer (about" in result.remedy for result in results)
+    assert [check.id for check in FAILING if "{" in check.remedy] == [], "no placeholder reaches the manual"
 
 
 def test_a_result_is_printed_as_a_wrapped_sentence_with_its_remedy_below() -> None:
