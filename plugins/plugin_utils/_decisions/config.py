@@ -209,8 +209,7 @@ def _earlier_version_note(inventory: Inventory) -> list[str]:
     names = [name for name, on_disk in readings.items() if on_disk["mode"] == "raft" and not Applied.of(on_disk)]
     note = (
         f"An earlier version of the collection configured {', '.join(names)}. If the settings that the collection "
-        "generates have changed since (Raft timeouts and log retention, block store path), updating them takes a "
-        "restart."
+        "generates have changed since (such as the block store path), updating them takes a restart."
     )
     path = (inventory.chain.get("sequencer") or {}).get("db_path")
     warning = (
