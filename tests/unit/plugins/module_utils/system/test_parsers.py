@@ -141,7 +141,7 @@ def bounded() -> t.Iterator[None]:
 def test_mutated_input_is_parsed_or_refused(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     parse, sample = PARSERS[name]
     # A read allocates its limit, without touching it.
-    monkeypatch.setitem(procfs.read_bytes.__kwdefaults__, "most", 1 << 20)
+    monkeypatch.setitem(procfs.read_bytes.__kwdefaults__, "max_bytes", 1 << 20)
     parse(sample, tmp_path)
     for seed in range(MUTATIONS):
         data = mutated(sample, random.Random(seed))
