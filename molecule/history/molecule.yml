@@ -1,5 +1,5 @@
 ---
-# An orphaned block in the store of one member.
+# An orphaned block in the store of one member, and the guard that prevents one.
 verifier:
   name: testinfra
   directory: .

@@ -1,16 +1,21 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An orphaned block in a follower's store is reported by an alert, by status and by verify."""
+"""Double-signing: an orphaned block is reported by an alert, by status and by verify, and the guard prevents one."""
 
 from __future__ import annotations
 
 import json
+import re
+from pathlib import Path
 from typing import Any
 
-from lab import machine
+import pytest
+
+from lab import chain, machine
 from lab.settings import Host, Settings
-from lab.testkit import alerts, history
+from lab.shell import wait_for
+from lab.testkit import alerts, guard, history
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
@@ -41,9 +46,13 @@ def plant_orphaned_block(lab: Settings, host: Host, height: int) -> None:
     machine.execute(host, ["systemctl", "start", *units])
 
 
-def test_orphaned_block_is_reported(lab: Settings, controller: Controller, directory: Any) -> None:
+@pytest.fixture(scope="module", autouse=True)
+def _cluster(controller: Controller) -> None:
     outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
     assert outcome.code == 0, outcome.errors()
+
+
+def test_orphaned_block_is_reported(lab: Settings, controller: Controller, directory: Path) -> None:
     follower = next(host for host in lab.hosts if host.name not in history.leaders(lab))
     height = history.receipt(lab, lab.hosts[0])["n"] - 2
     with alerts.run_prometheus(lab, directory) as prometheus:
@@ -52,7 +61,56 @@ def test_orphaned_block_is_reported(lab: Settings, controller: Controller, direc
         prometheus.wait({"EvnodeOtherBlock"}, ["EvnodeLeaderChanges"])
     status = controller.run("status", "--tags", "status")
     assert f"{follower.name} has an orphaned block at height {height}." in status.text, status.tail()
+    assert re.search(rf"da service .*{follower.name}( [\d.]+\+[0-9a-f]{{8}}){{3}}", status.text), status.tail()
     verified = controller.run("verify", "--tags", "verify")
     assert verified.code == 0, verified.errors()
     assert f"WARN {follower.name} [second-history]" in verified.text, verified.tail()
     assert f"The chain continues from a different block {height}," in verified.text, verified.tail()
+
+
+@pytest.mark.extended
+def test_upgrade_stops_if_the_guard_cannot_read_the_raft_log(
+    lab: Settings, controller: Controller, directory: Path
+) -> None:
+    follower = next(host for host in lab.hosts[1:] if host.name not in history.leaders(lab))
+    binary, installed = directory / "renamed-log", machine.root(follower) / lab.layout.binary.lstrip("/")
+    guard.build_binary_with_renamed_log(lab, follower, binary)
+    restart = ("--tags", "restart", "-e", f"evnode_restart={follower.name}", "-e", "evnode_health_timeout=40")
+
+    refused = controller.run("refused", *restart, "-e", f"evnode_program={binary}")
+    assert refused.code != 0
+    assert f"the guard on {follower.name} cannot read the Raft log" in refused.text, refused.tail()
+    assert installed.read_bytes() == chain.binary(lab).read_bytes()
+
+    forced = controller.run("forced", *restart, "-e", f"evnode_program={binary}", "-e", "evnode_allow_unguarded=true")
+    assert forced.code == 0, forced.errors()
+    with alerts.run_prometheus(lab, directory) as prometheus:
+        prometheus.wait({"EvnodeGuardCannotReadLog"}, ["EvnodeOtherBlock", "EvnodeLeaderChanges"])
+    for tag in ("status", "verify"):
+        outcome = controller.run(tag, "--tags", tag)
+        assert f"{follower.name} has no guard that can read its Raft log" in outcome.text, outcome.tail()
+
+    repaired = controller.run("repaired", *restart, "-e", f"evnode_program={chain.binary(lab)}")
+    assert repaired.code == 0 and "has no guard" not in repaired.text, repaired.tail()
+
+
+def test_guard_kills_a_leader_that_would_sign_a_height_again(lab: Settings) -> None:
+    """This must be the last test: it leaves the cluster without a quorum.
+
+    The guard acts within the chain's block time of 1 s. The leader's own is longer, as a margin for a busy machine.
+    """
+    leader, height = guard.elect_leader_that_lacks_blocks(lab, block_time_s=45)
+    unit = f"{lab.layout.unit}.service"
+
+    def read_warnings() -> str:
+        command = ["journalctl", "--output=cat", "--priority=warning", f"--unit=evnode-guard-{unit}"]
+        return machine.execute(leader, command).stdout
+
+    def pending() -> str | None:
+        is_decided = "The node was killed" in read_warnings() or history.find_double_signing(lab)
+        return None if is_decided else f"{leader.name} is at height {history.height(lab, leader)}: {read_warnings()}"
+
+    wait_for(f"the guard to intervene, or block {height} to be signed again", pending, timeout=180, interval=1)
+    assert history.find_double_signing(lab) == []
+    assert f"This member is the leader at height {height - 1}, but its Raft log already has block" in read_warnings()
+    wait_for("the node to exit", lambda: "it runs" if machine.pids(leader, unit) else None, timeout=60)
