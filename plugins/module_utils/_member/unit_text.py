@@ -44,7 +44,7 @@ _PATH_LISTS = (
     "InaccessibleDirectories", "BindPaths", "BindReadOnlyPaths",
 )  # fmt: skip
 _FILE_RESTRICTIONS = frozenset({"ProtectSystem", "ProtectHome", "TemporaryFileSystem", *_PATH_LISTS})
-# What a unit for another program may set and a member's unit does not: an empty value resets each.
+# What a unit for another binary may set and a member's unit does not: an empty value resets each.
 _RESET = (
     "ExecCondition", "ExecStartPre", "ExecStartPost", "ExecReload", "ExecStop", "ExecStopPost", "Environment",
     "EnvironmentFile", "PassEnvironment", "UnsetEnvironment", "WorkingDirectory", "PIDFile", "SupplementaryGroups",
@@ -52,21 +52,21 @@ _RESET = (
 )  # fmt: skip
 
 
-def unit_text(plan: Member, settings: Sequence[tuple[str, str]] = ()) -> str:
-    """Return the text of ``plan.unit_path``; ``settings`` are those of the operator's own unit, for the sequencer."""
-    return _sequencer_drop_in(plan, settings) if plan.role == "sequencer" else _joiner_unit(plan)
+def unit_text(member: Member, settings: Sequence[tuple[str, str]] = ()) -> str:
+    """Return the text of ``member.unit_path``; ``settings`` are those of the operator's own unit, for the sequencer."""
+    return _sequencer_drop_in(member, settings) if member.role == "sequencer" else _joiner_unit(member)
 
 
-def drop_in_texts(plan: Member) -> dict[TrustedPath, str]:
+def drop_in_texts(member: Member) -> dict[TrustedPath, str]:
     """Return the drop-ins that repeat a joiner's unit, by their paths; none for the sequencer."""
-    if plan.role == "sequencer":
+    if member.role == "sequencer":
         return {}
-    hint = f"{MARK}: repeats {plan.service}, which another tool may replace. Changes here are overwritten."
-    account: Settings = [("User", str(plan.profile["user"])), ("Group", str(plan.profile["group"]))]
+    hint = f"{MARK}: repeats {member.service}, which another tool may replace. Changes here are overwritten."
+    account: Settings = [("User", str(member.profile["user"])), ("Group", str(member.profile["group"]))]
     return {
-        join(with_suffix(plan.unit_path, ".d"), FIRST_DROP_IN): unit(
+        join(with_suffix(member.unit_path, ".d"), FIRST_DROP_IN): unit(
             {
-                "Unit": [("ConditionPathExists", ""), ("AssertPathExists", ""), *_joiner_conditions(plan)],
+                "Unit": [("ConditionPathExists", ""), ("AssertPathExists", ""), *_joiner_conditions(member)],
                 "Service": [
                     *((name, "") for name in _RESET),
                     ("PermissionsStartOnly", "no"),
@@ -78,39 +78,39 @@ def drop_in_texts(plan: Member) -> dict[TrustedPath, str]:
                     ("RuntimeMaxSec", "infinity"),
                     ("WatchdogSec", "0"),
                     ("ExecStart", ""),
-                    *_joiner_service(plan),
+                    *_joiner_service(member),
                 ],
             },
             comments=[hint],
         ),
-        plan.last_drop_in: unit(
+        member.last_drop_in: unit(
             {
-                "Unit": _joiner_conditions(plan),
-                "Service": [("Type", "exec"), *account, ("ExecStart", ""), *_node_service(plan)],
+                "Unit": _joiner_conditions(member),
+                "Service": [("Type", "exec"), *account, ("ExecStart", ""), *_node_service(member)],
             },
             comments=[hint],
         ),
     }
 
 
-def _common_unit(plan: Member) -> Settings:
+def _common_unit(member: Member) -> Settings:
     return [
         # The fence of a handover. A reboot removes it, and then the mode link alone decides.
-        ("ConditionPathExists", f"!{fence_path(plan.unit)}"),
+        ("ConditionPathExists", f"!{fence_path(member.unit)}"),
         # Never start on an incomplete store: it may open and still lack blocks.
-        ("ConditionPathExists", f"!{marker_path(plan.state)}"),
+        ("ConditionPathExists", f"!{marker_path(member.state)}"),
         # A node exits when it loses leadership, so several restarts in a row are normal.
         ("StartLimitIntervalSec", "300"),
         ("StartLimitBurst", "50"),
     ]
 
 
-def _node_service(plan: Member) -> Settings:
-    """Return the settings with which the unit starts and stops the node in the mode that the mode link names."""
-    stop = plan.profile.get("timeout_stop_s", MIN_STOP_SECONDS)
+def _node_service(member: Member) -> Settings:
+    """Return the settings with which the unit starts and stops the node in the mode that the mode link selects."""
+    stop = member.profile.get("timeout_stop_s", MIN_STOP_SECONDS)
     return [
-        ("EnvironmentFile", f"{plan.config_dir}/{plan.unit}/current/args.env"),
-        ("ExecStart", Command([str(plan.profile["binary"])], arguments_from=unit_file.ARGUMENTS_VARIABLE)),
+        ("EnvironmentFile", f"{member.config_dir}/{member.unit}/current/args.env"),
+        ("ExecStart", Command([str(member.profile["binary"])], arguments_from=unit_file.ARGUMENTS_VARIABLE)),
         ("Restart", "on-failure"),
         ("RestartSec", "2"),
         ("KillSignal", "SIGTERM"),
@@ -122,28 +122,28 @@ def _node_service(plan: Member) -> Settings:
 # --- the sequencer ---------------------------------------------------------------------------------------------------
 
 
-def _sequencer_drop_in(plan: Member, settings: Sequence[tuple[str, str]]) -> str:
+def _sequencer_drop_in(member: Member, settings: Sequence[tuple[str, str]]) -> str:
     return unit(
         {
-            "Unit": _common_unit(plan),
+            "Unit": _common_unit(member),
             "Service": [
                 ("ExecStart", ""),
                 *_operator_commands(settings),
-                *_for_the_node_itself(plan, settings),
-                ("ExecStartPre", Command(_delay_command(plan))),
+                *_replace_script_settings(member, settings),
+                ("ExecStartPre", Command(_delay_command(member))),
                 ("TimeoutStartSec", "infinity"),
-                *_node_service(plan),
-                *_exemptions(plan, settings),
+                *_node_service(member),
+                *_lift_restrictions(member, settings),
             ],
         },
         comments=[
-            f"{MARK}: which command line the node gets is decided by {plan.config_dir}/{plan.unit}/current.",
+            f"{MARK}: which command line the node gets is decided by {member.config_dir}/{member.unit}/current.",
             "# Changes here are overwritten. Rollback removes this file; the unit itself was not changed.",
         ],
     )
 
 
-def _delay_command(plan: Member) -> list[str]:
+def _delay_command(member: Member) -> list[str]:
     """Return the command that delays a restart of the first leader, also after a reboot.
 
     Its Raft timeouts are short, and those of the other members are long. They may have a block that it lacks, and as
@@ -175,16 +175,16 @@ def _delay_command(plan: Member) -> list[str]:
         'rm -f "$0" "$1" || exec sleep infinity; '
         'until test -e "$1"; do test -e "$0" || true 2>/dev/null >"$0"; sleep 0.25; done; exit 0'
     )
-    current = f"{plan.config_dir}/{plan.unit}/current"
-    files = [f"{current}/evnode.yaml", os.path.dirname(fence_path(plan.unit)), f"{current}/{RESTART_DELAY}"]
-    guard_files = [join(guard_directory(plan.unit), name) for name in (START_REQUESTED, START_ALLOWED)]
-    return ["/bin/sh", "-c", script, plan.service, RETURNS_LATE, *files, *guard_files, wait_for_guard]
+    current = f"{member.config_dir}/{member.unit}/current"
+    files = [f"{current}/evnode.yaml", os.path.dirname(fence_path(member.unit)), f"{current}/{RESTART_DELAY}"]
+    guard_files = [join(guard_directory(member.unit), name) for name in (START_REQUESTED, START_ALLOWED)]
+    return ["/bin/sh", "-c", script, member.service, RETURNS_LATE, *files, *guard_files, wait_for_guard]
 
 
 def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:
     """Return the lines that replace ``PermissionsStartOnly=yes``: with it every ExecStartPre= would run as root.
 
-    The operator's own commands keep root's rights, by the prefix that systemd has for one command.
+    The operator's own commands keep root's privileges, through systemd's ``+`` prefix.
     """
     if not unit_file.is_true(dict(settings).get("PermissionsStartOnly", "")):
         return []
@@ -193,13 +193,13 @@ def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:
         values = unit_file.list_values(settings, name)
         lines += [(name, "")] if values else []
         for command in itertools.chain.from_iterable(map(unit_file.separate_commands, values)):
-            program = command.lstrip("-@:+!|")
-            prefix = command[: len(command) - len(program)]
-            lines.append((name, Verbatim(f"+{''.join(char for char in prefix if char not in '+!')}{program}")))
+            command_line = command.lstrip("-@:+!|")
+            prefix = command[: len(command) - len(command_line)]
+            lines.append((name, Verbatim(f"+{''.join(char for char in prefix if char not in '+!')}{command_line}")))
     return lines
 
 
-def _for_the_node_itself(plan: Member, settings: Sequence[tuple[str, str]]) -> Settings:
+def _replace_script_settings(member: Member, settings: Sequence[tuple[str, str]]) -> Settings:
     """Return the settings with which a unit that was written for a script starts the node in the same way."""
     given = dict(settings)
     lines: Settings = []
@@ -208,21 +208,21 @@ def _for_the_node_itself(plan: Member, settings: Sequence[tuple[str, str]]) -> S
     if unit_file.is_true(given.get("RemainAfterExit", "")):
         lines.append(("RemainAfterExit", "no"))
     if given.get("KillMode", "control-group") != "control-group":
-        # At the handover the script still runs: systemd would end it, and leave the node running or kill it.
+        # At the handover the script still runs. systemd would stop it, and leave the node running or kill it.
         lines.append(("KillMode", "control-group"))
     directory = given.get("WorkingDirectory", "").lstrip("-!") or "/"
-    started_in = str(plan.profile.get("working_directory") or directory)
+    started_in = str(member.profile.get("working_directory") or directory)
     if re.fullmatch(r"/[^%]*", directory) and os.path.normpath(directory) != os.path.normpath(started_in):
         lines.append(("WorkingDirectory", started_in))
-    if plan.profile.get("wrapper_variables") or os.path.exists(plan.environment_path):
-        lines.append(("EnvironmentFile", plan.environment_path))
+    if member.profile.get("wrapper_variables") or os.path.exists(member.environment_path):
+        lines.append(("EnvironmentFile", member.environment_path))
     return lines
 
 
-def _exemptions(plan: Member, settings: Sequence[tuple[str, str]]) -> Settings:
+def _lift_restrictions(member: Member, settings: Sequence[tuple[str, str]]) -> Settings:
     """Return the settings that lift those restrictions of the operator's unit with which a member cannot run."""
     restricted = {name for name, _value in settings}
-    store = str(plan.profile.get("db_path") or "")
+    store = str(member.profile.get("db_path") or "")
     lines: Settings = []
     for name in _PATH_LISTS if store else ():
         values = unit_file.list_values(settings, name)
@@ -231,10 +231,10 @@ def _exemptions(plan: Member, settings: Sequence[tuple[str, str]]) -> Settings:
             # A member's store is not at this path, and systemd starts no unit with a path that does not exist.
             lines += [(name, ""), *((name, Verbatim(value)) for value in optional)]
     if restricted & _FILE_RESTRICTIONS:
-        # "-": the directory is made later than the unit.
-        paths = [plan.raft_dir, *([member_path(store)] if store else []), guard_directory(plan.unit)]
+        # "-": the directory is created later than the unit.
+        paths = [member.raft_dir, *([member_path(store)] if store else []), guard_directory(member.unit)]
         lines.append(("BindPaths", Words(f"-{path}" for path in paths)))
-    # For ExecStartPre=: systemctl asks over a Unix socket.
+    # For ExecStartPre=: systemctl uses a Unix socket.
     if "RestrictAddressFamilies" in restricted:
         lines.append(("RestrictAddressFamilies", "AF_UNIX"))
     if "NoExecPaths" in restricted:
@@ -243,56 +243,56 @@ def _exemptions(plan: Member, settings: Sequence[tuple[str, str]]) -> Settings:
 
 
 def _with_optional(value: str, store: str) -> str:
-    """Put a ``-`` in front of each path in a list that is the store or lies in it, so that it may be missing."""
+    """Prefix each path in a list with ``-`` if it is the block store or inside it, so that it may be missing."""
     return re.sub(rf"""(?<![^\s"'])(\+?{re.escape(store)}(?=[/:\s"']|$))""", r"-\1", value)
 
 
 # --- a joiner --------------------------------------------------------------------------------------------------------
 
 
-def _joiner_unit(plan: Member) -> str:
-    after = dict.fromkeys(["network-online.target", *(plan.profile.get("after") or [])])
+def _joiner_unit(member: Member) -> str:
+    after = dict.fromkeys(["network-online.target", *(member.profile.get("after") or [])])
     return unit(
         {
             "Unit": [
-                ("Description", f"ev-node sequencer cluster member ({plan.unit})"),
+                ("Description", f"ev-node sequencer cluster member ({member.unit})"),
                 ("Wants", "network-online.target"),
                 ("After", Units(after)),
-                *_joiner_conditions(plan),
+                *_joiner_conditions(member),
             ],
-            "Service": _joiner_service(plan),
+            "Service": _joiner_service(member),
             "Install": [("WantedBy", "multi-user.target")],
         },
         comments=[f"{MARK}: made from the unit of the sequencer. Changes here are overwritten; use a drop-in."],
     )
 
 
-def _joiner_conditions(plan: Member) -> Settings:
+def _joiner_conditions(member: Member) -> Settings:
     # Without the mode link this member cannot be started, neither by hand nor at boot.
-    return [("AssertPathExists", f"{plan.config_dir}/{plan.unit}/current"), *_common_unit(plan)]
+    return [("AssertPathExists", f"{member.config_dir}/{member.unit}/current"), *_common_unit(member)]
 
 
-def _joiner_service(plan: Member) -> Settings:
-    profile = plan.profile
+def _joiner_service(member: Member) -> Settings:
+    profile = member.profile
     lines: Settings = [("Type", "exec"), ("User", str(profile["user"])), ("Group", str(profile["group"]))]
     if profile.get("working_directory"):
         # "-": the sequencer's may not exist on this host, and no path of a member depends on it.
         lines.append(("WorkingDirectory", f"-{profile['working_directory']}"))
     # First, because it replaces Environment=, which every EnvironmentFile= overrides.
-    variable_files = [plan.environment_path] if profile.get("environment") else []
+    variable_files = [member.environment_path] if profile.get("environment") else []
     files = [*variable_files, *(profile.get("member_environment_files") or [])]
     lines += [("EnvironmentFile", path) for path in files]
     if (profile.get("member_environment_files") or []) != (profile.get("environment_files") or []):
         # The sequencer's service account can write one of these files: it must not choose what runs on this host.
         lines.append(("UnsetEnvironment", Words(CODE_LOADING)))
-    lines += _node_service(plan)
+    lines += _node_service(member)
     if profile.get("limit_nofile"):
         lines.append(("LimitNOFILE", str(profile["limit_nofile"])))
-    return [*lines, *_hardening(plan)]
+    return [*lines, *_hardening(member)]
 
 
-def _hardening(plan: Member) -> Settings:
-    profile = plan.profile
+def _hardening(member: Member) -> Settings:
+    profile = member.profile
     lines: Settings = [
         ("NoNewPrivileges", "yes"),
         ("ProtectSystem", "full"),
@@ -305,20 +305,20 @@ def _hardening(plan: Member) -> Settings:
     ]
     store = profile.get("db_path")
     stores = [store, member_path(str(store))] if store else []
-    written_paths = [str(path) for path in (profile["home"], *stores, plan.raft_dir) if path]
-    writable = [path for path in written_paths if _below(path, _READ_ONLY)]
+    written_paths = [str(path) for path in (profile["home"], *stores, member.raft_dir) if path]
+    writable = [path for path in written_paths if _is_below(path, _READ_ONLY)]
     if writable:
         # "-": the directory may be created later than the unit.
         lines.append(("ReadWritePaths", Words(f"-{path}" for path in dict.fromkeys(writable))))
     signer = (profile.get("signer") or {}).get("path")
     paths = [*written_paths, profile["binary"], profile.get("passphrase_file"), profile.get("jwt_file"), signer]
     values = [word.rpartition("=")[2] for word in profile.get("application_flags") or []]
-    if any(_below(str(path), _HOMES) for path in [*paths, *values, profile.get("working_directory")] if path):
+    if any(_is_below(str(path), _HOMES) for path in [*paths, *values, profile.get("working_directory")] if path):
         lines.append(("ProtectHome", "no"))
     else:
         lines.append(("ProtectHome", "yes"))
     return lines
 
 
-def _below(path: str, folders: Sequence[str]) -> bool:
-    return any(path == folder or path.startswith(folder + "/") for folder in folders)
+def _is_below(path: str, directories: Sequence[str]) -> bool:
+    return any(path == directory or path.startswith(directory + "/") for directory in directories)
