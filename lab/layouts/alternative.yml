@@ -1,6 +1,6 @@
 ---
 # An unusual setup: other names, paths and ports, a node home outside the user's, and members on IPv6. The command line
-# is spread over the unit, two drop-ins, an environment file of root, one in the account's home, and evnode.yaml, and
+# is spread over the unit, two drop-ins, a root-owned environment file, one in the account's home, and evnode.yaml, and
 # contains quotes. The unit may write only to the node's home, and may not open Unix sockets.
 unit: rollup-sequencer
 user: chain

@@ -49,7 +49,7 @@ mend_store() {
     rm -f "$home/data/link" "$home/data/node_key.json" "$home/data/pipe"
 }
 
-spoil() { # replace whatever the running node does not need with a symlink to a file of root's
+spoil() { # replace whatever the running node does not need with a symlink to a root-owned file
     find "$home" "$HOME" -maxdepth 2 -user "$(id -un)" ! -type l ! -path "$home" ! -path "$home/config" \
         ! -path "$home/data*" ! -path "$home/raft*" ! -path "$HOME" ! -path "$traps*" ! -path "$environment_file" \
         ! -name node_key.json ! -name signer.json ! -name genesis.json ! -name passphrase |

@@ -1,5 +1,5 @@
 ---
-# Actions of root on the old sequencer's host, and how to undo each. lab/testkit/fence.py defines the variables for the
+# Root's actions on the old sequencer's host, and how to undo each. lab/testkit/fence.py defines the variables for the
 # scripts. Each may result in a running member or in no node at all, but never in a single sequencer. Entries with
 # `without_unit` are habits from before the adoption, when the sequencer ran in a container or a terminal. Only the unit
 # may produce blocks after them.

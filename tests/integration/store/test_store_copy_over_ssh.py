@@ -50,7 +50,7 @@ class Share:
         (self.store / "chain").mkdir(parents=True)
         (self.store / "chain/000001.sst").write_bytes(os.urandom(1_000_000))
         subprocess.run(["chown", "--recursive", "daemon:daemon", self.store], check=True)
-        # A file of root's inside the store.
+        # A root-owned file inside the store.
         (self.store / "chain/secret").write_text("secret")
         (self.store / "chain/secret").chmod(0o600)
         self.key, self.state = str(base / "key/copy_key"), str(base / "state")

@@ -303,7 +303,7 @@ CHAIN_USER = "daemon"
 
 @pytest.fixture
 def public_dir() -> Iterator[Path]:
-    """A directory of root's that every account can enter. Tests that act as another account need root."""
+    """A root-owned directory that every account can enter. Tests that act as another account need root."""
     if os.geteuid() != 0:
         pytest.skip("needs root, to take the part of another account")
     with tempfile.TemporaryDirectory(prefix="evnode-ha-test-") as name:

@@ -176,7 +176,7 @@ def test_result_has_no_secret_and_calls_use_no_log(member: Member) -> None:
 
 
 def test_module_failure_shows_only_its_message() -> None:
-    def fail(*_given: t.Any) -> dict[str, t.Any]:
+    def fail(*_args: t.Any) -> dict[str, t.Any]:
         return {"failed": True, "msg": "disk full", "invocation": {"module_args": {"content": "hush"}}}
 
     with pytest.raises(AnsibleActionFail) as caught:

@@ -54,7 +54,7 @@ def status_at(run_module, monkeypatch):
     """Query a unit whose node responds at an address, or does not listen at all."""
 
     def ask(address, **more):
-        monkeypatch.setattr(status, "find_addresses", lambda asked, **_how: asked._replace(rpc_address=address))
+        monkeypatch.setattr(status, "find_addresses", lambda asked, **_kwargs: asked._replace(rpc_address=address))
         return run_module(node_status_info, {"unit": "no-such-unit", **more})
 
     return ask

@@ -25,7 +25,7 @@ from tests.unit.plugins.typed_facts import make_evidence
 
 
 class Sequencer:
-    """The files of one host below a directory of root's. systemd and /proc are faked, and everything else is real."""
+    """The files of one host below a root-owned directory. systemd and /proc are faked, and everything else is real."""
 
     def __init__(self, public_dir: Path) -> None:
         self.public_dir, self.home = public_dir, public_dir / "chain" / ".node"
@@ -60,7 +60,7 @@ class Sequencer:
         self.arguments = unit_file.expand(exec_start, variables)
 
     def start_through_script(self, working_directory: Path, *arguments: str) -> None:
-        """Start the node from a script of root's, with these arguments and this working directory."""
+        """Start the node from a root-owned script, with these arguments and this working directory."""
         self.program.write_bytes(b"\x7fELF")
         self.script = write_script(self.public_dir / "start.sh", f"exec {self.program} {' '.join(arguments)}")
         self.arguments, self.working_directory = list(arguments), working_directory
@@ -80,7 +80,7 @@ class Sequencer:
             "EnvironmentFiles": files,
         }
         run = functools.partial(systemd_reply, unit=unit)
-        self.host = discovery.Host(run=lambda argv, **_more: run(argv), proc=str(proc))
+        self.host = discovery.Host(run=lambda argv, **_kwargs: run(argv), proc=str(proc))
         return discovery.read("chain", str(self.public_dir / "none"), self.overrides, host=self.host)
 
     def profile(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:

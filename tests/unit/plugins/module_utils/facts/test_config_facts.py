@@ -38,7 +38,7 @@ def read(root: Path, exec_start: str = "/bin/node start", added: str = "") -> di
         "Environment": ["GOGC=50"],
         "EnvironmentFiles": [[str(root / "variables"), False], [str(raft.parent / "current" / "args.env"), False]],
     }
-    host = discovery.Host(run=lambda argv, **_more: systemd_reply(argv, unit))
+    host = discovery.Host(run=lambda argv, **_kwargs: systemd_reply(argv, unit))
     return config.read("chain", config_dir=str(root / "etc"), state_dir=str(root / "state"), host=host)
 
 
@@ -76,13 +76,13 @@ def test_a_file_in_place_of_the_link_is_returned(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("content", "is_run"), [(b"\x7fELF", True), (b"#!/bin/sh\nexec node start\n", False)])
 def test_a_start_script_is_not_run_to_list_the_settings(tmp_path: Path, content: bytes, is_run: bool) -> None:
     """A script may ignore --help, and start a second sequencer."""
-    program = tmp_path / "program"
-    program.write_bytes(content)
-    program.chmod(0o755)
-    unit = {"User": USER, "ExecStart": [[str(program), [str(program)], False]]}
+    binary = tmp_path / "program"
+    binary.write_bytes(content)
+    binary.chmod(0o755)
+    unit = {"User": USER, "ExecStart": [[str(binary), [str(binary)], False]]}
     host = discovery.Host(
-        run=lambda argv, **_more: systemd_reply(argv, unit),
-        run_as=lambda *_args, **_more: Outcome(0, "", "  --evnode.log.level string  the level"),
+        run=lambda argv, **_kwargs: systemd_reply(argv, unit),
+        run_as=lambda *_args, **_kwargs: Outcome(0, "", "  --evnode.log.level string  the level"),
     )
     directories = {"config_dir": str(tmp_path / "etc"), "state_dir": str(tmp_path / "state")}
     found = config.read("chain", setting_types=True, host=host, **directories)

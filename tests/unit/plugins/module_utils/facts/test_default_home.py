@@ -36,7 +36,7 @@ class Sequencer(FakeHost):
         self.host = self.host._replace(run_as=self.print_help)
         self.unit(str(self.binary), *START, Environment=["HOME=/srv/chain"])
 
-    def print_help(self, argv: Sequence[str], user: str, *, home: str, **_more: t.Any) -> Outcome:
+    def print_help(self, argv: Sequence[str], user: str, *, home: str, **_kwargs: t.Any) -> Outcome:
         assert list(argv) == [str(self.binary), "start", "--help"]
         self.users.append(user)
         default = self.default.format(HOME=home)

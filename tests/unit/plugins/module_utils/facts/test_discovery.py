@@ -122,10 +122,10 @@ class RootCommandUnit:
         for path in (self.variables, self.program):
             path.touch()
 
-    def exposed(self, *flags: str, text: str = "", program: str = "/bin/true", user: str = "") -> set[tuple[str, str]]:
+    def exposed(self, *flags: str, text: str = "", binary: str = "/bin/true", user: str = "") -> set[tuple[str, str]]:
         """Return a pair for each reported file and each root command that depends on it."""
         files = [[str(self.variables), False]]
-        control = {f"{setting}Ex": [[program, [program], list(flags), 0, 0]] for setting in COMMANDS}
+        control = {f"{setting}Ex": [[binary, [binary], list(flags), 0, 0]] for setting in COMMANDS}
         unit = self.fake.unit
         unit("/opt/node", "start", text=text, User=user or CHAIN_USER, EnvironmentFiles=files, **control)
         reported = self.fake.read()["unit_settings"]["exposed_root_commands"]
@@ -146,9 +146,9 @@ def test_the_accounts_environment_file_is_reported_if_a_root_command_uses_it(pub
 def test_the_accounts_executable_is_reported_if_root_runs_it(public_dir: Path) -> None:
     unit = RootCommandUnit(public_dir)
     shutil.chown(unit.program, CHAIN_USER)
-    program = str(unit.program)
-    assert unit.exposed("privileged", program=program) == {(program, f"{setting}={program}") for setting in COMMANDS}
-    assert unit.exposed(program=program) == set()
+    binary = str(unit.program)
+    assert unit.exposed("privileged", binary=binary) == {(binary, f"{setting}={binary}") for setting in COMMANDS}
+    assert unit.exposed(binary=binary) == set()
 
 
 def test_ordering_dependencies_come_from_the_unit_files(fake: FakeHost) -> None:
@@ -257,12 +257,12 @@ def test_a_missing_unit_or_account_does_not_crash(fake: FakeHost) -> None:
 def test_genesis_and_binary_are_reported(fake: FakeHost) -> None:
     genesis = fake.home / "config" / "genesis.json"
     genesis.write_text(json.dumps({"chain_id": "c-1", "proposer_address": "QQ=="}))
-    program = write_script(fake.root / "node", "")
-    fake.unit(str(program), "start", "--home", str(fake.home))
+    binary = write_script(fake.root / "node", "")
+    fake.unit(str(binary), "start", "--home", str(fake.home))
     found = fake.read()["files"]
     assert found["genesis"]["chain_id"] == "c-1"
     assert found["genesis"]["sha256"] == hashlib.sha256(genesis.read_bytes()).hexdigest()
-    assert found["binary_sha256"] == hashlib.sha256(program.read_bytes()).hexdigest()
+    assert found["binary_sha256"] == hashlib.sha256(binary.read_bytes()).hexdigest()
     assert found["binary_executable"] is True
     fake.unit("/nonexistent", "start", "--home", str(fake.home))
     assert fake.read()["files"]["binary_executable"] is False
@@ -290,15 +290,15 @@ def test_the_probe_finds_the_address_of_the_key_and_survives_a_node_that_is_down
 
 
 @pytest.mark.parametrize(
-    ("folder_mode", "mode", "is_open"), [(0o755, 0o644, True), (0o755, 0o640, False), (0o700, 0o644, False)]
+    ("directory_mode", "mode", "is_open"), [(0o755, 0o644, True), (0o755, 0o640, False), (0o700, 0o644, False)]
 )
 def test_a_key_is_exposed_if_its_mode_and_directories_allow_world_access(
-    public_dir: Path, folder_mode: int, mode: int, is_open: bool
+    public_dir: Path, directory_mode: int, mode: int, is_open: bool
 ) -> None:
     key = public_dir / "signer.json"
     key.touch()
     key.chmod(mode)
-    public_dir.chmod(folder_mode)
+    public_dir.chmod(directory_mode)
     for who, readable in ((Account(0, 0), True), (NOBODY, is_open)):
         request = {"paths": {"key": str(key)}, "uid": who.uid, "gid": who.gid}
         assert discovery.probe(request)["paths"]["key"] == {"present": True, "readable": readable, "open": is_open}
@@ -334,7 +334,7 @@ class FakeBinary:
 
 
 @pytest.fixture
-def program(tmp_path: Path) -> FakeBinary:
+def binary(tmp_path: Path) -> FakeBinary:
     found = FakeBinary(tmp_path)
     found.answers = {
         "version": as_user.Outcome(0, "", "evm version: v1.1.1\n"),
@@ -343,20 +343,20 @@ def program(tmp_path: Path) -> FakeBinary:
     return found
 
 
-def test_settings_come_from_the_binarys_help_run_as_the_nodes_account_in_an_empty_home(program: FakeBinary) -> None:
-    program.probe()
-    assert program.asked == [("start --help", USER, True), ("version", USER, True)]
+def test_settings_come_from_the_binarys_help_run_as_the_nodes_account_in_an_empty_home(binary: FakeBinary) -> None:
+    binary.probe()
+    assert binary.asked == [("start --help", USER, True), ("version", USER, True)]
     expected = {"raft.enable": "bool", "raft.snap_count": "uint", "p2p.peers": "string"}
-    assert program.probe()["binary_settings"] == expected
+    assert binary.probe()["binary_settings"] == expected
     for unknown, code in (("unknown command", 1), ("a program that hides its flags", 0)):
-        program.answers["start --help"] = as_user.Outcome(code, unknown)
-        assert program.probe()["binary_settings"] is None
+        binary.answers["start --help"] = as_user.Outcome(code, unknown)
+        assert binary.probe()["binary_settings"] is None
 
 
 @pytest.mark.parametrize("user", ["no-such-account", "54321", None])
-def test_the_binary_is_not_run_for_an_unknown_account(program: FakeBinary, user: str | None) -> None:
-    found = program.probe(user)
-    assert (found["binary_settings"], program.asked) == (None, [])
+def test_the_binary_is_not_run_for_an_unknown_account(binary: FakeBinary, user: str | None) -> None:
+    found = binary.probe(user)
+    assert (found["binary_settings"], binary.asked) == (None, [])
 
 
 @pytest.mark.parametrize(
@@ -422,7 +422,7 @@ def test_the_probe_waits_a_while_for_a_new_block(
     ages: list[t.Any], height: int | None, age_s: float | None, reason: str | None, waited_s: float,
 ) -> None:  # fmt: skip
     monkeypatch.setattr(time, "time", lambda: 1_000_000.0)
-    monkeypatch.setattr(discovery, "NodeClient", lambda *_given, **_named: Node(*ages))
+    monkeypatch.setattr(discovery, "NodeClient", lambda *_args, **_kwargs: Node(*ages))
     question = {"rpc_address": "127.0.0.1:7331", "patience_s": 5, "stale_s": 10}
     found = discovery._query_node(question, fake_clock)
     assert (found["height"], found["age_s"], found["reason"]) == (height, age_s, reason)
@@ -434,7 +434,7 @@ def test_the_probe_waits_a_while_for_a_new_block(
 def test_block_size_is_the_mean_of_the_recent_blocks_that_are_not_pruned(
     monkeypatch: pytest.MonkeyPatch, fake_clock: t.Any, pruned_height: int | None, block_bytes: int
 ) -> None:
-    monkeypatch.setattr(discovery, "NodeClient", lambda *_given, **_named: Node(0.5, pruned_height=pruned_height))
+    monkeypatch.setattr(discovery, "NodeClient", lambda *_args, **_kwargs: Node(0.5, pruned_height=pruned_height))
     found = discovery._query_node({"rpc_address": "127.0.0.1:7331", "patience_s": 5}, fake_clock)
     assert (found["pruned_height"], found["block_bytes"], found["reason"]) == (pruned_height, block_bytes, None)
 

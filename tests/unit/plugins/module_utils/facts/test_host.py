@@ -210,7 +210,7 @@ def test_clock_synchronization(monkeypatch, error_us, synchronized):
         timex[3] = error_us or 0
         return 0 if error_us else -1
 
-    monkeypatch.setattr(_host.ctypes, "CDLL", lambda *_given, **_named: SimpleNamespace(adjtimex=adjtimex))
+    monkeypatch.setattr(_host.ctypes, "CDLL", lambda *_args, **_kwargs: SimpleNamespace(adjtimex=adjtimex))
     assert _host.is_clock_synchronized() is synchronized
 
 

@@ -88,7 +88,7 @@ def test_full_size_packets(monkeypatch, way, found):
 
 
 def test_the_mtu_is_unknown_without_ping():
-    def missing(_argv, **_given):
+    def missing(_argv, **_args):
         raise ProcessError("ping is needed and was not found on this host; install it")
 
     assert rtt.probe_mtu("127.0.0.1", missing) == (None, None)

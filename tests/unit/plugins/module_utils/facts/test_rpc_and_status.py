@@ -216,7 +216,7 @@ def test_unit(recorded_node, commands):
     assert status["unit_active"] is True
     assert commands.asked[0][-1] == "chain.service"
     assert (status["execution"], status["reasons"].get("execution")) == (None, None)
-    closed = _status.collect(asked, run=lambda argv, **_more: Result(1, "", "no bus"))
+    closed = _status.collect(asked, run=lambda argv, **_kwargs: Result(1, "", "no bus"))
     assert closed["unit_active"] is None
     assert "no bus" in closed["reasons"]["unit_active"]
 
@@ -339,9 +339,13 @@ def test_the_rpc_port_is_found_among_the_listening_ports(recorded_node):
     asked = _status.StatusQuery(unit="chain")
     with socket.create_server(("127.0.0.1", 0)):
         at_this_process = functools.partial(systemd_reply, unit={"MainPID": os.getpid()})
-        assert _status.find_addresses(asked, run=lambda argv, **_how: at_this_process(argv)).rpc_address == node.address
+        assert (
+            _status.find_addresses(asked, run=lambda argv, **_kwargs: at_this_process(argv)).rpc_address == node.address
+        )
     for pid in (0, os.getppid()):
-        found = _status.find_addresses(asked, run=lambda argv, pid=pid, **_how: systemd_reply(argv, {"MainPID": pid}))
+        found = _status.find_addresses(
+            asked, run=lambda argv, pid=pid, **_kwargs: systemd_reply(argv, {"MainPID": pid})
+        )
         assert found.rpc_address != node.address
 
 
@@ -351,7 +355,7 @@ def test_a_node_that_listens_for_its_application_only_is_down(recorded_node):
     application.put("POST", "/evnode.v1.StoreService/GetState", {}, {"status": 404, "body": "404 page not found\n"})
     pid = {"MainPID": os.getpid()}
 
-    def run(argv: t.Any, **_how: t.Any) -> Result:
+    def run(argv: t.Any, **_kwargs: t.Any) -> Result:
         if argv[0] == "journalctl":
             return Result(0, "block 7: invalid last app hash - got: 6b", "")
         return systemd_reply(argv, pid)
@@ -367,10 +371,10 @@ def test_a_node_outside_the_unit_represents_the_host_only_before_a_migration(rec
     """Next to a stopped member it is a second writer."""
     node = recorded_node("single")
     beside = {"pid": os.getpid(), "origin": {"container": None}}
-    monkeypatch.setattr(_status.strays, "find", lambda *_unit, **_how: [beside])
-    monkeypatch.setattr(_status, "detect", lambda *_unit, **_how: mode)
+    monkeypatch.setattr(_status.strays, "find", lambda *_unit, **_kwargs: [beside])
+    monkeypatch.setattr(_status, "detect", lambda *_unit, **_kwargs: mode)
     found = _status.find_addresses(
-        _status.StatusQuery(unit="chain"), run=lambda argv, **_how: systemd_reply(argv, {"MainPID": 0})
+        _status.StatusQuery(unit="chain"), run=lambda argv, **_kwargs: systemd_reply(argv, {"MainPID": 0})
     )
     assert (found.rpc_address == node.address) is counts
 
@@ -384,7 +388,7 @@ def test_the_client_url_comes_from_the_unit_not_from_the_process(recorded_node):
     with subprocess.Popen(forged, stdin=subprocess.PIPE) as process:
         unit = {"MainPID": process.pid, "ExecStart": [["/usr/bin/evm", argv, False]]}
 
-        def run(argv: t.Any, **_how: t.Any) -> Result:
+        def run(argv: t.Any, **_kwargs: t.Any) -> Result:
             return systemd_reply(argv, unit)
 
         asked = _status.find_addresses(_status.StatusQuery(unit="chain"), run=run)

@@ -25,7 +25,7 @@ def test_the_raft_port_is_not_mistaken_for_the_rpc_port(monkeypatch: pytest.Monk
     monkeypatch.setattr(status, "query_member", lambda address: RaftMember("node-1", address, 3, 453))
     read = status.collect(
         status.StatusQuery(unit="chain", only_the_node=True),
-        run=lambda argv, **_how: systemd_reply(argv, {"MainPID": os.getpid()}),
+        run=lambda argv, **_kwargs: systemd_reply(argv, {"MainPID": os.getpid()}),
     )
     assert (read["height"], read["raft_index"]) == (None, 453)
     assert "waiting for a leader" in read["reasons"]["height"]

@@ -49,7 +49,7 @@ class Host:
 
     def read(self, *command: str) -> dict[str, t.Any]:
         self.unit["ExecStart"] = [[command[0], list(command), False]]
-        host = discovery.Host(run=lambda argv, **_more: systemd_reply(argv, self.unit), proc=str(self.proc))
+        host = discovery.Host(run=lambda argv, **_kwargs: systemd_reply(argv, self.unit), proc=str(self.proc))
         return discovery.read("chain", str(self.directory / "none"), {}, host=host)
 
 

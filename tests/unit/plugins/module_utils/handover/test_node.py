@@ -183,7 +183,7 @@ def test_a_restart_that_systemd_refuses_is_an_error(tmp_path):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
 def test_process_of_another_account_that_was_passed_the_socket_is_not_killed():
-    """The service account can pass its sockets to a service of root's."""
+    """The service account can pass its sockets to a root service."""
     with socket.create_server(("127.0.0.1", 0)) as opened_by_root:
         address = f"127.0.0.1:{opened_by_root.getsockname()[1]}"
         # It switches accounts itself, because the other account may be unable to execute this Python.

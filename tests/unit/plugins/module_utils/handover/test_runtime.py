@@ -257,7 +257,7 @@ def test_event_loop_notifies_the_systemd_watchdog(tmp_path, monkeypatch, kind):
 def test_host_work_and_journal_entries_are_serialized(tmp_path):
     fleet, order, release = Fleet(tmp_path), [], threading.Event()
 
-    def first(*_given):
+    def first(*_args):
         assert release.wait(TIMEOUT_S)
         order.append("first")
 

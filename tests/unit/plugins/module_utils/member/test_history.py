@@ -206,7 +206,7 @@ def test_a_corrupt_record_is_ignored(tmp_path: Path, content: str) -> None:
 
 
 def test_a_full_disk_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    def fail(*_arguments: t.Any, **_more: t.Any) -> bool:
+    def fail(*_arguments: t.Any, **_kwargs: t.Any) -> bool:
         raise OSError(28, "No space left on device")
 
     monkeypatch.setattr(_history, "write_atomic", fail)

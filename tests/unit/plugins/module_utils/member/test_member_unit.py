@@ -426,7 +426,7 @@ def test_a_node_that_started_with_a_file_in_place_of_the_link_needs_a_restart(
     sequencer.yaml.write_bytes(LIVE)
     started = time.clock_gettime(time.CLOCK_MONOTONIC) + 3600 if started_with_it else 0
     unit = {"ExecMainStartTimestampMonotonic": int(started * 1e6)}
-    member_unit.install(plan, run=lambda argv, **_more: systemd_reply(argv, unit))
+    member_unit.install(plan, run=lambda argv, **_kwargs: systemd_reply(argv, unit))
     assert (generated.stat().st_mtime > 0) == started_with_it
 
 

@@ -124,17 +124,17 @@ def test_a_member_without_a_raft_log_does_not_join(config: str, tmp_path: Path) 
 
 def test_a_node_whose_binary_was_replaced_is_restarted(config: str, tmp_path: Path) -> None:
     mode.switch(config, "chain", "raft")
-    program = tmp_path / "sleep"
-    shutil.copy(shutil.which("sleep") or "sleep", program)
-    with subprocess.Popen([str(program), "60"]) as node:
+    binary = tmp_path / "sleep"
+    shutil.copy(shutil.which("sleep") or "sleep", binary)
+    with subprocess.Popen([str(binary), "60"]) as node:
         started = int(time.clock_gettime(time.CLOCK_MONOTONIC) * 1e6) + 1
         facts = f"ActiveState=active\nExecMainStartTimestampMonotonic={started}\nMainPID={node.pid}\n"
 
         def reason() -> str:
-            return mode.restart_reason(config, "chain", "raft", run=lambda argv, **_more: Result(0, facts, ""))
+            return mode.restart_reason(config, "chain", "raft", run=lambda argv, **_kwargs: Result(0, facts, ""))
 
         before = reason()
-        program.unlink()
+        binary.unlink()
         after = reason()
         node.kill()
     assert (before, after) == ("", "its binary was replaced since the node started")

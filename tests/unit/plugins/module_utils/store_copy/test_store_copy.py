@@ -400,7 +400,7 @@ def test_copied_store_gives_the_account_no_new_privileges(public_dir: Path, monk
     pair.copy()
     found = os.stat(pair.here / "chain/000001.sst")
     assert (found.st_uid != 0, stat.S_IMODE(found.st_mode)) == (True, 0o755)
-    # The account replaces its store with a symlink to a directory of root's.
+    # The account replaces its store with a symlink to a root-owned directory.
     (public_dir / "roots").mkdir()
     (public_dir / "roots/file").write_text("of root")
     shutil.rmtree(pair.here)

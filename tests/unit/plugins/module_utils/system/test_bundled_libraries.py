@@ -27,17 +27,17 @@ from tests.unit.plugins.conftest import CHAIN_USER
 def test_a_binary_is_installed_with_its_loader_and_libraries(public_dir: Path, name: str) -> None:
     original = shutil.which(name) or ""
     command = {"bash": ["-c", "echo; read"], "python3": ["-c", "import ssl; print(flush=True); input()"]}[name]
-    program = str(public_dir / "lib" / "chain" / name)
+    binary = str(public_dir / "lib" / "chain" / name)
     with subprocess.Popen([original, *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout and process.stdout.readline()
         content = Path(f"/proc/{process.pid}/exe").read_bytes()
-        bundled_libraries.install(process.pid, Account(0, 0), content, program)
+        bundled_libraries.install(process.pid, Account(0, 0), content, binary)
         process.kill()
     # The same path in a chroot that has nothing else except /proc, which the loader needs to locate the binary.
     other = public_dir / "other"
     shutil.copytree(public_dir / "lib", Path(f"{other}{public_dir}/lib"))
     (other / "proc").mkdir()
-    script = f"mount --bind /proc {other}/proc && exec chroot {other} {program} --version"
+    script = f"mount --bind /proc {other}/proc && exec chroot {other} {binary} --version"
     done = subprocess.run(["unshare", "--mount", "sh", "-c", script], capture_output=True, text=True, check=False)
     assert done.returncode == 0 and " " in done.stdout, done.stderr
 
@@ -55,28 +55,28 @@ def test_a_node_that_cannot_run_on_the_host_gets_the_libraries_of_its_image(publ
     libraries = subprocess.run(["ldd", shell], capture_output=True, text=True, check=True).stdout
     for path in re.findall(r"/\S+", libraries):
         shutil.copy(path, image / "lib")
-    program = str(public_dir / "chain" / "node")
+    binary = str(public_dir / "chain" / "node")
     with subprocess.Popen(["chroot", image, "/node"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdin and process.stdout
         process.stdin.write(b"echo\n")
         process.stdin.flush()
         assert process.stdout.readline()
         plan = install.ProcessPlan(
-            unit="chain", pid=process.pid, started=0, user=CHAIN_USER, program=program, root="", host_names=[],
+            unit="chain", pid=process.pid, started=0, user=CHAIN_USER, program=binary, root="", host_names=[],
             home_before="", home="", files={}, environment_file="", variables={}, unit_text="", old_rpc_address="",
         )  # fmt: skip
         install.install_binary(plan, "--version", run=process_runner)
         install.check_binary(plan, str(public_dir))
         process.kill()
-    assert subprocess.run([program, "-c", "echo runs"], capture_output=True, check=False).stdout == b"runs\n"
+    assert subprocess.run([binary, "-c", "echo runs"], capture_output=True, check=False).stdout == b"runs\n"
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_a_new_host_gets_only_the_libraries(public_dir: Path) -> None:
-    program, directory = public_dir / "node", public_dir / "evnode-libs"
+    binary, directory = public_dir / "node", public_dir / "evnode-libs"
     with tarfile.open(f"{directory}{image_root.ARCHIVE}", "w") as archive:
         archive.add("/etc/hostname", "libc.so.6")
-    bundled_libraries.receive(str(program), 0)
+    bundled_libraries.receive(str(binary), 0)
     assert os.listdir(directory) == ["libc.so.6"]
 
 

@@ -51,7 +51,7 @@ def test_sync_latency(tmp_path, monkeypatch):
     assert disk.slowest_sync_ms(str(tmp_path / "raft")) >= 0
     assert os.listdir(tmp_path) == []
 
-    def refuse(*_given: object, **_named: object) -> int:
+    def refuse(*_args: object, **_kwargs: object) -> int:
         raise OSError(95, "Operation not supported")
 
     monkeypatch.setattr(disk.os, "open", refuse)

@@ -28,8 +28,8 @@ needs_root = pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("unshare")
 @contextlib.contextmanager
 def holding(path: str | Path, *within: str) -> t.Iterator[int]:
     """Run a process that holds a file or directory open; ``within`` is a command prefix."""
-    program = "import os, sys; os.open(sys.argv[1], os.O_RDONLY); print(os.getpid(), flush=True); sys.stdin.read()"
-    argv = [*within, sys.executable, "-c", program, str(path)]
+    script = "import os, sys; os.open(sys.argv[1], os.O_RDONLY); print(os.getpid(), flush=True); sys.stdin.read()"
+    argv = [*within, sys.executable, "-c", script, str(path)]
     process = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     try:
         assert process.stdout

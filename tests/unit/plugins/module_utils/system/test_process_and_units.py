@@ -36,27 +36,27 @@ def test_a_missing_binary_is_reported():
 
 
 @pytest.fixture(params=["as root", "as the service user"])
-def run_program(request, tmp_path):
+def run_python(request, tmp_path):
     """Run Python code with each of the two command runners."""
     if request.param == "as root":
         return lambda code, **limits: process.run([sys.executable, "-c", code], **limits)
     return lambda code, **limits: as_user.run_as([sys.executable, "-c", code], USER, home=str(tmp_path), **limits)
 
 
-def test_endless_output_kills_the_process_at_the_limit(run_program):
+def test_endless_output_kills_the_process_at_the_limit(run_python):
     endless = "import sys\nwhile True: sys.stdout.write('x' * 65536)"
     with pytest.raises(HaError, match="wrote more than 16777216 bytes"):
-        run_program(endless, timeout=60)
+        run_python(endless, timeout=60)
 
 
 @pytest.mark.parametrize("program", ["while True: print(flush=True); time.sleep(0.01)", "time.sleep(60)"])
-def test_a_process_is_killed_at_the_deadline_with_or_without_output(run_program, program):
+def test_a_process_is_killed_at_the_deadline_with_or_without_output(run_python, program):
     with pytest.raises(HaError, match=r"timed out after 0\.2 s"):
-        run_program(f"import time\n{program}", timeout=0.2)
+        run_python(f"import time\n{program}", timeout=0.2)
 
 
 @pytest.mark.parametrize("end", ["", "while True: print('x' * 65536)"], ids=["by-itself", "at-a-limit"])
-def test_child_processes_are_killed_with_their_parent(run_program, tmp_path, end):
+def test_child_processes_are_killed_with_their_parent(run_python, tmp_path, end):
     number = tmp_path / "pid"
     start = (
         f"import os, subprocess; number = {str(number)!r}\n"
@@ -65,7 +65,7 @@ def test_child_processes_are_killed_with_their_parent(run_program, tmp_path, end
         "while not os.path.exists(number) or not os.path.getsize(number): pass\n"
     )
     with pytest.raises(HaError) if end else contextlib.nullcontext():
-        run_program(start + end, timeout=60)
+        run_python(start + end, timeout=60)
     pid = int(number.read_text())
     assert wait_until(lambda: is_running(pid), lambda runs: not runs, timeout=60, interval=0.01).ok
 

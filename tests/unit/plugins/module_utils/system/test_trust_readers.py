@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A file of root stays trusted if an ACL only lets an account read it."""
+"""A root-owned file stays trusted if an ACL only lets an account read it."""
 
 from __future__ import annotations
 
