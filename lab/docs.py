@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import da_health, preflight, verify
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import OK, RULES, sentence
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import OK, RULES, as_sentence
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
 
 DOCS = Path(__file__).parents[1] / "docs"
@@ -29,7 +29,8 @@ def checks() -> Iterator[str]:
     rules = sorted(rule for rule in RULES.values() if rule.severities != (OK,))
     for rule in rules:
         anchor = f"[`{rule.id}`](#{rule.id})" if rule.steps else f'<a id="{rule.id}"></a>`{rule.id}`'
-        yield f"| {anchor} | {', '.join(rule.severities)} | {sentence(rule.remedy)} | {rule.why} | {rule.evidence} |\n"
+        remedy = as_sentence(rule.remedy)
+        yield f"| {anchor} | {', '.join(rule.severities)} | {remedy} | {rule.why} | {rule.evidence} |\n"
     yield from (f"\n### {rule.id}\n\n{rule.steps}\n" for rule in rules if rule.steps)
     yield "\n"
 

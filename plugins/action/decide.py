@@ -81,10 +81,10 @@ class ActionModule(ActionBase):
                 decision["failure"] = f"{decision['failure']} {exc.message}".lstrip()
         if decision.get("warning"):
             self._display.warning(f"Deprecated settings: {decision['warning']}")
-        if decision.get("lasting"):
+        if decision.get("single_run_settings"):
             self._display.warning(
-                f"The inventory sets {' and '.join(decision['lasting'])}, which is meant for a single run but now "
-                "applies to every run. Remove it from the inventory and pass it with -e."
+                f"The inventory sets {' and '.join(decision['single_run_settings'])}, which is meant for a single "
+                "run but now applies to every run. Remove it from the inventory and pass it with -e."
             )
         statistics = decision.pop("stats", None)
         if statistics:

@@ -257,7 +257,7 @@ def start_arguments(unit: str, *, run: Runner = _run) -> list[str]:
 def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str, t.Any]:
     """Return the facts that need the node's settings: the signer, other configured files, and the node's state.
 
-    ``request`` has ``binary``, ``signer_file``, ``paths`` {name: path}, ``rpc_address``, ``patience_s``, ``stale_s``,
+    ``request`` has ``binary``, ``signer_file``, ``paths`` {name: path}, ``rpc_address``, ``timeout_s``, ``stale_s``,
     ``settings``, ``user``, ``uid``, ``gid``, ``groups``, ``is_member`` (of a cluster), and ``unit`` if that unit's log
     shows how long blocks take. A fact whose input is missing is null.
     """
@@ -722,7 +722,7 @@ def _parse_json_object(data: bytes) -> dict[str, t.Any]:
 def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:
     """Return the running node's state from its RPC, or null values and a ``reason`` if it does not respond.
 
-    ``patience_s`` is how long to wait for a response, and for a block less than ``stale_s`` seconds old: a node that
+    ``timeout_s`` is how long to wait for a response, and for a block less than ``stale_s`` seconds old: a node that
     has just started needs some time for both.
     """
     facts: dict[str, t.Any] = {
@@ -756,7 +756,7 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> di
     def is_alive(reply: dict[str, t.Any] | RpcError) -> bool:
         return isinstance(reply, dict) and reply["newest"] is not None and time.time() - reply["newest"] < stale
 
-    timeout = float(request.get("patience_s") or 0)
+    timeout = float(request.get("timeout_s") or 0)
     reply = wait_until(state, is_alive, timeout=timeout, interval=0.2, clock=clock).last
     if isinstance(reply, RpcError):
         facts["reason"] = reply.message

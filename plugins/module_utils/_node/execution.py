@@ -108,8 +108,8 @@ class ExecutionClient:
         try:
             status, body = self._server.request(json_body=request, headers=headers)
             if status != 200:
-                error = UnauthorizedError if status in (401, 403) else ExecutionError
-                raise error(f"{self.url} answered {status} to {method}")
+                error_type = UnauthorizedError if status in (401, 403) else ExecutionError
+                raise error_type(f"{self.url} answered {status} to {method}")
             reply = parse_json(body)
         except http_client.HttpError as exc:
             # pylint does not follow the base class of HttpError into another package.

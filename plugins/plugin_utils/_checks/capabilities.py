@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import WARN, Verdict, declare_rule
+from .._model.check_results import WARN, CheckResult, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -30,7 +30,7 @@ PRIVILEGED_PORT = declare_rule(
 )
 
 
-def privileged_ports(evidence: Evidence) -> Iterator[Verdict]:
+def check_privileged_ports(evidence: Evidence) -> Iterator[CheckResult]:
     """Report the ports of a member that its service account cannot bind without a capability."""
     if not evidence.sequencer or evidence.sequencer["user"] in ("", "root", "0"):
         return

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The execution clients that new machines get from the collection, for preflight and for the plan."""
+"""The execution clients that new hosts get from the collection, for preflight and for the plan."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Clients(t.NamedTuple):
 
 
 def clients(inventory: Inventory) -> Clients:
-    """Return the clients that the stage provision installs, as the tasks of this run have read them."""
+    """Return the clients that the provision stage installs, as the tasks of this run have read them."""
     result = inventory.registered("client_source", inventory.sequencer) or {}
     source = result.get("source")
     # A task that was skipped or has failed returns no ``needed``.

@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
 from .network import DA_UNREACHABLE
 
 if t.TYPE_CHECKING:
@@ -73,7 +73,7 @@ _CONSEQUENCE = "As the leader, this member would not publish blocks"
 
 def access_problem(
     member: str, access: DaAccess | None, severity: str, *, consequence: str = _CONSEQUENCE, where: str = IN_INVENTORY
-) -> Verdict | None:
+) -> CheckResult | None:
     """Return why a member could not publish; None if it could, or if that is unknown.
 
     ``where`` says where the operator has to correct a setting.
@@ -113,6 +113,6 @@ def access_problem(
     return issue(member, expected, reason, remedy, severity=severity, message=f"{message}. {consequence}")
 
 
-def unchecked(member: str, reason: str) -> Verdict:
+def unchecked(member: str, reason: str) -> CheckResult:
     message = f"It was not checked whether this member could publish to the DA layer: {reason}"
     return DA_UNCHECKED(member, "a Celestia node", reason, message=message)

@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 
-from .._model.verdicts import OK, WARN, Verdict, declare_rule
+from .._model.check_results import OK, WARN, CheckResult, declare_rule
 from .._node_config.effective import SettingError, seconds
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
@@ -68,16 +68,18 @@ def submit_timeout_s(settings: Mapping[str, object]) -> float | None:
     return timeout_s
 
 
-def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[Verdict]:
+def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[CheckResult]:
     """Return the results for all members of a cluster. ``settings`` are the node's."""
     return [
-        verdict
+        result
         for name, status in statuses.items()
-        for verdict in check_node(name, status, settings, is_producer=bool(status["leader"]))
+        for result in check_node(name, status, settings, is_producer=bool(status["leader"]))
     ]
 
 
-def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool) -> Iterator[Verdict]:
+def check_node(
+    name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool
+) -> Iterator[CheckResult]:
     """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
     if status["height"] is None or not (status["raft"] or is_producer):
         return
@@ -133,7 +135,7 @@ def describe_inclusion_lag(progress: DaProgress) -> str:
     )
 
 
-def _included_behind(name: str, status: Status, da: DaStatus) -> Verdict:
+def _included_behind(name: str, status: Status, da: DaStatus) -> CheckResult:
     message = f"This member's {describe_inclusion_lag(da)}. It neither prunes nor finalizes the blocks after it"
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:

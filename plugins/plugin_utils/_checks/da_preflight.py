@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
 from .da_access import DA_ACCESS, MANUAL, access_problem, unchecked
 from .evidence import DA
 
@@ -62,7 +62,7 @@ DA_NO_WEBSOCKET = declare_rule(
 )
 
 
-def check_da(evidence: Evidence) -> Iterator[Verdict]:
+def check_da(evidence: Evidence) -> Iterator[CheckResult]:
     """Check the DA node of each member, with that member's address and token."""
     for name, reading in evidence.da.items():
         # Other checks report a host that was not read, and a DA node that refuses connections or hangs.
@@ -74,7 +74,7 @@ def check_da(evidence: Evidence) -> Iterator[Verdict]:
             yield unchecked(name, reading["msg"])
 
 
-def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[Verdict]:
+def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[CheckResult]:
     reference = _access(evidence, next(iter(evidence.sequencers), ""))
     # A problem of an existing member must not prevent the repair of a cluster.
     severity = WARN if evidence.migrated and not _is_joining(evidence, name) else BLOCK
@@ -112,7 +112,7 @@ def _unchecked_reason(access: DaAccess, reference: DaAccess | None) -> str | Non
     return None
 
 
-def _check_start_height(evidence: Evidence, name: str, access: DaAccess, severity: str) -> Verdict:
+def _check_start_height(evidence: Evidence, name: str, access: DaAccess, severity: str) -> CheckResult:
     start, needed = access["start_height"], _needed_da_height(evidence, name)
     expected = f"a DA node that serves DA height {start}"
     if not access["start_served"]:

@@ -21,10 +21,10 @@ if t.TYPE_CHECKING:
     from urllib.parse import SplitResult
 
     from .._model.chain import MemberFacts, OutdatedSequencer
+    from .._model.check_results import CheckResult
     from .._model.da import DaReading
-    from .._model.host_facts import HostFacts, PortAnswer, RoundTrips
+    from .._model.host_facts import HostFacts, PortProbe, RttMeasurement
     from .._model.profile import Profile
-    from .._model.verdicts import Verdict
     from .client import Clients
 
 # The name of the chain's DA node among the peers whose ports were tried.
@@ -38,11 +38,11 @@ _CLUSTER = ("committed", "cluster")
 
 
 class Options(t.TypedDict):
-    """Settings of the inventory, and what the run has found out about the chain; see ``ChainFacts``.
+    """Settings from the inventory, and results of discovery; see ``ChainFacts``.
 
-    ``unknown``: names of settings that do not exist. ``unread``: why the sequencer's host could not be read.
-    ``settings``: type of each setting that the help of the node's program lists. ``numbers``: settings with a range.
-    ``clients``: the execution clients that new machines get. ``application_flags`` are those of each member.
+    ``unknown``: variables that look like settings but are not. ``unread``: why the sequencer's host could not be read.
+    ``settings``: the type of each setting in the ``--help`` of the node's binary. ``numbers``: settings with a range.
+    ``clients``: the execution clients that new hosts get. ``application_flags``: by member.
     """
 
     unknown: Sequence[str]
@@ -73,11 +73,10 @@ class Options(t.TypedDict):
 class Evidence(t.NamedTuple):
     """Input of the preflight checks.
 
-    ``sequencer``: the profile of ``sequencer_info``, empty where it could not be read. ``hosts``: what ``host_info``
-    returned by member, or the failed/unreachable result. ``members``: name, node_id, address, peer_id of each member.
-    ``sequencers``/``joiners``: names in the two groups. ``rtt``, ``ports``: what each member measured, by member; a
-    port has ``opened`` if a listener was started there for the probe. ``unmeasured``: why a member has no
-    measurements, by member. ``outside``: the ports as probed from the controller. ``da``: what ``da_info`` returned.
+    ``sequencer``: its profile, None if it could not be read. ``hosts``: the result of ``host_info`` on each member.
+    ``sequencers`` and ``joiners``: the names in the two groups. ``rtt`` and ``ports``: the measurements of each member;
+    a port has ``opened`` if a listener was started there for the probe. ``unmeasured``: why a member has no
+    measurements. ``outside``: the ports as probed from the controller. ``da``: the results of ``da_info``.
     """
 
     sequencer: Profile | None
@@ -85,10 +84,10 @@ class Evidence(t.NamedTuple):
     members: Sequence[MemberFacts]
     sequencers: Sequence[str]
     joiners: Sequence[str]
-    rtt: Mapping[str, Sequence[RoundTrips]]
-    ports: Mapping[str, Sequence[PortAnswer]]
+    rtt: Mapping[str, Sequence[RttMeasurement]]
+    ports: Mapping[str, Sequence[PortProbe]]
     options: Options
-    outside: Sequence[PortAnswer] = ()
+    outside: Sequence[PortProbe] = ()
     unmeasured: Mapping[str, str] = MappingProxyType({})
     da: Mapping[str, DaReading] = MappingProxyType({})
 
@@ -104,7 +103,7 @@ class Evidence(t.NamedTuple):
 
     @property
     def seed_source(self) -> str:
-        """The member whose store the joiners copy, empty where they follow."""
+        """The member whose block store the joiners copy, empty if they sync as full nodes."""
         copies = self.options["seed"] == "copy"
         return str(self.options["seed_from"] or next(iter(self.sequencers), "")) if copies else ""
 
@@ -156,15 +155,15 @@ def raft_timings(evidence: Evidence) -> dict[str, str]:
     return timings(measured_rtt_ms(evidence), evidence.options["overrides"])
 
 
-def add_restart_downtime(verdicts: Iterable[Verdict], evidence: Evidence) -> Iterator[Verdict]:
+def add_restart_downtime(results: Iterable[CheckResult], evidence: Evidence) -> Iterator[CheckResult]:
     """Insert the expected downtime into each remedy that restarts the sequencer."""
     start_s = evidence.sequencer["start_s"] if evidence.sequencer else 0
     note = f" (about {math.ceil(_RESTART_S + start_s + 2 * evidence.block_time_s)} s of downtime)"
-    for verdict in verdicts:
-        remedy, position = verdict.remedy, verdict.downtime_at
+    for result in results:
+        remedy, position = result.remedy, result.downtime_at
         if position is not None:
             remedy = remedy[:position] + note + remedy[position:]
-        yield verdict._replace(remedy=remedy, downtime_at=None)
+        yield result._replace(remedy=remedy, downtime_at=None)
 
 
 def is_loopback(host: str) -> bool:
@@ -181,7 +180,7 @@ def endpoint(address: str) -> SplitResult:
 
 
 def host_and_port(address: str) -> tuple[str, int] | tuple[()]:
-    """Return where a URL, or a bare host:port, is reached; nothing if it has no host or no port."""
+    """Return the host and port of a URL or a bare host:port, or an empty tuple if one of them is missing."""
     parsed = endpoint(address.strip())
     try:
         port = parsed.port or {"http": 80, "https": 443, "ws": 80, "wss": 443}.get(parsed.scheme)
@@ -191,7 +190,7 @@ def host_and_port(address: str) -> tuple[str, int] | tuple[()]:
 
 
 def is_lazy(profile: Profile) -> bool:
-    """Return whether the node runs in lazy mode, in which it makes blocks only for transactions."""
+    """Return whether the node runs in lazy mode, in which it produces blocks only for transactions."""
     return str(value(profile, "node.lazy_mode")).lower() == "true"
 
 

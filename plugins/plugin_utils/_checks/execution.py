@@ -12,7 +12,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import execution_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import contains_address
 
-from .._model.verdicts import BLOCK, OK, Verdict, declare_rule
+from .._model.check_results import BLOCK, OK, CheckResult, declare_rule
 from .client import Clients
 from .evidence import endpoint, is_loopback, size
 from .verify import EXECUTION_BEHIND, EXECUTION_SILENT
@@ -40,7 +40,7 @@ EXECUTION_SHARED = declare_rule(
 )
 
 
-def execution(evidence: Evidence) -> Iterator[Verdict]:
+def check_execution_clients(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that every node has an execution client of its own, with the genesis of the sequencer's."""
     profile = evidence.sequencer
     sequencer_client = profile["execution"] if profile else None
@@ -63,12 +63,12 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
     new_clients = evidence.options["clients"]
     is_copied = bool(evidence.options["execution_service"]) and not evidence.complete
     if is_copied:
-        yield from _units(evidence, origin, new_clients)
+        yield from _check_units(evidence, origin, new_clients)
     for name, host in evidence.answering.items():
         client = host["execution"]
         if client is None or client["height"] is None:
             if new_clients.source and name in new_clients.hosts:
-                yield from _installation(name, new_clients.source, new_clients.hosts[name])
+                yield from _check_installation(name, new_clients.source, new_clients.hosts[name])
                 continue
             if is_copied and (host["client"] or {}).get("half_copied"):
                 # An interrupted run stopped this client. The next run completes the copy and starts it.
@@ -80,9 +80,9 @@ def execution(evidence: Evidence) -> Iterator[Verdict]:
             reason = (client["reason"] if client else None) or "it was not queried"
             yield EXECUTION_SILENT(name, "an answer of its execution client", reason, remedy)
             continue
-        yield from _client(evidence, profile, name, client, expected_genesis)
-    yield from _flags(evidence, sequencer_client)
-    yield from _secrets(evidence, profile["jwt_file"], new_clients)
+        yield from _check_client(evidence, profile, name, client, expected_genesis)
+    yield from _check_flags(evidence, sequencer_client)
+    yield from _check_jwt_secrets(evidence, profile["jwt_file"], new_clients)
 
 
 EXECUTION_REFUSED = declare_rule(
@@ -110,8 +110,8 @@ EXECUTION_NEW = declare_rule(
 )
 
 
-def _installation(name: str, source: ClientSource, host: NewClient) -> Iterator[Verdict]:
-    """Report what keeps the stage provision from installing a client on this host."""
+def _check_installation(name: str, source: ClientSource, host: NewClient) -> Iterator[CheckResult]:
+    """Report what prevents the provision stage from installing a client on this host."""
     for refusal in host["refused"]:
         yield EXECUTION_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
     needed, free = int(source["bytes"]) + _SPARE_BYTES, host["free_bytes"]
@@ -139,13 +139,13 @@ EXECUTION_KIND = declare_rule(
 )
 
 
-def _units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -> Iterator[Verdict]:
-    """Check the clients whose data are copied: the same program on all members, and enough free space."""
+def _check_units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -> Iterator[CheckResult]:
+    """Check the clients whose data are copied: the same binary on all members, and enough free space."""
     source = (origin["client"] if origin else None) or {}
     for name, host in evidence.answering.items():
         client = host["client"] or {}
         if name in new_clients.hosts and client.get("reason"):
-            continue  # the stage provision installs one before the copy
+            continue  # the provision stage installs one before the copy
         # A joiner receives all data. The source of the copy only needs room for a temporary checkpoint.
         is_source = name in (evidence.seed_source, *evidence.sequencers)
         written = client.get("checkpoint_bytes") if is_source else source.get("bytes")
@@ -182,9 +182,9 @@ EXECUTION_AHEAD = declare_rule(
 EXECUTION_READY = declare_rule("execution-ready", OK, why="The execution client responds, and has the chain's genesis.")
 
 
-def _client(
+def _check_client(
     evidence: Evidence, profile: Profile, name: str, client: ClientAnswer, expected_genesis: str | None
-) -> Iterator[Verdict]:
+) -> Iterator[CheckResult]:
     genesis_hash = client["genesis_hash"]
     if expected_genesis and genesis_hash != expected_genesis:
         message = f"The execution client has genesis hash {genesis_hash}, but the sequencer's has {expected_genesis}"
@@ -219,7 +219,7 @@ EXECUTION_FLAGS = declare_rule(
 )
 
 
-def _flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[Verdict]:
+def _check_flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[CheckResult]:
     """Check that ``evnode_application_flags`` of a member configure the execution client as on the sequencer."""
     for name, flags in evidence.options["application_flags"].items():
         if not flags or name in evidence.sequencers:
@@ -252,7 +252,7 @@ JWT_DIFFERS = declare_rule(
 )
 
 
-def _secrets(evidence: Evidence, jwt_file: str | None, clients: Clients) -> Iterator[Verdict]:
+def _check_jwt_secrets(evidence: Evidence, jwt_file: str | None, clients: Clients) -> Iterator[CheckResult]:
     """Check that no member holds another JWT secret. The secrets stay on the hosts."""
     for name, client in clients.unusable.items():
         for refusal in client["refused"]:

@@ -11,8 +11,8 @@ import typing as t
 from collections import Counter
 from itertools import combinations
 
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
 from .._model.hosts import UnreadableHost
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import TimingError, duration_ms
 from .evidence import raft_timings, size
@@ -26,20 +26,21 @@ if t.TYPE_CHECKING:
     from .evidence import Evidence
 
 # Reading the facts takes about a second on a small host, with four other hosts at the same time.
-_TASK_S = 8.0
+_MAX_TASK_S = 8.0
 _NO_SUDO = re.compile(r"sudo|become|privilege escalation|not in the sudoers|password is required", re.IGNORECASE)
 _UNKNOWN_PROMPT = "waiting for privilege escalation prompt"
-# Clock offsets that block and that warn, as parts of a block time: a leader whose clock is behind the last block has
-# to wait before it can make the next one.
+# Clock offsets for an error and for a warning, as fractions of the block time: a leader whose clock is behind the last
+# block has to wait before it can produce the next one.
 _CLOCK_BLOCK_PARTS, _CLOCK_WARN_PARTS = 0.5, 0.1
 _GIB = 1 << 30
 _MAX_SWAPPED = 256 << 20
-_LEAST_SYSTEMD = 240
-# With older versions a transient unit runs no command of root beside one of an account.
-_LEAST_FOR_COPIES = 244
-_LEAST_FREE = 256 << 20
-# The store, the Raft log and the records of a run are a few dozen files, and the store adds some every hour.
-_LEAST_INODES = 1000
+_MIN_SYSTEMD = 240
+# Older versions cannot run a command as root in a transient unit of another user.
+_MIN_SYSTEMD_FOR_COPY = 244
+_MIN_FREE_BYTES = 256 << 20
+# The block store, the Raft log and the records of a run are a few dozen files, and the block store adds some every
+# hour.
+_MIN_INODES = 1000
 
 
 NO_SUDO = declare_rule(
@@ -61,11 +62,11 @@ NO_SYSTEMD = declare_rule(
 SYSTEMD_TOO_OLD = declare_rule(
     "systemd-too-old",
     BLOCK,
-    why=f"The handover units need systemd {_LEAST_SYSTEMD}, and the units that copy a block store need systemd "
-    f"{_LEAST_FOR_COPIES}.",
+    why=f"The handover units need systemd {_MIN_SYSTEMD}, and the units that copy a block store need systemd "
+    f"{_MIN_SYSTEMD_FOR_COPY}.",
     evidence="`systemctl --version`.",
     message="This host has {found}, but {expected} is required",
-    remedy=f"upgrade the host. With systemd {_LEAST_SYSTEMD} or newer you can set evnode_seed: follow instead",
+    remedy=f"upgrade the host. With systemd {_MIN_SYSTEMD} or newer you can set evnode_seed: follow instead",
 )
 SYSTEMD = declare_rule("systemd", OK, why="The host's systemd is new enough.")
 PYTHON = declare_rule("python", OK, why="The host's Python is new enough.")
@@ -107,23 +108,23 @@ REBOOT_PENDING = declare_rule(
 )
 
 
-def platform(evidence: Evidence) -> Iterator[Verdict]:
+def check_platform(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that a member can run on the host's system."""
     origin = evidence.sequencer_host
     for name, host in evidence.answering.items():
         if host["root"] is False:
             remedy = "give the login user sudo access, and run the play with become"
             yield NO_SUDO(name, "root by become", "tasks run as an unprivileged user", remedy)
-        version, least = host["systemd_version"], _LEAST_FOR_COPIES if evidence.seed_source else _LEAST_SYSTEMD
+        version, minimum = host["systemd_version"], _MIN_SYSTEMD_FOR_COPY if evidence.seed_source else _MIN_SYSTEMD
         if version is None:
-            yield NO_SYSTEMD(name, f"systemd {least} or newer", "none")
-        elif int(version) < least:
+            yield NO_SYSTEMD(name, f"systemd {minimum} or newer", "none")
+        elif int(version) < minimum:
             remedy = (
-                "upgrade the host" if int(version) < _LEAST_SYSTEMD else "upgrade the host, or set evnode_seed: follow"
+                "upgrade the host" if int(version) < _MIN_SYSTEMD else "upgrade the host, or set evnode_seed: follow"
             )
-            yield SYSTEMD_TOO_OLD(name, f"systemd {least} or newer", f"systemd {version}", remedy)
+            yield SYSTEMD_TOO_OLD(name, f"systemd {minimum} or newer", f"systemd {version}", remedy)
         else:
-            yield SYSTEMD(name, f"systemd {least} or newer", f"systemd {version}")
+            yield SYSTEMD(name, f"systemd {minimum} or newer", f"systemd {version}")
         yield PYTHON(name, "Python 3.9 or newer", str(host["python"]))
         if origin and origin["architecture"] and host["architecture"] != origin["architecture"]:
             yield OTHER_ARCHITECTURE(name, str(origin["architecture"]), str(host["architecture"]))
@@ -132,12 +133,12 @@ def platform(evidence: Evidence) -> Iterator[Verdict]:
             yield NO_NETWORK_NAMESPACE(name, expected, str(host["isolation_problem"]))
         yield from missing_tools(evidence, name)
         yield from missing_features(evidence, name)
-        yield from _memory(evidence, name, host, origin)
-        yield from _system(name, host, origin)
+        yield from _check_memory(evidence, name, host, origin)
+        yield from _check_system(name, host, origin)
         for path, kind in host["fstypes"].items():
             if str(kind).startswith(("nfs", "cifs", "smb", "fuse.sshfs")):
                 yield NETWORK_FILE_SYSTEM(name, f"{path} on a local file system", str(kind))
-        yield from _mounts(evidence, name, host)
+        yield from _check_mounts(evidence, name, host)
         if host["reboot_pending"]:
             yield REBOOT_PENDING(name, "no reboot due", "an upgrade waits for one")
 
@@ -154,15 +155,15 @@ SLOW_DISK = declare_rule(
 DISK_SPEED = declare_rule("disk-speed", OK, why="The disk of the Raft log is fast enough for the Raft timeouts.")
 
 
-def disk_speed(evidence: Evidence) -> Iterator[Verdict]:
+def check_disk_speed(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the disk of the Raft log is fast enough.
 
-    A member writes each vote and each block to disk before it answers, and the sender waits for a limited time.
+    A member writes each vote and each block to disk before it replies, and the sender waits for a limited time.
     """
     try:
         limit_ms = duration_ms(raft_timings(evidence)["send_timeout"]) / 2
     except TimingError:
-        return  # the check ``network.mesh`` reports it
+        return  # the check ``network.check_links`` reports it
     expected = f"a write on the disk of the Raft log within {limit_ms:g} ms (all but one of 100)"
     times = {name: host["sync_ms"] for name, host in evidence.answering.items() if host["sync_ms"] is not None}
     slow = {name: time for name, time in times.items() if time > limit_ms}
@@ -203,7 +204,7 @@ SELINUX = declare_rule(
 )
 
 
-def _system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Verdict]:
+def _check_system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[CheckResult]:
     swapped = host["memory"]["swapped"] or 0
     if swapped > _MAX_SWAPPED:
         yield SWAPPING(name, "almost nothing swapped out", f"{size(swapped)} swapped out")
@@ -234,13 +235,13 @@ FEW_INODES = declare_rule(
     "few-inodes",
     BLOCK,
     why="Without free inodes no file can be created, regardless of free space.",
-    evidence=f"fewer than {_LEAST_INODES} free inodes on the file system of the block store. File systems without a "
+    evidence=f"fewer than {_MIN_INODES} free inodes on the file system of the block store. File systems without a "
     "fixed inode count, such as Btrfs, always pass.",
     remedy="delete files, or use a file system with more inodes",
 )
 
 
-def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]:
+def _check_mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[CheckResult]:
     read_only_paths = host["read_only"]
     if read_only_paths:
         yield READ_ONLY(name, "a file system to write to", ", ".join(read_only_paths))
@@ -249,8 +250,8 @@ def _mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Verdict]
         message = f"The file system for {binary} is mounted noexec, so the node cannot be started"
         yield NO_EXEC(name, f"{binary} on a file system that allows execution", "mounted noexec", message=message)
     inodes = host["free_inodes"]
-    if inodes is not None and inodes < _LEAST_INODES:
-        expected = f"{_LEAST_INODES} free inodes at {evidence.db_path}"
+    if inodes is not None and inodes < _MIN_INODES:
+        expected = f"{_MIN_INODES} free inodes at {evidence.db_path}"
         message = f"The run needs {expected}, but the file system has only {inodes}"
         yield FEW_INODES(name, expected, str(inodes), message=message)
 
@@ -272,7 +273,7 @@ LITTLE_MEMORY = declare_rule(
 )
 
 
-def _memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Verdict]:
+def _check_memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[CheckResult]:
     if origin is None:
         return
     memory, needed = host["memory"], origin["memory"]["node"]
@@ -300,7 +301,7 @@ PORT_TAKEN = declare_rule(
 )
 
 
-def own_ports(evidence: Evidence) -> Iterator[Verdict]:
+def check_ports(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the ports of a member are free, or used by its own node."""
     p2p = evidence.node_port("p2p")
     ports = {"Raft": evidence.options["raft_port"], "handover": evidence.options["handover_port"], "P2P": p2p}
@@ -317,7 +318,7 @@ def own_ports(evidence: Evidence) -> Iterator[Verdict]:
             pid = owner.rpartition("[")[2].rstrip("]")
             by_unit = pid == str(host["unit_pid"])
             is_member = evidence.migrated or host["mode"] == "raft"
-            # A handover process may still wait for a lost host. The next handover ends it.
+            # A handover process may still wait for a lost host. The next handover stops it.
             by_handover = pid == str(host["handover_pid"])
             if not listening[str(port)] or by_handover or (by_unit and (purpose == "P2P" or is_member)):
                 yield PORT_FREE(name, f"{purpose} port {port} for the member", "it is")
@@ -325,7 +326,7 @@ def own_ports(evidence: Evidence) -> Iterator[Verdict]:
                 yield _port_taken(evidence, name, purpose, port, f"{owner} listens on it")
 
 
-def _port_taken(evidence: Evidence, name: str, purpose: str, port: int, owner: str) -> Verdict:
+def _port_taken(evidence: Evidence, name: str, purpose: str, port: int, owner: str) -> CheckResult:
     if purpose == "P2P":
         remedy = "move that process to a different port. Members use the same P2P port as the sequencer"
     elif evidence.migrated:
@@ -349,7 +350,7 @@ def _ports_of_other_chains(evidence: Evidence, name: str) -> dict[int, str]:
 
 
 def _free_raft_port(evidence: Evidence) -> int | None:
-    """Return a port that is free on all members together with the next one, if the hosts have told of their ports."""
+    """Return a port that is free on all members, as is the next one. None if the hosts have listed no ports."""
     entries = [entry for answers in evidence.ports.values() for entry in answers or [] if entry["state"] == "taken"]
     first = min(filter(None, (evidence.options["raft_port"], evidence.options["handover_port"])))
     taken = {int(entry["port"]) for entry in entries} | _ports_of_node(evidence)
@@ -358,7 +359,7 @@ def _free_raft_port(evidence: Evidence) -> int | None:
 
 
 def _reported_nodes(evidence: Evidence, host: HostFacts) -> set[str]:
-    """Return the processes that the check ``joiners.beside`` reports, with a better remedy."""
+    """Return the processes that ``joiners.check_stray_nodes`` reports with a better remedy."""
     chain_id = evidence.chain_id
     return {
         str(node["pid"])
@@ -396,7 +397,7 @@ DISK_SMALL = declare_rule(
 DISK = declare_rule("disk", OK, why="The disk has enough space for the block store.")
 
 
-def space(evidence: Evidence) -> Iterator[Verdict]:
+def check_disk_space(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the disks have room for what a migration writes."""
     origin = evidence.sequencer_host
     store = (origin["store_bytes"] if origin else None) or 0
@@ -407,8 +408,8 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
     )
     for name, host in evidence.answering.items():
         joins = name not in evidence.sequencers and not host["home_has_blocks"] and not evidence.complete
-        # A joiner writes at least the present size of the store. The chain grows meanwhile.
-        needed = _LEAST_FREE + (store if joins else 0)
+        # A joiner writes at least the present size of the block store. The chain grows meanwhile.
+        needed = _MIN_FREE_BYTES + (store if joins else 0)
         if name == evidence.seed_source and not evidence.complete:
             needed += int(host["checkpoint_bytes"] or 0)
         free = host["free_bytes"]
@@ -422,8 +423,8 @@ def space(evidence: Evidence) -> Iterator[Verdict]:
         elif free < ample:
             share = f" (including {size(shared_raft_log)} for the Raft log)" if shared_raft_log else ""
             yield DISK_SMALL(name, f"{size(ample)} free at {path}{share}", size(free))
-        elif raft_free is not None and raft_free < raft_log + _LEAST_FREE:
-            expected = f"{size(raft_log + _LEAST_FREE)} free at {evidence.options['raft_dir']} for the Raft log"
+        elif raft_free is not None and raft_free < raft_log + _MIN_FREE_BYTES:
+            expected = f"{size(raft_log + _MIN_FREE_BYTES)} free at {evidence.options['raft_dir']} for the Raft log"
             yield DISK_SMALL(name, expected, size(raft_free))
         else:
             yield DISK(name, f"{size(needed)} free at {path}", size(free))
@@ -456,7 +457,7 @@ HOST_UNREAD = declare_rule(
 )
 
 
-def reachable(evidence: Evidence) -> Iterator[Verdict]:
+def check_reachable(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the facts of every host were read, and name the cause if they were not."""
     for member in evidence.members:
         name = str(member["name"])
@@ -487,23 +488,23 @@ SLOW_TASKS = declare_rule(
     "slow-tasks",
     WARN,
     why="A run has about fifty tasks, and each waits for the slowest member.",
-    evidence=f"the task that gathers facts takes more than {_TASK_S:g} s, measured on the controller.",
-    message=f"Gathering facts took {{found}}, more than the expected {_TASK_S:g} s. A run has about fifty tasks, and "
-    "each waits for the slowest host",
+    evidence=f"the task that gathers facts takes more than {_MAX_TASK_S:g} s, measured on the controller.",
+    message=f"Gathering facts took {{found}}, more than the expected {_MAX_TASK_S:g} s. A run has about fifty tasks, "
+    "and each waits for the slowest host",
     remedy="look for slow DNS lookups in sshd, slow sudo, a slow disk or a slow network",
 )
 
 
-def tasks(evidence: Evidence) -> Iterator[Verdict]:
-    """Check that a task ends soon on every host: a stage has a dozen tasks, and each waits for the slowest member."""
+def check_task_duration(evidence: Evidence) -> Iterator[CheckResult]:
+    """Check that tasks finish quickly on every host, because each task waits for the slowest member."""
     slow = {}
     for name, host in evidence.answering.items():
         duration_s = host["clock"]["controller_after"] - host["clock"]["controller_before"]
-        if duration_s > _TASK_S:
+        if duration_s > _MAX_TASK_S:
             slow[name] = duration_s
     if slow:
         longest = f"up to {max(slow.values()):.1f} s"
-        yield SLOW_TASKS(", ".join(slow), f"a task on the host within {_TASK_S:g} s", longest)
+        yield SLOW_TASKS(", ".join(slow), f"a task on the host within {_MAX_TASK_S:g} s", longest)
 
 
 FEW_FORKS = declare_rule(
@@ -517,7 +518,7 @@ FEW_FORKS = declare_rule(
 )
 
 
-def forks(evidence: Evidence) -> Iterator[Verdict]:
+def check_forks(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that Ansible runs a task on all members at once: the handover is one task in which all take part."""
     count = len(evidence.members)
     forks = int(evidence.options["forks"] or count)
@@ -549,7 +550,7 @@ CLOCK_OFFSET = declare_rule(
 )
 
 
-def clocks(evidence: Evidence) -> Iterator[Verdict]:
+def check_clocks(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the clocks of the members agree."""
     block_time = evidence.block_time_s
     limit_s = block_time * _CLOCK_BLOCK_PARTS
@@ -560,13 +561,13 @@ def clocks(evidence: Evidence) -> Iterator[Verdict]:
     offsets = {
         (name_a, name_b): offset
         for (name_a, bounds_a), (name_b, bounds_b) in combinations(bounds.items(), 2)
-        if (offset := apart(bounds_a, bounds_b)) > block_time * _CLOCK_WARN_PARTS
+        if (offset := min_clock_offset(bounds_a, bounds_b)) > block_time * _CLOCK_WARN_PARTS
     }
     expected = f"clocks less than {limit_s:g} s apart"
     if bounds and not offsets:
         yield CLOCKS("all", expected, "no offset detected")
     while offsets:
-        # Start with the clock that differs from most others: one verdict then covers all offsets to it.
+        # Start with the clock that differs from most others: one result then covers all offsets to it.
         ((name, count),) = Counter(name for pair in offsets for name in pair).most_common(1)
         pairs = [pair for pair in offsets if name in pair]
         longest = max(offsets.pop(pair) for pair in pairs)
@@ -579,11 +580,11 @@ def clocks(evidence: Evidence) -> Iterator[Verdict]:
 
 
 def clock_bounds(host: HostFacts) -> tuple[float, float]:
-    """Return by how many seconds the host's clock is ahead of the controller's, at least and at most."""
+    """Return the minimum and maximum offset of the host's clock from the controller's, in seconds."""
     clock = host["clock"]
     return clock["ended"] - clock["controller_after"], clock["began"] - clock["controller_before"]
 
 
-def apart(first: tuple[float, float], second: tuple[float, float]) -> float:
-    """Return the least possible difference between two clocks, from the bounds of both."""
+def min_clock_offset(first: tuple[float, float], second: tuple[float, float]) -> float:
+    """Return the minimum possible offset between two clocks, given the bounds of both."""
     return max(0.0, first[0] - second[1], second[0] - first[1])

@@ -10,7 +10,7 @@ import ipaddress
 import math
 import typing as t
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
 from .._node_config.member_files import NODE_ID, address_problem
 from .._settings.addresses import is_address
 from .._settings.rules import RULES
@@ -84,7 +84,7 @@ SEED_SOURCE = declare_rule(
 )
 
 
-def inventory(evidence: Evidence) -> Iterator[Verdict]:
+def check_groups(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the groups name one sequencer, and enough members to survive a failure."""
     sequencers = list(evidence.sequencers)
     names = [str(member["name"]) for member in evidence.members]
@@ -141,22 +141,22 @@ SETTING_RANGE = declare_rule(
 )
 
 
-def settings(evidence: Evidence) -> Iterator[Verdict]:
+def check_settings(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that every setting exists and that numbers are within their range."""
     for name in evidence.options["unknown"]:
         yield UNKNOWN_SETTING("all", "known settings", name)
     for name, value in evidence.options["numbers"].items():
-        least, most = RULES[name].limits or (-math.inf, math.inf)
+        minimum, maximum = RULES[name].limits or (-math.inf, math.inf)
         try:
-            is_fitting = least <= float(value) <= most
+            is_valid = minimum <= float(value) <= maximum
         except (TypeError, ValueError):
-            is_fitting = False
-        if not is_fitting:
-            allowed = f"from {least} to {most}" if math.isfinite(most) else f"of {least} or more"
+            is_valid = False
+        if not is_valid:
+            allowed = f"from {minimum} to {maximum}" if math.isfinite(maximum) else f"of {minimum} or more"
             message = f"{name} is {value!r}, but must be a number {allowed}"
             issue = RAFT_PORT_RANGE if name == "evnode_raft_port" else SETTING_RANGE
             yield issue("all", f"{name} {allowed}", repr(value), f"correct {name}", message=message)
-    yield from _ports_twice(evidence)
+    yield from _check_port_conflicts(evidence)
 
 
 PORT_USED_TWICE = declare_rule(
@@ -170,7 +170,7 @@ PORT_USED_TWICE = declare_rule(
 )
 
 
-def _ports_twice(evidence: Evidence) -> Iterator[Verdict]:
+def _check_port_conflicts(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the collection neither listens on a port of the node nor closes one that members need."""
     numbers = evidence.options["numbers"]
     used_ports = {
@@ -253,7 +253,7 @@ PUBLIC_ADDRESS = declare_rule(
 )
 
 
-def identities(evidence: Evidence) -> Iterator[Verdict]:
+def check_identities(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that addresses, node ids and peer ids are valid and differ between members."""
     for key, duplicate, distinct, label in (
         ("address", DUPLICATE_ADDRESS, DISTINCT_ADDRESS, "address"),
@@ -305,7 +305,7 @@ ADDRESS_NOT_ON_HOST = declare_rule(
 ADDRESS_ON_HOST = declare_rule("address-on-host", OK, why="The member's address is configured on its host.")
 
 
-def addresses(evidence: Evidence) -> Iterator[Verdict]:
+def check_addresses(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the address of each member is configured on its host."""
     for member in evidence.members:
         name, address = str(member["name"]), str(member["address"])

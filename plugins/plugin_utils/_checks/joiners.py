@@ -8,16 +8,16 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
-from .execution import JWT_DIFFERS, execution
-from .verify import second_nodes
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
+from .execution import JWT_DIFFERS, check_execution_clients
+from .verify import check_second_nodes
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
     from .._model.host_facts import HostFacts
     from .._model.profile import Profile
-    from .._model.strays import Beside
+    from .._model.strays import StrayReport
     from .evidence import Evidence
 
 
@@ -47,7 +47,7 @@ HALF_COPIED = declare_rule(
 )
 
 
-def joiners(evidence: Evidence) -> Iterator[Verdict]:
+def check_joiners(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that a joiner is empty, or holds only what an earlier run of this collection left there."""
     if evidence.complete:
         return
@@ -71,10 +71,10 @@ def joiners(evidence: Evidence) -> Iterator[Verdict]:
             copy_mark = f"/var/lib/evnode-ha/{unit}/.copying"
             remedy = f"run again with evnode_seed: copy, or empty these directories and remove {copy_mark}"
             yield HALF_COPIED(name, "no interrupted copy", ", ".join(host["half_copies"]), remedy)
-        yield from _home(name, host, profile, foreign=foreign, copies=bool(evidence.seed_source))
-        yield _binary(name, host, profile)
+        yield from _check_home(name, host, profile, foreign=foreign, copies=bool(evidence.seed_source))
+        yield _check_binary(name, host, profile)
         if origin:
-            yield from _environment(name, host, origin)
+            yield from _check_environment_files(name, host, origin)
 
 
 SEQUENCER_PRUNED = declare_rule(
@@ -97,7 +97,7 @@ CLIENT_HISTORY_PRUNED = declare_rule(
 )
 
 
-def pruned_history(evidence: Evidence) -> Iterator[Verdict]:
+def check_pruned_history(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the new members do not need blocks that the sequencer has pruned."""
     profile = evidence.sequencer
     pruned_height = profile["node"]["pruned_height"] if profile else None
@@ -136,8 +136,8 @@ FILE_REFUSED = declare_rule(
 )
 
 
-def places(evidence: Evidence) -> Iterator[Verdict]:
-    """Check that the node's directories and files can be created on a new member, as the stage provision does."""
+def check_paths(evidence: Evidence) -> Iterator[CheckResult]:
+    """Check that the node's directories and files can be created on a new member, as the provision stage does."""
     for name, host in evidence.answering.items():
         for refusal in host.get("refused_directories") or []:
             yield DIRECTORY_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
@@ -147,25 +147,25 @@ def places(evidence: Evidence) -> Iterator[Verdict]:
 
 
 def _is_about_another_jwt_secret(evidence: Evidence, name: str, path: str | None) -> bool:
-    """Tell whether a refusal concerns a file that ``jwt-differs`` already tells the operator to replace."""
+    """Return whether a refusal concerns a file that ``jwt-differs`` already tells the operator to replace."""
     jwt_file = evidence.sequencer["jwt_file"] if evidence.sequencer else None
     return (
         path is not None
         and path == jwt_file
-        and any((verdict.id, verdict.member) == (JWT_DIFFERS.id, name) for verdict in execution(evidence))
+        and any((result.id, result.member) == (JWT_DIFFERS.id, name) for result in check_execution_clients(evidence))
     )
 
 
-def beside(evidence: Evidence) -> Iterator[Verdict]:
-    """Check that no node outside of the members' units can make blocks during the handover."""
+def check_stray_nodes(evidence: Evidence) -> Iterator[CheckResult]:
+    """Check that no node outside of the members' units can produce blocks during the handover."""
     chain_id = evidence.chain_id or ""
-    hosts: dict[str, Beside] = {
+    hosts: dict[str, StrayReport] = {
         name: {"strays": host["strays"] or [], "chain_id": chain_id} for name, host in evidence.answering.items()
     }
     remedy = "stop that process and disable whatever starts it, or it can cause a split brain"
     if evidence.problem_ids & {"rpc_silent", "chain_stalled"}:
         remedy = "find out which of the two nodes produces the chain's blocks before you stop either"
-    yield from second_nodes(hosts, "node of this chain", remedy)
+    yield from check_second_nodes(hosts, "node of this chain", remedy)
 
 
 OTHER_CHAIN = declare_rule(
@@ -193,7 +193,9 @@ HOME_IN_USE = declare_rule(
 HOME = declare_rule("home", OK, why="The new member's home directory contains no other chain.")
 
 
-def _home(name: str, host: HostFacts, profile: Profile | None, *, foreign: bool, copies: bool) -> Iterator[Verdict]:
+def _check_home(
+    name: str, host: HostFacts, profile: Profile | None, *, foreign: bool, copies: bool
+) -> Iterator[CheckResult]:
     genesis, sequencer_genesis = host["home_genesis_sha256"], profile["genesis_sha256"] if profile else None
     home = (profile["home"] if profile else None) or "the home"
     if genesis and sequencer_genesis and genesis != sequencer_genesis:
@@ -224,7 +226,7 @@ BINARY_DIFFERS = declare_rule(
 BINARY = declare_rule("binary", OK, why="The new member has the sequencer's binary, or none yet.")
 
 
-def _binary(name: str, host: HostFacts, profile: Profile | None) -> Verdict:
+def _check_binary(name: str, host: HostFacts, profile: Profile | None) -> CheckResult:
     checksum, sequencer_checksum = host["binary_sha256"], profile["binary_sha256"] if profile else None
     binary = (profile["binary"] if profile else None) or "the binary"
     if checksum and sequencer_checksum and checksum != sequencer_checksum:
@@ -245,7 +247,7 @@ ENVIRONMENT_FILE_DIFFERS = declare_rule(
 )
 
 
-def _environment(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Verdict]:
+def _check_environment_files(name: str, host: HostFacts, origin: HostFacts) -> Iterator[CheckResult]:
     member_marks = host["environment_files"]
     for path, sequencer_mark in origin["environment_files"].items():
         if member_marks.get(path) and member_marks[path] != sequencer_mark:
@@ -270,7 +272,7 @@ RAFT_DIR_NOT_EMPTY = declare_rule(
 )
 
 
-def raft_dirs(evidence: Evidence) -> Iterator[Verdict]:
+def check_raft_dirs(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that no member holds the Raft log of another cluster."""
     if evidence.complete:
         return

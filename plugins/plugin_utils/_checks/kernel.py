@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import exchange_remedy
 
-from .._model.verdicts import WARN, Verdict, declare_rule
+from .._model.check_results import WARN, CheckResult, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -41,7 +41,7 @@ NO_RENAME_EXCHANGE = declare_rule(
 )
 
 
-def missing_features(evidence: Evidence, name: str) -> Iterator[Verdict]:
+def missing_features(evidence: Evidence, name: str) -> Iterator[CheckResult]:
     """Report the features that a host is known to lack."""
     features = evidence.answering[name]["kernel"]
     if features["socket_destroy"] is False:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
 from .._node_config.member_files import address_problem
 from .._node_config.timings import TimingError
 from .evidence import DA, is_loopback, measured_rtt_ms, raft_timings
@@ -16,7 +16,7 @@ from .evidence import DA, is_loopback, measured_rtt_ms, raft_timings
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from .._model.host_facts import PortAnswer
+    from .._model.host_facts import PortProbe
     from .evidence import Evidence
 
 _LOSS_BLOCK_RATIO = 0.2
@@ -35,7 +35,7 @@ NETWORK_UNREAD = declare_rule(
 )
 
 
-def measured(evidence: Evidence) -> Iterator[Verdict]:
+def check_measured(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that every host whose facts were read has also measured its connections."""
     for name, reason in evidence.unmeasured.items():
         if name in evidence.answering:
@@ -88,7 +88,7 @@ LONG_WAY = declare_rule(
 )
 
 
-def mesh(evidence: Evidence) -> Iterator[Verdict]:
+def check_links(evidence: Evidence) -> Iterator[CheckResult]:
     """Check latency, packet loss and packet size between each pair of members."""
     pair_count, targets, filtered = 0, _targets(evidence), _closed_ports(evidence)
     for name, peers in evidence.rtt.items():
@@ -116,7 +116,7 @@ def mesh(evidence: Evidence) -> Iterator[Verdict]:
             if float(peer["max_ms"] or 0) > _RTT_WARN_MS:
                 yield LONG_WAY(pair, f"an RTT below {_RTT_WARN_MS:g} ms", f"{peer['max_ms']:g} ms")
     if pair_count:
-        yield _timing(evidence)
+        yield _check_timings(evidence)
 
 
 RAFT_TIMINGS = declare_rule(
@@ -132,7 +132,7 @@ RAFT_TIMINGS = declare_rule(
 )
 
 
-def _timing(evidence: Evidence) -> Verdict:
+def _check_timings(evidence: Evidence) -> CheckResult:
     try:
         member_timings = raft_timings(evidence)
     except TimingError as exc:
@@ -156,18 +156,18 @@ PORT_FILTERED = declare_rule(
 )
 
 
-def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
+def check_port_probes(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that no firewall blocks the ports between members, or a member's connection to the DA node."""
     targets = _targets(evidence)
     for name, answers in evidence.ports.items():
         for answer in answers or []:
             target = str(answer["peer"])
             if target == DA:
-                yield _data_availability(evidence, name, answer)
+                yield _check_da_port(evidence, name, answer)
             elif target in targets and _is_reached(evidence, name, answer):
                 pair, port = f"{name} -> {target}", answer["port"]
                 yield PORT_REACHED(pair, f"a connection to port {port}", str(answer["state"]))
-    # A firewall often blocks several ports for several hosts. Equal results become one verdict.
+    # A firewall often blocks several ports for several hosts. Equal results become one result.
     alike: dict[tuple[str, str, str], list[str]] = {}
     for (name, target), answers in _closed_ports(evidence).items():
         ports = ", ".join(str(answer["port"]) for answer in answers)
@@ -180,7 +180,7 @@ def probed_ports(evidence: Evidence) -> Iterator[Verdict]:
         yield PORT_FILTERED(
             f"{sources} -> {target}", f"a connection to {_ports(ports)}", reasons, remedy, message=message
         )
-    yield from _random_copy_port(evidence)
+    yield from _check_random_copy_port(evidence)
 
 
 COPY_PORT_FILTERED = declare_rule(
@@ -197,7 +197,7 @@ COPY_PORT_FILTERED = declare_rule(
 )
 
 
-def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
+def _check_random_copy_port(evidence: Evidence) -> Iterator[CheckResult]:
     source = evidence.seed_source
     blocked = [
         name
@@ -219,12 +219,12 @@ def _random_copy_port(evidence: Evidence) -> Iterator[Verdict]:
         )
 
 
-def _is_copy_port(evidence: Evidence, answer: PortAnswer) -> bool:
+def _is_copy_port(evidence: Evidence, answer: PortProbe) -> bool:
     host = evidence.answering.get(answer["peer"])
     return host is not None and answer["port"] in host["copy_ports"]
 
 
-def _is_random_copy_port(evidence: Evidence, answer: PortAnswer) -> bool:
+def _is_random_copy_port(evidence: Evidence, answer: PortProbe) -> bool:
     return _is_copy_port(evidence, answer) and not evidence.options["numbers"].get("evnode_copy_port")
 
 
@@ -233,7 +233,7 @@ def _ports(listed: str) -> str:
 
 
 def _targets(evidence: Evidence) -> set[str]:
-    """Return the members that are up and have their address: if one does not answer, the network is the cause."""
+    """Return the members that are up and have their address: if one does not respond, the network is the cause."""
     return {
         str(member["name"])
         for member in evidence.members
@@ -243,8 +243,8 @@ def _targets(evidence: Evidence) -> set[str]:
     }
 
 
-def _is_reached(evidence: Evidence, source: str, answer: PortAnswer) -> bool:
-    """Tell whether a connection arrived. A refusal shows that too, but not where something listens on the port."""
+def _is_reached(evidence: Evidence, source: str, answer: PortProbe) -> bool:
+    """Return whether a connection arrived. A refusal shows that too, but not if something listens on the port."""
     if answer["state"] != "refused":
         return answer["state"] in ("open", "silent")
     host = evidence.answering.get(answer["peer"])
@@ -255,10 +255,10 @@ def _is_reached(evidence: Evidence, source: str, answer: PortAnswer) -> bool:
     return not answer.get("opened") and not (by_member and is_raft_port and is_admitted)
 
 
-def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortAnswer]]:
-    """Return the answers for ports that a firewall closes, by source and target."""
+def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortProbe]]:
+    """Return the probes of ports that a firewall blocks, by source and target."""
     targets = _targets(evidence)
-    closed: dict[tuple[str, str], list[PortAnswer]] = {}
+    closed: dict[tuple[str, str], list[PortProbe]] = {}
     for name, answers in evidence.ports.items():
         for answer in answers or []:
             if _is_random_copy_port(evidence, answer):
@@ -281,7 +281,7 @@ RAFT_PORT_OPEN = declare_rule(
 )
 
 
-def open_to_others(evidence: Evidence) -> Iterator[Verdict]:
+def check_raft_exposure(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that only members reach the Raft ports: the transport has neither encryption nor authentication."""
     addresses, targets = {str(member["address"]) for member in evidence.members}, _targets(evidence)
     reached: dict[str, list[str]] = {}
@@ -320,7 +320,7 @@ DA_SILENT = declare_rule(
 )
 
 
-def _data_availability(evidence: Evidence, name: str, answer: PortAnswer) -> Verdict:
+def _check_da_port(evidence: Evidence, name: str, answer: PortProbe) -> CheckResult:
     da_address = f"{answer['address']}:{answer['port']}"
     expected = f"a connection to the chain's DA node at {da_address}"
     if answer["state"] == "open":
@@ -332,7 +332,7 @@ def _data_availability(evidence: Evidence, name: str, answer: PortAnswer) -> Ver
     sequencer_answers = [
         reply for origin in evidence.sequencers for reply in evidence.ports.get(origin) or [] if reply["peer"] == DA
     ]
-    # Behind a proxy, or while the DA node is down, the sequencer cannot connect either and still makes blocks.
+    # Behind a proxy, or while the DA node is down, the sequencer cannot connect either and still produces blocks.
     severity = BLOCK if any(reply["state"] == "open" for reply in sequencer_answers) else WARN
     reason = f"{answer['state']}: {answer['reason']}"
     message = f"This host cannot connect to the DA node at {da_address} ({reason})"

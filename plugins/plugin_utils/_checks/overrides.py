@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_f
     VARIABLE_NAME,
 )
 
-from .._model.verdicts import BLOCK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, WARN, CheckResult, declare_rule
 from .._node_config import effective as _effective
 from .._node_config.member_files import override_problems
 from .._node_config.timings import TimingError, timings
@@ -52,12 +52,12 @@ CONFIG_OVERRIDE = declare_rule(
 )
 
 
-def overrides(evidence: Evidence) -> Iterator[Verdict]:
+def check_overrides(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that every override is a setting of the sequencer's binary, with a valid value."""
     options, profile = evidence.options, evidence.sequencer
     shared = options["overrides"]
     settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
-    verdicts = list(
+    results = list(
         _check_members(
             options["member_overrides"] or {"all": shared},
             options["environments"],
@@ -69,10 +69,10 @@ def overrides(evidence: Evidence) -> Iterator[Verdict]:
     # An address without a valid port is already a problem of the sequencer.
     has_port = evidence.node_port("p2p") is not None
     if profile and (has_port or "p2p.listen_address" in shared):
-        verdicts += _listen_address(settings, shared)
-    for verdict in verdicts:
-        only_warns = options["starts_members"] and verdict.rule is CONFIG_OVERRIDE
-        yield verdict._replace(severity=WARN) if only_warns else verdict
+        results += _check_listen_address(settings, shared)
+    for result in results:
+        only_warns = options["starts_members"] and result.rule is CONFIG_OVERRIDE
+        yield result._replace(severity=WARN) if only_warns else result
 
 
 def check_inputs(
@@ -82,21 +82,21 @@ def check_inputs(
     original: Mapping[str, object] | None,
     namespace: str | None,
     rtt_ms: float | None,
-) -> list[Verdict]:
+) -> list[CheckResult]:
     """Check the inventory for a run without preflight.
 
     ``original``: the settings before the overrides. ``rtt_ms``: the RTT for the Raft timeouts. Either may be unknown.
     """
-    verdicts = list(_check_members(member_overrides, environments, types, original or {}, namespace))
+    results = list(_check_members(member_overrides, environments, types, original or {}, namespace))
     shared = next(iter(member_overrides.values()), {})
-    if verdicts:
-        return verdicts
+    if results:
+        return results
     try:
         if rtt_ms:
             timings(rtt_ms, shared)
     except TimingError as exc:
-        verdicts.append(CONFIG_OVERRIDE("all", "Raft timeouts that a member accepts", exc.message))
-    return verdicts + (_listen_address({}, shared) if "p2p.listen_address" in shared else [])
+        results.append(CONFIG_OVERRIDE("all", "Raft timeouts that a member accepts", exc.message))
+    return results + (_check_listen_address({}, shared) if "p2p.listen_address" in shared else [])
 
 
 def _check_members(
@@ -105,23 +105,23 @@ def _check_members(
     types: Mapping[str, str],
     original: Mapping[str, object],
     namespace: str | None,
-) -> Iterator[Verdict]:
+) -> Iterator[CheckResult]:
     """Check each member. A result that applies to all of them is reported once."""
     by_member = {
         name: [*_check_values(values, types, original, namespace), *_check_variables(environments.get(name) or {})]
         for name, values in member_overrides.items()
     }
-    for index, (name, verdicts) in enumerate(by_member.items()):
-        for verdict in verdicts:
-            if not all(verdict in others for others in by_member.values()):
-                yield verdict._replace(member=name)
+    for index, (name, results) in enumerate(by_member.items()):
+        for result in results:
+            if not all(result in others for others in by_member.values()):
+                yield result._replace(member=name)
             elif index == 0:
-                yield verdict
+                yield result
     if not any(by_member.values()):
         yield from _check_same(member_overrides)
 
 
-def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterator[Verdict]:
+def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterator[CheckResult]:
     (first, expected), *others = member_overrides.items()
     for name, values in others:
         keys = sorted(key for key in {*expected, *values} if expected.get(key) != values.get(key))
@@ -136,7 +136,7 @@ def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterato
             )
 
 
-def _check_variables(environment: Mapping[str, object]) -> Iterator[Verdict]:
+def _check_variables(environment: Mapping[str, object]) -> Iterator[CheckResult]:
     for name, value in environment.items():
         if not VARIABLE_NAME.match(str(name)):
             # The name may be a whole NAME=secret.
@@ -157,7 +157,7 @@ def _check_values(
     types: Mapping[str, str],
     original: Mapping[str, object],
     namespace: str | None,
-) -> Iterator[Verdict]:
+) -> Iterator[CheckResult]:
     without_effect = override_problems(override_values)
     for key, remedy in without_effect.items():
         message = f"The key {key} in evnode_config_overrides would have no effect"
@@ -177,11 +177,11 @@ def _check_values(
             value_problems[key] = problem
             yield CONFIG_OVERRIDE("all", "a value that the node accepts", *problem)
     if not value_problems:
-        yield from _together(original, override_values, namespace)
+        yield from _check_combined(original, override_values, namespace)
 
 
 def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str] | None:
-    """Return the problem of a value and its remedy, None if it is valid; ``kind``: its type in the program's help."""
+    """Return the problem of a value and its remedy, None if it is valid; ``kind``: its type in the binary's help."""
     shown, correct = f"{key}: {flags.mask_setting(key, value)!r}", "correct it in evnode_config_overrides"
     try:
         if kind == "duration":
@@ -204,9 +204,9 @@ def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str]
     return None
 
 
-def _together(
+def _check_combined(
     original: Mapping[str, object], override_values: Mapping[str, object], namespace: str | None
-) -> Iterator[Verdict]:
+) -> Iterator[CheckResult]:
     """Check the sequencer's settings with the overrides applied, and report the problems that the overrides add."""
     settings = _effective.effective({}, original)
     changed = _effective.effective({}, {**original, **override_values})
@@ -218,7 +218,7 @@ def _together(
             yield CONFIG_OVERRIDE("all", "valid settings for a member", problem.found, remedy, message=message)
 
 
-def _listen_address(original: Mapping[str, object], override_values: Mapping[str, object]) -> list[Verdict]:
+def _check_listen_address(original: Mapping[str, object], override_values: Mapping[str, object]) -> list[CheckResult]:
     listen = str(_effective.effective({}, {**original, **override_values})["p2p.listen_address"].value)
     if _LISTENER.match(listen):
         return []

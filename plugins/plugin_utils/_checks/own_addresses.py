@@ -15,7 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_add
     shared_services,
 )
 
-from .._model.verdicts import BLOCK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, WARN, CheckResult, declare_rule
 from .evidence import is_loopback, value
 
 if t.TYPE_CHECKING:
@@ -48,7 +48,7 @@ SERVICE_ON_SEQUENCER = declare_rule(
 )
 
 
-def own_addresses(evidence: Evidence) -> Iterator[Verdict]:
+def check_own_addresses(evidence: Evidence) -> Iterator[CheckResult]:
     """Check listeners and URLs with an address of the sequencer's host."""
     if not evidence.sequencers or not evidence.sequencer:
         return

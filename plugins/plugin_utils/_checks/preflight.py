@@ -2,17 +2,16 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Run all preflight checks and collect their verdicts."""
+"""Run all preflight checks and collect their results."""
 
 from __future__ import annotations
 
 import typing as t
 
-from .._model.verdicts import OK, is_blocked, joined, worst_first
+from .._model.check_results import OK, is_blocked, merge_equal, sort_by_severity
 from . import (
     capabilities,
     da_preflight,
-    distance,
     execution,
     hosts,
     inventory,
@@ -21,6 +20,7 @@ from . import (
     overrides,
     own_addresses,
     producer,
+    quorum_latency,
     selinux,
     sequencer,
 )
@@ -29,44 +29,44 @@ from .evidence import Evidence, add_restart_downtime
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
 
-    from .._model.verdicts import Verdict
+    from .._model.check_results import CheckResult
 
-__all__ = ["Evidence", "judge"]
+__all__ = ["Evidence", "run_preflight"]
 
-_CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
-    producer.second_sequencers,
-    inventory.inventory,
-    inventory.settings,
-    overrides.overrides,
-    hosts.reachable,
-    inventory.identities,
-    inventory.addresses,
-    hosts.forks,
-    hosts.tasks,
-    hosts.platform,
-    selinux.labels,
-    hosts.clocks,
-    network.measured,
-    network.mesh,
-    distance.distance,
-    network.probed_ports,
-    network.open_to_others,
+_CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
+    producer.check_second_sequencers,
+    inventory.check_groups,
+    inventory.check_settings,
+    overrides.check_overrides,
+    hosts.check_reachable,
+    inventory.check_identities,
+    inventory.check_addresses,
+    hosts.check_forks,
+    hosts.check_task_duration,
+    hosts.check_platform,
+    selinux.check_labels,
+    hosts.check_clocks,
+    network.check_measured,
+    network.check_links,
+    quorum_latency.check_quorum_latency,
+    network.check_port_probes,
+    network.check_raft_exposure,
 )
-_SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Verdict]], ...] = (
-    sequencer.sequencer,
-    own_addresses.own_addresses,
+_SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
+    sequencer.check_sequencer,
+    own_addresses.check_own_addresses,
     da_preflight.check_da,
-    capabilities.privileged_ports,
-    producer.places,
-    hosts.disk_speed,
-    hosts.own_ports,
-    hosts.space,
-    execution.execution,
-    joiners.joiners,
-    joiners.pruned_history,
-    joiners.places,
-    joiners.beside,
-    joiners.raft_dirs,
+    capabilities.check_privileged_ports,
+    producer.check_running_config,
+    hosts.check_disk_speed,
+    hosts.check_ports,
+    hosts.check_disk_space,
+    execution.check_execution_clients,
+    joiners.check_joiners,
+    joiners.check_pruned_history,
+    joiners.check_paths,
+    joiners.check_stray_nodes,
+    joiners.check_raft_dirs,
 )
 """Checks that compare with the sequencer's node. They are skipped if that node was not found."""
 
@@ -97,12 +97,12 @@ _CONSEQUENCES = {
     "unknown-chain": {"directory-refused"},
     "unreachable": {"seed-source"},
 }
-"""By verdict, the verdicts that follow from it on the same member and are left out."""
+"""By result, the results that follow from it on the same member and are left out."""
 
 _NEED_SETTINGS = frozenset(
     {"da-start-height", "da-token-rejected", "da-unfunded", "p2p-elsewhere", "signer-locked", "store-elsewhere"}
 )
-"""Verdicts that compare the sequencer with its settings. They are left out if the settings could not be read."""
+"""Check results that compare the sequencer with its settings. They are left out if the settings could not be read."""
 
 _NEED_HOME = frozenset(
     {
@@ -110,19 +110,19 @@ _NEED_HOME = frozenset(
         "network-file-system", "other-chain", "raft-dir-empty", "raft-dir-not-empty", "slow-disk", "unknown-chain",
     }
 )  # fmt: skip
-"""Verdicts about paths in the node's home. They are left out on all members if the home is unknown."""
+"""Check results about paths in the node's home. They are left out on all members if the home is unknown."""
 
 
-def judge(evidence: Evidence) -> list[Verdict]:
-    """Run all checks and return their verdicts, worst first."""
-    verdicts = list(producer.producer(evidence))
-    checks = _CHECKS if verdicts else (*_CHECKS, *_SEQUENCER_CHECKS)
-    verdicts += [verdict for check in checks for verdict in check(evidence)]
+def run_preflight(evidence: Evidence) -> list[CheckResult]:
+    """Run all checks and return their results, worst first."""
+    results = list(producer.check_producer(evidence))
+    checks = _CHECKS if results else (*_CHECKS, *_SEQUENCER_CHECKS)
+    results += [result for check in checks for result in check(evidence)]
     skipped = _without_input(evidence)
-    if is_blocked(verdicts):
+    if is_blocked(results):
         skipped |= {"da-unchecked"}  # the error is usually why the DA node could not be probed
-    verdicts = [verdict for verdict in verdicts if verdict.id not in skipped]
-    return worst_first(joined(add_restart_downtime(_causes(verdicts), evidence)))
+    results = [result for result in results if result.id not in skipped]
+    return sort_by_severity(merge_equal(add_restart_downtime(_drop_consequences(results), evidence)))
 
 
 def _without_input(evidence: Evidence) -> frozenset[str]:
@@ -135,17 +135,17 @@ def _without_input(evidence: Evidence) -> frozenset[str]:
     return frozenset() if profile["settings_known"] else _NEED_SETTINGS
 
 
-def _causes(verdicts: Iterable[Verdict]) -> Iterator[Verdict]:
-    """Leave out the verdicts that only follow from another one."""
-    bad = [verdict for verdict in verdicts if verdict.severity != OK]
+def _drop_consequences(results: Iterable[CheckResult]) -> Iterator[CheckResult]:
+    """Leave out the results that only follow from another one."""
+    bad = [result for result in results if result.severity != OK]
     explained = {
         (identity, member)
-        for verdict in bad
-        for identity in _CONSEQUENCES.get(verdict.id, ())
-        for member in verdict.member.split(", ")
+        for result in bad
+        for identity in _CONSEQUENCES.get(result.id, ())
+        for member in result.member.split(", ")
     }
     return (
-        verdict
-        for verdict in verdicts
-        if verdict.severity == OK or not {(verdict.id, verdict.member), (verdict.id, "all")} & explained
+        result
+        for result in results
+        if result.severity == OK or not {(result.id, result.member), (result.id, "all")} & explained
     )

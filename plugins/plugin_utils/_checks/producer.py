@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check that ``evnode_service`` names the unit whose node makes the blocks.
+"""Check that ``evnode_service`` names the unit whose node produces the blocks.
 
 If it does not, the facts that were read through that unit are not the sequencer's, and a node outside of the unit may
-be the chain's only sequencer. The result is then a single verdict, and all other checks of the sequencer are skipped.
+be the chain's only sequencer. Preflight then reports only that, and all other checks of the sequencer are skipped.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 
-from .._model.verdicts import BLOCK, Verdict, declare_rule
+from .._model.check_results import BLOCK, CheckResult, declare_rule
 from .._node_config.problems import NOT_EVNODE, UNIT_INACTIVE, rule_of
 from .evidence import value
 
@@ -39,7 +39,7 @@ _REMEDIES = {
     "tmux, and move it into a unit with --tags adopt",
     origin.USER_UNIT: "leave the node running, and recreate its unit in /etc/systemd/system with a User= line",
 }
-"""By how the node was started, where the general remedy is not enough."""
+"""By how the node was started, if the general remedy is not enough."""
 
 
 NO_UNIT = declare_rule(
@@ -88,8 +88,8 @@ SEQUENCER_OUTDATED = declare_rule(
 )
 
 
-def producer(evidence: Evidence) -> Iterator[Verdict]:
-    """Yield one verdict if the unit runs no node, or one of before a living cluster; nothing otherwise."""
+def check_producer(evidence: Evidence) -> Iterator[CheckResult]:
+    """Yield one result if the unit runs no node, or one with state from before the current cluster."""
     if outdated := evidence.options["outdated"]:
         finding, remedy = outdated["finding"], outdated["remedy"]
         yield SEQUENCER_OUTDATED(
@@ -104,7 +104,7 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
     chain_id = evidence.chain_id
     nodes = [
         node
-        for node in (makers_of_blocks(evidence.sequencer_host) if evidence.sequencer_host else [])
+        for node in (possible_producers(evidence.sequencer_host) if evidence.sequencer_host else [])
         if not (chain_id and node["chain_id"]) or node["chain_id"] == chain_id
     ]
     supervised = [unit.removesuffix(".service") for unit in map(_system_unit, nodes) if unit]
@@ -116,7 +116,7 @@ def producer(evidence: Evidence) -> Iterator[Verdict]:
         unit_state += f", but nodes are running in {', '.join(supervised)}"
         yield issue(name, _EXPECTED, unit_state, "set evnode_service to the unit that produces blocks")
     elif nodes:
-        processes = ", ".join(running_as(node) for node in nodes)
+        processes = ", ".join(describe_process(node) for node in nodes)
         start = nodes[0]["origin"] or {}
         container = start.get("container") or {"engine": "docker", "engine_user": None}
         is_adoptable = container["engine"] == "docker" and not container["engine_user"]
@@ -144,7 +144,7 @@ SECOND_SEQUENCER = declare_rule(
 )
 
 
-def second_sequencers(evidence: Evidence) -> Iterator[Verdict]:
+def check_second_sequencers(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that no joiner produces blocks while the host in evnode_sequencer runs its node."""
     chain_id = evidence.chain_id
     is_active = evidence.sequencer and evidence.sequencer["active_state"] == "active"
@@ -185,8 +185,8 @@ P2P_ELSEWHERE = declare_rule(
 )
 
 
-def places(evidence: Evidence) -> Iterator[Verdict]:
-    """Check that the running node uses the node key, store and P2P port of its present configuration."""
+def check_running_config(evidence: Evidence) -> Iterator[CheckResult]:
+    """Check that the running node uses the node key, block store and P2P port of its present configuration."""
     name = evidence.sequencers[0] if evidence.sequencers else ""
     host, profile = evidence.sequencer_host, evidence.sequencer
     if evidence.migrated or not host or not host["unit_pid"]:
@@ -212,8 +212,8 @@ def is_aggregator(profile: Profile | None) -> bool | None:
     return False if profile and profile["settings_known"] else None
 
 
-def makers_of_blocks(host: HostFacts | Status) -> list[Stray]:
-    """Return the nodes outside of the unit that may make blocks, which excludes full nodes."""
+def possible_producers(host: HostFacts | Status) -> list[Stray]:
+    """Return the nodes outside of the unit that may produce blocks, which excludes full nodes."""
     return [node for node in host["strays"] or [] if node["aggregator"] is not False]
 
 
@@ -225,7 +225,7 @@ def _system_unit(node: Stray) -> str | None:
     return str(start["unit"]) if start.get("kind") == origin.UNIT else None
 
 
-def running_as(node: Stray) -> str:
+def describe_process(node: Stray) -> str:
     """Describe how a node runs that is in no unit, and which process it is."""
     known = node["origin"]
     start = origin.describe(known) if known else f"in {node['started_by']}"
@@ -241,5 +241,5 @@ def _on_other_hosts(evidence: Evidence, *, by_unit: bool) -> list[str]:
         name
         for name, host in evidence.answering.items()
         if name not in evidence.sequencers
-        and (makers_of_blocks(host) or (by_unit and host["unit_active"] and host["mode"] in (None, "unmanaged")))
+        and (possible_producers(host) or (by_unit and host["unit_active"] and host["mode"] in (None, "unmanaged")))
     ]

@@ -10,7 +10,7 @@ import re
 import shlex
 import typing as t
 
-from .._model.verdicts import WARN, Verdict, declare_rule
+from .._model.check_results import WARN, CheckResult, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -28,7 +28,7 @@ SELINUX_LABEL = declare_rule(
 )
 
 
-def labels(evidence: Evidence) -> Iterator[Verdict]:
+def check_labels(evidence: Evidence) -> Iterator[CheckResult]:
     """Report each file of an enforcing host that needs a file context rule."""
     for name, host in evidence.answering.items():
         for file in host["selinux_missing_rules"] if host["selinux"] else ():

@@ -11,7 +11,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
 
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule
 from .._node_config.problems import rule_of
 from .evidence import is_loopback, value
 
@@ -44,12 +44,12 @@ SEQUENCER = declare_rule(
 )
 
 
-def sequencer(evidence: Evidence) -> Iterator[Verdict]:
+def check_sequencer(evidence: Evidence) -> Iterator[CheckResult]:
     """Check that the sequencer can be migrated."""
     name = evidence.sequencers[0] if evidence.sequencers else "the sequencer"
     profile = evidence.sequencer
     if not profile:
-        # A host that was not read at all, or is missing in the inventory, has a verdict already.
+        # A host that was not read at all, or is missing in the inventory, has a result already.
         if name in evidence.answering:
             reason = str(evidence.options["unread"] or "nothing was read")
             yield SEQUENCER_UNREAD(name, "a readable sequencer", reason)
@@ -77,9 +77,9 @@ def sequencer(evidence: Evidence) -> Iterator[Verdict]:
         without = f"; members start {binary} without {wrapper}" if wrapper else ""
         yield SEQUENCER(name, "a sequencer that can be migrated", f"it can{without}")
     if any(problem["id"] in ("other_program", "ev_abci") for problem in problems):
-        return  # signer and settings are those of another kind of program
-    yield from _signer(evidence, profile, name)
-    yield from _settings(evidence, profile, name)
+        return  # signer and settings are those of another kind of binary
+    yield from _check_signer(evidence, profile, name)
+    yield from _check_settings(evidence, profile, name)
 
 
 SIGNER_IS_PROPOSER = declare_rule("signer-is-proposer", OK, why="The key is the one that signs the chain's blocks.")
@@ -94,11 +94,11 @@ SIGNER_LOCKED = declare_rule(
 SIGNER_OPENS = declare_rule("signer-opens", OK, why="The passphrase opens the signing key.")
 
 
-def _signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
+def _check_signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[CheckResult]:
     signer = profile["signer"]
     proposer, address = profile["proposer_address"], signer["address"]
     if signer["type"] == "kms":
-        yield from _kms(evidence)
+        yield from _check_kms(evidence)
     elif address and address == proposer:
         yield SIGNER_IS_PROPOSER(name, f"a signer of address {proposer}", "it is")
     host = evidence.answering.get(name)
@@ -131,7 +131,7 @@ SIGNER_IN_KMS = declare_rule(
 )
 
 
-def _kms(evidence: Evidence) -> Iterator[Verdict]:
+def _check_kms(evidence: Evidence) -> Iterator[CheckResult]:
     # The node may have credentials that the tool lacks, from its unit for example. The tool then fails on the
     # sequencer's host too, and a failure on a member is only a warning.
     origin = evidence.sequencer_host
@@ -195,7 +195,7 @@ RPC_EXPOSED = declare_rule(
 )
 
 
-def _settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
+def _check_settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[CheckResult]:
     ports, problem_ids = profile["ports"], evidence.problem_ids
     raft_ports = [evidence.options["raft_port"], evidence.options["handover_port"]]
     for owner in ("p2p", "rpc"):
@@ -212,7 +212,7 @@ def _settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdi
     limit = str(value(profile, "node.max_pending_headers_and_data") or "0")
     if limit not in ("0", ""):
         yield PENDING_LIMIT(name, "no limit of pending headers", limit)
-    yield from _forced_inclusion(evidence, profile, name)
+    yield from _check_forced_inclusion(evidence, profile, name)
     rpc = host_of(str(value(profile, "rpc.address") or ""))
     if rpc and not is_loopback(rpc):
         yield RPC_EXPOSED(name, "an RPC on loopback", rpc)
@@ -231,10 +231,10 @@ FORCED_INCLUSION = declare_rule(
 )
 
 
-def _forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[Verdict]:
+def _check_forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[CheckResult]:
     """Warn if forced inclusion is on.
 
-    A member that becomes leader again first reads every DA height since it last led, and makes no block until then.
+    A member that becomes leader again first reads every DA height since it last led, and produces no blocks until then.
     """
     key = "da.forced_inclusion_namespace"
     if not evidence.options["overrides"].get(key, value(profile, key)):

@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.tools import install_command
 
-from .._model.verdicts import BLOCK, WARN, Verdict, declare_rule
+from .._model.check_results import BLOCK, WARN, CheckResult, declare_rule
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -56,7 +56,7 @@ TOOL_MISSING = declare_rule(
 )
 
 
-def missing_tools(evidence: Evidence, name: str) -> Iterator[Verdict]:
+def missing_tools(evidence: Evidence, name: str) -> Iterator[CheckResult]:
     """Report the tools that a host lacks, in one result for each severity."""
     host = evidence.answering[name]
     missing = {tool for tool, path in host["tools"].items() if path is None}

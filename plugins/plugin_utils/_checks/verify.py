@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compare what the members report, and find forks, members that lag, and members that do not answer."""
+"""Compare the statuses of the members, and find forks, lagging members and unresponsive members."""
 
 from __future__ import annotations
 
@@ -13,32 +13,32 @@ from itertools import pairwise
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import bare_hex
 
+from .._model.check_results import BLOCK, OK, WARN, CheckResult, declare_rule, sort_by_severity
 from .._model.hosts import UnreadableHost, only_readable
 from .._model.running_nodes import MAX_LAG, block_age_s, block_times, height_of, responding
-from .._model.verdicts import BLOCK, OK, WARN, Verdict, declare_rule, worst_first
 from .._node_config.unfit import NAMESPACE_DIFFERS
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
+    from .._model.check_results import Rule
     from .._model.status import Header, Status
-    from .._model.strays import Beside
-    from .._model.verdicts import Rule
+    from .._model.strays import StrayReport
 
 _ALL = "all"
 _NO_MAJORITY = "one value on a majority"
-# A block that was made this shortly before a member was read may not have reached it yet.
+# A block that was produced this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
-_SHORT = 16
-"""How many digits of a hash tell two blocks apart."""
+_HASH_DIGITS = 16
+"""How many digits of a hash are enough to distinguish two blocks."""
 
 
 class Chain(t.NamedTuple):
     """Input of ``verify``.
 
-    ``statuses``: what ``node_status_info`` returned, by member, or the failed/unreachable result. ``last_height``/
-    ``last_hash``: block N, the last one before the handover, None if there was no handover. ``window``: further heights
-    to compare. ``quorum``: how many members must answer.
+    ``statuses``: the result of ``node_status_info`` on each member. ``last_height`` and ``last_hash``: block N, the
+    last one before the handover, None if there was no handover. ``window``: further heights to compare. ``quorum``: how
+    many members must respond.
     """
 
     statuses: Mapping[str, Status | UnreadableHost]
@@ -48,23 +48,23 @@ class Chain(t.NamedTuple):
     quorum: int
 
 
-def verify(chain: Chain) -> list[Verdict]:
-    """Run all checks and return their verdicts, worst first."""
-    silent = {member: reason for member, status in chain.statuses.items() if (reason := _silent(status))}
+def verify(chain: Chain) -> list[CheckResult]:
+    """Run all checks and return their results, worst first."""
+    silent = {member: reason for member, status in chain.statuses.items() if (reason := _why_silent(status))}
     answering = responding(chain.statuses)
-    verdicts: list[Verdict] = []
-    verdicts += _answers(chain, answering, silent)
+    results: list[CheckResult] = []
+    results += _check_quorum(chain, answering, silent)
     remedy = "the cluster has no leader, so find out whether this process produces the blocks before you stop it"
     if any(status["leader"] for status in answering.values()):
         remedy = "stop that process, and find out what started it. With the signing key it can fork the chain"
-    verdicts += second_nodes(only_readable(chain.statuses), "node", remedy)
+    results += check_second_nodes(only_readable(chain.statuses), "node", remedy)
     if answering:
         for check in _CHECKS:
-            verdicts += check(chain, answering)
-    return worst_first(verdicts)
+            results += check(chain, answering)
+    return sort_by_severity(results)
 
 
-def producing(chain: Chain, earlier: Mapping[str, Status]) -> str:
+def describe_production(chain: Chain, earlier: Mapping[str, Status]) -> str:
     """Return a sentence that names the leader if its height grew between two readings of the members.
 
     ``earlier``: the statuses of the first reading, by member.
@@ -91,12 +91,12 @@ NO_BLOCK = declare_rule(
 )
 
 
-def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[Verdict]:
-    """Return a verdict for each leader that made no block between the two readings, nor shortly before.
+def check_stalled_leader(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[CheckResult]:
+    """Return a result for each leader that produced no block between the two readings, nor shortly before.
 
     ``interval_s``: the longest normal time between two blocks.
     """
-    verdicts = []
+    results = []
     for member, status in responding(chain.statuses).items():
         before = _earlier_height(earlier, member)
         if not status["leader"] or before is None or height_of(status) > int(before):
@@ -104,8 +104,8 @@ def standstill(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -
         age_s = block_age_s(status)
         if age_s is not None and age_s > 2 * interval_s:
             newest_block = f"the latest block, {status['height']}, is {age_s:.0f} s old"
-            verdicts.append(NO_BLOCK(member, "new blocks of the leader", newest_block))
-    return verdicts
+            results.append(NO_BLOCK(member, "new blocks of the leader", newest_block))
+    return results
 
 
 MEMBER_SILENT = declare_rule(
@@ -127,28 +127,28 @@ QUORUM = declare_rule(
 )
 
 
-def _answers(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str, str]) -> list[Verdict]:
-    verdicts = []
+def _check_quorum(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str, str]) -> list[CheckResult]:
+    results = []
     has_quorum = len(answering) >= chain.quorum
     for member, reason in silent.items():
         status = chain.statuses[member]
         if not isinstance(status, UnreadableHost) and (dead_end := status["reasons"].get("start")):
             remedy = f"run --tags rebuild -e evnode_rebuild={member}. See docs/operate/members.md#rebuild-a-member"
             message = f"The node cannot start: {dead_end}"
-            verdicts.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
+            results.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
         else:
-            verdicts.append(MEMBER_SILENT(member, "an answer of the node", reason))
+            results.append(MEMBER_SILENT(member, "an answer of the node", reason))
     if has_quorum:
-        verdicts.append(QUORUM(_ALL, f"at least {chain.quorum} members", f"{len(answering)} answer", severity=OK))
+        results.append(QUORUM(_ALL, f"at least {chain.quorum} members", f"{len(answering)} answer", severity=OK))
     else:
         answer_count = f"{len(answering)} of {len(chain.statuses)} answer"
         message = f"Only {len(answering)} of {len(chain.statuses)} members respond, and a quorum needs {chain.quorum}"
-        verdicts.append(QUORUM(_ALL, f"at least {chain.quorum} members that answer", answer_count, message=message))
-    return verdicts
+        results.append(QUORUM(_ALL, f"at least {chain.quorum} members that answer", answer_count, message=message))
+    return results
 
 
-def nodes_beside(statuses: Mapping[str, Beside], *, may_sign: bool) -> dict[str, list[str]]:
-    """Describe, by member, the processes outside of the member's unit that may make blocks of this chain.
+def describe_strays(statuses: Mapping[str, StrayReport], *, may_sign: bool) -> dict[str, list[str]]:
+    """Describe, by member, the processes outside of the member's unit that may produce blocks of this chain.
 
     Full nodes and nodes of other chains are left out. A process whose role or chain is unknown is included.
     ``may_sign``: return the processes whose account can read the signer, or only those whose account cannot.
@@ -181,21 +181,21 @@ SECOND_NODE = declare_rule(
 )
 
 
-def second_nodes(statuses: Mapping[str, Beside], what: str, remedy: str) -> list[Verdict]:
-    """Return a verdict for each process of ``nodes_beside``; ``what`` is the message's term for such a process."""
+def check_second_nodes(statuses: Mapping[str, StrayReport], what: str, remedy: str) -> list[CheckResult]:
+    """Return a result for each process of ``describe_strays``; ``what`` is the message's term for such a process."""
     expected = f"no {what} beside the unit"
-    verdicts = [
+    results = [
         SECOND_NODE(member, expected, process, remedy)
-        for member, processes in nodes_beside(statuses, may_sign=True).items()
+        for member, processes in describe_strays(statuses, may_sign=True).items()
         for process in processes
     ]
     harmless = "find out who started it. Its account cannot read the signing key, so it can only sign with a copy"
-    verdicts += [
+    results += [
         SECOND_NODE(member, expected, process, harmless, severity=WARN)
-        for member, processes in nodes_beside(statuses, may_sign=False).items()
+        for member, processes in describe_strays(statuses, may_sign=False).items()
         for process in processes
     ]
-    return verdicts or [SECOND_NODE(_ALL, f"no {what} beside the units", "none", severity=OK)]
+    return results or [SECOND_NODE(_ALL, f"no {what} beside the units", "none", severity=OK)]
 
 
 HEIGHT_WENT_BACK = declare_rule(
@@ -220,12 +220,12 @@ SEAM = declare_rule(
 )
 
 
-def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
+def _check_continuity(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
     """Check on every member that the parent of block N+1 is block N, the last one before the handover."""
     if chain.last_height is None or chain.last_hash is None:
         return []
     last_height, last_hash = chain.last_height, bare_hex(chain.last_hash)
-    verdicts = []
+    results = []
     for member, status in answering.items():
         height = height_of(status)
         if height < last_height:
@@ -233,7 +233,7 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
                 f"This member is at height {height}, but the last block before the cutover was {last_height}. It has "
                 "lost blocks or has not caught up"
             )
-            verdicts.append(
+            results.append(
                 HEIGHT_WENT_BACK(member, f"height {last_height} or more", f"height {height}", message=message)
             )
             continue
@@ -243,26 +243,26 @@ def _last_block(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
             block_hash = bare_hex(status["head_hash"])
         parent = bare_hex(following["parent"]) if following else None
         if height > last_height and parent is None:
-            verdicts += _unreadable(SEAM, member, last_height + 1, status)
+            results += _unreadable(SEAM, member, last_height + 1, status)
         for name, value in ((f"the parent of block {last_height + 1}", parent), (f"block {last_height}", block_hash)):
             if value is not None and value != last_hash:
                 message = (
                     f"The chain has forked at the cutover: {name} has hash {value}, but the last block before the "
                     f"cutover had {last_hash}"
                 )
-                verdicts.append(SEAM(member, f"{name} with hash {last_hash}", value, message=message))
+                results.append(SEAM(member, f"{name} with hash {last_hash}", value, message=message))
         if parent == last_hash and block_hash in (None, last_hash):
-            verdicts.append(SEAM(member, f"block {last_height + 1} on top of {last_hash}", "it is", severity=OK))
+            results.append(SEAM(member, f"block {last_height + 1} on top of {last_hash}", "it is", severity=OK))
         elif height == last_height and block_hash == last_hash:
             remedy = "wait for the next block, then run verify again"
             message = (
                 f"The continuity check needs block {height + 1}, but this member is still at height {height}. The "
                 "check confirms that this block builds on the last one before the cutover"
             )
-            verdicts.append(
+            results.append(
                 SEAM(member, f"a block {height + 1}", f"still at {height}", remedy, severity=WARN, message=message)
             )
-    return verdicts
+    return results
 
 
 HASH_UNKNOWN = declare_rule(
@@ -282,17 +282,17 @@ HASH_DIFFERS = declare_rule(
 HASH_EQUAL = declare_rule("hash-equal", OK, why="All members that have this block agree on its hash.")
 
 
-def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
+def _check_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
     """Check that all members that hold a block have the same hash and header for it."""
     heights = set(chain.window)
     if chain.last_height is not None:
         heights |= {chain.last_height, chain.last_height + 1}
-    verdicts = []
+    results = []
     for height in sorted(heights):
         headers = {member: _header(status, height) for member, status in answering.items()}
         for member, status in answering.items():
             if headers[member] is None and height_of(status) >= height:
-                verdicts += _unreadable(HASH_UNKNOWN, member, height, status)
+                results += _unreadable(HASH_UNKNOWN, member, height, status)
         present = {member: header for member, header in headers.items() if header is not None}
         differs = False
         digests: dict[str, Mapping[str, str | None]] = {
@@ -304,10 +304,10 @@ def _equal_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict
             for member, digest, majority in _minority(values):
                 differs = True
                 message = f"The chain has forked: block {height} has {label} {digest} here, {_but_majority(majority)}"
-                verdicts.append(HASH_DIFFERS(member, f"{label} {majority} at height {height}", digest, message=message))
+                results.append(HASH_DIFFERS(member, f"{label} {majority} at height {height}", digest, message=message))
         if present and not differs:
-            verdicts.append(HASH_EQUAL(", ".join(present), f"one hash at height {height}", "one"))
-    return verdicts
+            results.append(HASH_EQUAL(", ".join(present), f"one hash at height {height}", "one"))
+    return results
 
 
 SECOND_HISTORY = declare_rule(
@@ -338,25 +338,25 @@ ONE_HISTORY = declare_rule(
 )
 
 
-def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
-    """Check on every member that each block stands on the one before.
+def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+    """Check on every member that each block builds on the previous one.
 
-    Where that is so and the newest blocks are equal, every height has one hash on all members. It is a warning, since
-    the cluster works, and since a run that ends here would not bring its services up to date.
+    If so, and if the latest blocks are equal, all members agree at every height. A mismatch is only a warning, because
+    the cluster works, and because a run that stopped here would not update the members' services.
     """
-    verdicts = []
+    results = []
     histories = {member: status["history"] for member, status in answering.items() if status["history"]}
     for member, status in answering.items():
         reason = status["reasons"].get("history")
         if reason:
-            verdicts.append(HISTORY_UNREAD(member, "blocks that can be compared", str(reason)))
+            results.append(HISTORY_UNREAD(member, "blocks that can be compared", str(reason)))
     forks: dict[tuple[int, str, str], list[str]] = {}
     for member, history in histories.items():
         for fork in history["forks"]:
             forks.setdefault((int(fork["height"]), fork["block_hash"], fork["parent_hash"]), []).append(member)
         if not history["forks"]:
             compared = f"it does, from block {history['lowest']} to {history['highest']}"
-            verdicts.append(ONE_HISTORY(member, "each block on top of the one before", compared, severity=OK))
+            results.append(ONE_HISTORY(member, "each block on top of the one before", compared, severity=OK))
     for (height, block_hash, parent_hash), members in sorted(forks.items()):
         holders = [
             member
@@ -366,18 +366,19 @@ def _one_history(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]
         ]
         source = f" (held by {', '.join(holders)})" if holders else ""
         first = max(histories[member]["lowest"] for member in members)
-        verdicts.append(
+        results.append(
             SECOND_HISTORY(
                 ", ".join(members),
-                f"block {height} with hash {parent_hash[:_SHORT]}, on which the chain continues{source}",
-                f"another block {height}, {block_hash[:_SHORT]} (compared from block {first} on)",
+                f"block {height} with hash {parent_hash[:_HASH_DIGITS]}, on which the chain continues{source}",
+                f"another block {height}, {block_hash[:_HASH_DIGITS]} (compared from block {first} on)",
                 f"while another member is the leader, run --tags rebuild -e evnode_rebuild={members[0]}. "
                 "See docs/troubleshoot/fork.md#orphaned-block",
-                message=f"Block {height} ({block_hash[:_SHORT]}) is orphaned. The chain continues from a different "
-                f"block {height}, {parent_hash[:_SHORT]}{source}. Blocks were compared from height {first}",
+                message=f"Block {height} ({block_hash[:_HASH_DIGITS]}) is orphaned. The chain continues from a "
+                f"different block {height}, {parent_hash[:_HASH_DIGITS]}{source}. Blocks were compared from "
+                f"height {first}",
             )
         )
-    return verdicts
+    return results
 
 
 RAFT_OFF = declare_rule(
@@ -408,10 +409,10 @@ NODE_ID_SHARED = declare_rule(
 )
 
 
-def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
-    verdicts = []
+def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+    results = []
     leaders = [member for member, status in answering.items() if status["leader"]]
-    # A member that does not answer counts: nobody knows that it does not run.
+    # A member that does not respond counts, because it may still be running.
     could_lead = sum(name not in answering or answering[name]["raft"] is not False for name in chain.statuses)
     for member, status in answering.items():
         if status["raft"] is False:
@@ -424,23 +425,23 @@ def _leader(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
                     "too few other members are running to elect a leader. Do not start any of them until you know "
                     "which member has the latest blocks: run --tags status"
                 )
-            verdicts.append(RAFT_OFF(member, "a member in Raft mode", "Raft is off", remedy))
+            results.append(RAFT_OFF(member, "a member in Raft mode", "Raft is off", remedy))
     if len(leaders) == 1:
-        verdicts.append(LEADER(leaders[0], "exactly one leader", "one", severity=OK))
+        results.append(LEADER(leaders[0], "exactly one leader", "one", severity=OK))
     elif not leaders:
-        verdicts.append(LEADER(_ALL, "exactly one leader", "none", message="The cluster has no leader"))
+        results.append(LEADER(_ALL, "exactly one leader", "none", message="The cluster has no leader"))
     else:
         remedy = (
             "run verify again, because a former leader steps down when its lease expires. If the error persists, stop "
             "the one with the lower height"
         )
         message = f"{len(leaders)} members report that they are the leader"
-        verdicts.append(LEADER(", ".join(leaders), "exactly one leader", f"{len(leaders)}", remedy, message=message))
+        results.append(LEADER(", ".join(leaders), "exactly one leader", f"{len(leaders)}", remedy, message=message))
     node_ids = {member: status["node_id"] for member, status in answering.items() if status["node_id"]}
     for node_id, members in _shared(node_ids).items():
         message = f"These members have the same Raft node id, {node_id}"
-        verdicts.append(NODE_ID_SHARED(", ".join(members), "different node ids", f"both {node_id}", message=message))
-    return verdicts
+        results.append(NODE_ID_SHARED(", ".join(members), "different node ids", f"both {node_id}", message=message))
+    return results
 
 
 FOLLOWER_LAGS = declare_rule(
@@ -453,21 +454,21 @@ FOLLOWER_LAGS = declare_rule(
 )
 
 
-def _applying(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
+def _check_lag(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
     """Check that no member lags by more than ``MAX_LAG`` blocks.
 
     Members are not read at the same moment, so each is compared with the blocks that existed when it was read.
     """
     times = block_times(answering)
-    verdicts = []
+    results = []
     for member, status in answering.items():
         height, read_ns = height_of(status), (status["read_at"] - _PROPAGATION_S) * 1e9
         top = max([height, *(int(block_height) for block_height, time_ns in times.items() if time_ns <= read_ns)])
         if top - height > MAX_LAG:
             message = f"This member is at height {height}, {top - height} blocks behind {top}. The limit is {MAX_LAG}"
             lag, expected = f"height {height}, {top - height} behind", f"at most {MAX_LAG} blocks behind {top}"
-            verdicts.append(FOLLOWER_LAGS(member, expected, lag, message=message))
-    return verdicts or [FOLLOWER_LAGS(_ALL, f"members at most {MAX_LAG} blocks behind", "all in sync", severity=OK)]
+            results.append(FOLLOWER_LAGS(member, expected, lag, message=message))
+    return results or [FOLLOWER_LAGS(_ALL, f"members at most {MAX_LAG} blocks behind", "all in sync", severity=OK)]
 
 
 EXECUTION_SILENT = declare_rule(
@@ -497,16 +498,16 @@ EXECUTION_BEHIND = declare_rule(
 EXECUTION_EQUAL = declare_rule("execution-equal", OK, why="All execution clients have the same blocks.")
 
 
-def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
+def _check_execution(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
     """Check that the execution clients, if any, hold the same blocks and are not behind their nodes."""
     clients = {member: status["execution"] for member, status in answering.items() if status["execution"]}
-    verdicts: list[Verdict] = []
+    results: list[CheckResult] = []
     for member, status in answering.items():
         reason = status["reasons"].get("execution")
         if reason:
-            verdicts.append(EXECUTION_SILENT(member, "an answer of its execution client", str(reason)))
+            results.append(EXECUTION_SILENT(member, "an answer of its execution client", str(reason)))
     if not clients:
-        return verdicts
+        return results
     heights = sorted({height for client in clients.values() for height in client["hashes"]}, key=int)
     for height in heights:
         values = {
@@ -516,7 +517,7 @@ def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
         }
         for member, member_hash, expected in _minority(values):
             message = f"The execution client has hash {member_hash} for block {height}, {_but_majority(expected)}"
-            verdicts.append(
+            results.append(
                 EXECUTION_DIFFERS(member, f"execution block {expected} at {height}", member_hash, message=message)
             )
     for member, client in clients.items():
@@ -525,8 +526,8 @@ def _execution(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
             client_height = f"execution client at {client['height']}"
             node_height = answering[member]["height"]
             message = f"The execution client is at height {client['height']}, behind its node at {node_height}"
-            verdicts.append(EXECUTION_BEHIND(member, f"height {node_height}", client_height, message=message))
-    return verdicts or [EXECUTION_EQUAL(", ".join(clients), "equal execution clients", "equal")]
+            results.append(EXECUTION_BEHIND(member, f"height {node_height}", client_height, message=message))
+    return results or [EXECUTION_EQUAL(", ".join(clients), "equal execution clients", "equal")]
 
 
 TIME_GOES_BACK = declare_rule(
@@ -540,19 +541,22 @@ TIME_GOES_BACK = declare_rule(
 TIME_GROWS = declare_rule("time-grows", OK, why="Each block's timestamp is later than the previous one.")
 
 
-def _time_grows(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
-    verdicts = []
+def _check_timestamps(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+    results = []
     for member, status in answering.items():
         headers = status["headers"]
         times = [(int(height), int(headers[height]["time_ns"])) for height in sorted(headers, key=int)]
         for (low, before), (high, after) in pairwise(times):
             if after <= before:
-                later_block = f"{_when(after)} at {high}"
-                message = f"The timestamp of block {high}, {_when(after)}, is not after that of {low}, {_when(before)}"
-                verdicts.append(
-                    TIME_GOES_BACK(member, f"a time after {_when(before)} ({low})", later_block, message=message)
+                later_block = f"{_format_time(after)} at {high}"
+                message = (
+                    f"The timestamp of block {high}, {_format_time(after)}, is not after that of {low}, "
+                    f"{_format_time(before)}"
                 )
-    return verdicts or [TIME_GROWS(_ALL, "growing block times", "growing")]
+                results.append(
+                    TIME_GOES_BACK(member, f"a time after {_format_time(before)} ({low})", later_block, message=message)
+                )
+    return results or [TIME_GROWS(_ALL, "growing block times", "growing")]
 
 
 PEER_ID_SHARED = declare_rule(
@@ -565,23 +569,23 @@ PEER_ID_SHARED = declare_rule(
 PEER_IDS = declare_rule("peer-ids", OK, why="No two members that respond have the same peer id.")
 
 
-def _distinct_peers(chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
+def _check_peer_ids(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
     ids = {member: status["peer_id"] for member, status in answering.items() if status["peer_id"]}
-    verdicts = []
+    results = []
     for peer, members in _shared(ids).items():
         message = f"These members have the same P2P peer id, {peer}"
-        verdicts.append(PEER_ID_SHARED(", ".join(members), "different peer ids", f"both {peer}", message=message))
-    return verdicts or [PEER_IDS(_ALL, "different peer ids", "different")]
+        results.append(PEER_ID_SHARED(", ".join(members), "different peer ids", f"both {peer}", message=message))
+    return results or [PEER_IDS(_ALL, "different peer ids", "different")]
 
 
-def _equal(
+def _make_equality_check(
     name: str, differs: Rule, equal: Rule, key: Callable[[Status], object], remedy: str = ""
-) -> Callable[[Chain, Mapping[str, Status]], list[Verdict]]:
+) -> Callable[[Chain, Mapping[str, Status]], list[CheckResult]]:
     """Return a check that a value is the same on all members that report it."""
 
-    def check(_chain: Chain, answering: Mapping[str, Status]) -> list[Verdict]:
+    def check(_chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
         values = {member: str(key(status)) for member, status in answering.items() if key(status) is not None}
-        verdicts = [
+        results = [
             differs(
                 member,
                 f"{name} {expected}",
@@ -591,7 +595,7 @@ def _equal(
             )
             for member, member_value, expected in _minority(values)
         ]
-        return verdicts or [equal(_ALL, f"one {name}", "one")]
+        return results or [equal(_ALL, f"one {name}", "one")]
 
     return check
 
@@ -620,29 +624,29 @@ PROPOSER_DIFFERS = declare_rule(
 PROPOSER_EQUAL = declare_rule("proposer-equal", OK, why="All members expect the same signer.")
 
 
-_CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Verdict]], ...] = (
-    _last_block,
-    _equal_hashes,
-    _one_history,
-    _leader,
-    _applying,
-    _execution,
-    _time_grows,
-    _distinct_peers,
-    _equal(
+_CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[CheckResult]], ...] = (
+    _check_continuity,
+    _check_hashes,
+    _check_orphaned_blocks,
+    _check_leader,
+    _check_lag,
+    _check_execution,
+    _check_timestamps,
+    _check_peer_ids,
+    _make_equality_check(
         "namespace",
         NAMESPACE_DIFFERS,
         NAMESPACE_EQUAL,
         _namespaces,
         "set da.namespace to the other members' value, and restart this member while another one is the leader",
     ),
-    _equal(
+    _make_equality_check(
         "chain",
         CHAIN_DIFFERS,
         CHAIN_EQUAL,
         lambda status: status["chain_id"],
     ),
-    _equal(
+    _make_equality_check(
         "proposer",
         PROPOSER_DIFFERS,
         PROPOSER_EQUAL,
@@ -651,7 +655,7 @@ _CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Verdict]], ...] = (
 )
 
 
-def _silent(status: Status | UnreadableHost) -> str | None:
+def _why_silent(status: Status | UnreadableHost) -> str | None:
     """Return why a member has no usable status, None if it has one."""
     if isinstance(status, UnreadableHost):
         return status.error
@@ -668,11 +672,11 @@ def _header(status: Status, height: int) -> Header | None:
     return status["headers"].get(str(height))
 
 
-def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[Verdict]:
-    """Return a verdict for a block that could not be read.
+def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[CheckResult]:
+    """Return a result for a block that could not be read.
 
-    A member that joined after the handover is not asked for the blocks around it, so it gets no verdict for them. Its
-    newest blocks build on them and are compared.
+    A member that joined after the handover is not asked for the blocks around it, so it gets no result for them. Its
+    latest blocks build on them and are compared.
     """
     reason = status["reasons"].get(f"headers.{height}")
     message = f"Block {height} could not be read: {reason}"
@@ -706,6 +710,6 @@ def _shared(values: Mapping[str, str]) -> dict[str, list[str]]:
     return {value: members for value, members in groups.items() if len(members) > 1}
 
 
-def _when(time_ns: int) -> str:
+def _format_time(time_ns: int) -> str:
     moment = datetime.fromtimestamp(time_ns / 1e9, tz=timezone.utc)
     return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")

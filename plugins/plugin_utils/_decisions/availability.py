@@ -20,9 +20,9 @@ if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
     from collections.abc import Set as AbstractSet
 
+    from .._model.check_results import CheckResult
     from .._model.hosts import Host
     from .._model.profile import Profile
-    from .._model.verdicts import Verdict
     from .._settings.inventory import Inventory
 
 REPLACE_HINT = "If a host is lost for good, see docs/operate/members.md#replace-a-lost-host"
@@ -61,15 +61,15 @@ def tolerated_members(
 
 
 def require_membership(
-    inventory: Inventory, stages: AbstractSet[str], hosts: Mapping[str, Host], missing: Sequence[str], apart: str
+    inventory: Inventory, stages: AbstractSet[str], hosts: Mapping[str, Host], missing: Sequence[str], differences: str
 ) -> None:
     """Refuse an action on a cluster whose members are not those of the inventory.
 
     Such a run would count a smaller quorum, and write Raft peers that are not the cluster's. ``missing``: node ids of
-    members that the inventory lacks. ``apart``: sentences about all differences, empty if there is none.
+    members that the inventory lacks. ``differences``: sentences about all differences, empty if there is none.
     """
     action = min(stages & _CLUSTER_ACTIONS, default=None)
-    if action is None or not apart:
+    if action is None or not differences:
         return
     remedy = f"To change the members to those of the inventory, run {inventory.values['commands']['migrate']}"
     if missing:
@@ -79,14 +79,15 @@ def require_membership(
             remedy = f"{describe_quorum(size, size - len(missing))} Put {names} back into the inventory."
         remedy = f"Removing a host from the inventory does not remove its vote. {remedy} {REPLACE_HINT}"
     raise AvailabilityError(
-        f"--tags {action} needs an inventory that matches the Raft membership. {apart} Nothing was changed. {remedy}"
+        f"--tags {action} needs an inventory that matches the Raft membership. {differences} Nothing was changed. "
+        f"{remedy}"
     )
 
 
-def without_members_down(inventory: Inventory, verdicts: Sequence[Verdict]) -> list[Verdict]:
+def without_members_down(inventory: Inventory, results: Sequence[CheckResult]) -> list[CheckResult]:
     """Leave out that members do not respond if a rolling restart has worked without them, and has reported that."""
     down = (inventory.registered("restart_scope", inventory.sequencer) or {}).get("down") or []
-    return [verdict for verdict in verdicts if verdict.id != MEMBER_SILENT.id or verdict.member not in down]
+    return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]
 
 
 def describe_quorum(size: int, available: int) -> str:

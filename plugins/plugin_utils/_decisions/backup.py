@@ -26,7 +26,7 @@ def backup_member(inventory: Inventory) -> dict[str, str]:
     The value ``member`` repeats the check for the follower that this run has already chosen.
     """
     chain = inventory.chain
-    if chain["state"] != "cluster" or chain["apart"]:
+    if chain["state"] != "cluster" or chain["membership_differences"]:
         raise BackupError(
             "A backup needs a complete cluster of the members in the inventory. Run the playbook without tags first. "
             "No node was stopped."
@@ -45,12 +45,12 @@ def backup_member(inventory: Inventory) -> dict[str, str]:
         )
     leader = find_leader(inventory)
     wanted = str(inventory.values.get("member") or inventory.setting("evnode_backup_from") or "")
-    obstacles = {
-        name: _obstacle(inventory, name, leader, in_sync) for name in ([wanted] if wanted else inventory.names)
+    reasons_by_member = {
+        name: _why_unsuitable(inventory, name, leader, in_sync) for name in ([wanted] if wanted else inventory.names)
     }
-    suitable = [name for name, obstacle in obstacles.items() if not obstacle]
+    suitable = [name for name, reason in reasons_by_member.items() if not reason]
     if not suitable:
-        reasons = "; ".join(f"{name} {obstacle}" for name, obstacle in obstacles.items())
+        reasons = "; ".join(f"{name} {reason}" for name, reason in reasons_by_member.items())
         raise BackupError(
             f"Cannot take the backup: {reasons}. Fix this, or set evnode_backup_from to another follower. No node was "
             "stopped."
@@ -58,7 +58,7 @@ def backup_member(inventory: Inventory) -> dict[str, str]:
     return {"member": suitable[-1]}
 
 
-def _obstacle(inventory: Inventory, name: str, leader: str, in_sync: t.Collection[str]) -> str | None:
+def _why_unsuitable(inventory: Inventory, name: str, leader: str, in_sync: t.Collection[str]) -> str | None:
     if name not in inventory.names:
         return "is not a member"
     if name == leader:

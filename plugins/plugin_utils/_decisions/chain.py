@@ -45,11 +45,11 @@ class ChainError(HaError):
 
 
 def describe(inventory: Inventory) -> ChainFacts:
-    """Return the result of the first stage, which all later stages use. Raises ChainError."""
+    """Return the result of discovery, which all later stages use. Raises ChainError."""
     for result in inventory.readings.values():
         if (result or {}).get("unsafe"):
             raise ChainError(result["msg"])
-    _refuse_a_limit(inventory)
+    _refuse_limit(inventory)
     _refuse_different_settings(inventory)
     profiles = inventory.profiles
     hosts, sequencer = hosts_from({name: profiles.get(name) for name in inventory.names}), inventory.sequencer
@@ -58,7 +58,7 @@ def describe(inventory: Inventory) -> ChainFacts:
     stages = _stages(inventory)
     outdated = _members.find_outdated_sequencer(hosts, sequencer)
     state = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
-    if state == "unknown" and _members.follows_its_cluster(hosts, sequencer):
+    if state == "unknown" and _members.is_full_node_of_own_cluster(hosts, sequencer):
         state = "committed"
         if "rebuild" in stages:
             outdated = None  # an interrupted rebuild of this host leaves it as a full node
@@ -81,7 +81,7 @@ def describe(inventory: Inventory) -> ChainFacts:
         "run": earlier["run"] if earlier else datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ"),
         "changes": changes,
         "state": state,
-        "producing": _producing(sequencer, profile, state),
+        "producing": _describe_producer(sequencer, profile, state),
         "before": _status_table.rows_from_modes(modes),
         "sequencer": profile or EmptyProfile(),
         "cluster": cluster(inventory, newest + 1),
@@ -91,14 +91,14 @@ def describe(inventory: Inventory) -> ChainFacts:
         "unread": unread,
         "down": down,
         "outdated": outdated,
-        # A member that cannot be reached: stopped ones may have to start before anything else.
+        # A member is unreachable, so stopped members may have to be started first.
         "outage": bool(unread) and any(mode == "raft" for mode in modes.values()),
         "lacks_quorum": len([host for host in hosts.values() if host.is_running])
         < _members.quorum(len(inventory.names)),
-        "lost": [name for name, mode in modes.items() if mode == LOST],
+        "hosts_without_config": [name for name, mode in modes.items() if mode == LOST],
         "missing": [],
-        "apart": [],
-        "acting": [],
+        "membership_differences": [],
+        "raft_members": [],
         "waiting": [],
         "starting": [],
         "joining": [],
@@ -113,21 +113,21 @@ def describe(inventory: Inventory) -> ChainFacts:
     if state in ("committed", "cluster"):
         running = cluster(inventory, newest)
         wiped = str(inventory.setting("evnode_wiped") or "")
-        gaps = _members.cluster_gaps(hosts, sequencer, running["members"], wiped)
-        roles = _members.cluster_parts(hosts, sequencer, running["members"])
-        chain.update({"acting": roles.acting, "waiting": roles.waiting, "away": roles.away})
-        chain.update({"apart": gaps.apart, "missing": gaps.left_out})
-        _availability.require_membership(inventory, stages, hosts, gaps.left_out, " ".join(gaps.apart))
-        # A plan alone shows what the plain command would do.
+        diff = _members.compare_membership(hosts, sequencer, running["members"], wiped)
+        by_mode = _members.group_by_mode(hosts, sequencer, running["members"])
+        chain.update({"raft_members": by_mode.raft_members, "waiting": by_mode.waiting, "away": by_mode.away})
+        chain.update({"membership_differences": diff.differences, "missing": diff.left_out})
+        _availability.require_membership(inventory, stages, hosts, diff.left_out, " ".join(diff.differences))
+        # A plan alone shows what a run without tags would do.
         prepares = changes or (bool(stages) and stages <= {"preflight", "plan"})
         if prepares and not inventory.chain:
-            _refuse_a_healthy_member(wiped, hosts.get(wiped, Host()))
-        if prepares and gaps.apart:
+            _refuse_wiping_running_member(wiped, hosts.get(wiped, Host()))
+        if prepares and diff.differences:
             membership = _members.membership_of(hosts, sequencer)
-            obstacle = _members.regroup_obstacle(hosts, sequencer, gaps.left_out, len(membership))
-            if obstacle:
-                raise ChainError(f"Cannot change the members of the cluster: {obstacle} Nothing was changed.")
-            taken_out = {node_id: membership[node_id] for node_id in gaps.left_out}
+            error = _members.membership_change_error(hosts, sequencer, diff.left_out, len(membership))
+            if error:
+                raise ChainError(f"Cannot change the members of the cluster: {error} Nothing was changed.")
+            taken_out = {node_id: membership[node_id] for node_id in diff.left_out}
             chain.update({"state": "regroup", "old": running, "taken_out": taken_out})
         else:
             chain["cluster"] = running
@@ -143,13 +143,15 @@ def describe(inventory: Inventory) -> ChainFacts:
         chain["seed_from"], chain["seed"] = chain["seed_from"] or earlier["seed_from"], chain["seed"] or earlier["seed"]
     chain["seed_from"] = chain["seed_from"] or _seed_source(inventory, chain, hosts)
     chain["seed"] = chain["seed"] or _seed(inventory, chain, profile)
-    _refuse_a_stop(inventory, stages, chain, profile)
+    _refuse_downtime_in_prepare(inventory, stages, chain, profile)
     members = chain["cluster"]["members"]
     chain["execution_rpc"] = {
         name: (profile_of(name, chain["sequencer"], members).get("execution") or {}).get("eth_url") or ""
         for name in inventory.names
     }
-    chain["starting"] = _starting(chain["state"], [name for name in inventory.names if name not in down], profiles)
+    chain["starting"] = _members_to_start(
+        chain["state"], [name for name in inventory.names if name not in down], profiles
+    )
     # A rollback writes the members' peers too. The automatic one is in a run that has read the chain before.
     may_roll_back = state in ("committed", "cluster") and ("rollback" in stages or bool(inventory.chain))
     absent = list(unread) if may_roll_back else down
@@ -158,7 +160,7 @@ def describe(inventory: Inventory) -> ChainFacts:
     if down and "restart" in stages and chain["state"] == "cluster":
         _availability.require_recorded_settings(profiles, recorded)
     if chain["state"] in ("single", "regroup"):
-        chain["joining"] = [name for name in inventory.joiners if name not in chain["acting"]]
+        chain["joining"] = [name for name in inventory.joiners if name not in chain["raft_members"]]
     return chain
 
 
@@ -186,7 +188,7 @@ def _rebuild(inventory: Inventory, state: str, hosts: Mapping[str, Host]) -> tup
     return member, seed, chosen or source
 
 
-def _starting(state: str, names: Sequence[str], profiles: Mapping[str, Profile]) -> list[str]:
+def _members_to_start(state: str, names: Sequence[str], profiles: Mapping[str, Profile]) -> list[str]:
     """Return the members whose unit is stopped or disabled, or all of them if the cluster is incomplete."""
     return [
         name
@@ -196,7 +198,7 @@ def _starting(state: str, names: Sequence[str], profiles: Mapping[str, Profile])
     ]
 
 
-def _producing(sequencer: str, profile: Profile | None, state: str) -> str:
+def _describe_producer(sequencer: str, profile: Profile | None, state: str) -> str:
     """Return a sentence about the single sequencer, if it was producing blocks when the run began."""
     if state != "single" or profile is None or profile["node"]["height"] is None:
         return ""
@@ -239,7 +241,7 @@ def cluster(inventory: Inventory, number: int) -> Cluster:
     }
 
 
-def _refuse_a_limit(inventory: Inventory) -> None:
+def _refuse_limit(inventory: Inventory) -> None:
     limit = inventory.variable("ansible_limit")
     if limit is not None:
         raise ChainError(
@@ -254,7 +256,7 @@ def _refuse_different_settings(inventory: Inventory) -> None:
         name: {key: inventory.setting(key, name) for key, rules in RULES.items() if rules.alike}
         for name in inventory.names
     }
-    differences = _members.settings_apart(settings, reference)
+    differences = _members.describe_differing_settings(settings, reference)
     if differences:
         raise ChainError(
             f"Some settings must be the same on all members, but differ. {' '.join(differences)} Set them once, in "
@@ -270,7 +272,7 @@ def _stages(inventory: Inventory) -> set[str]:
 
 
 def _refuse_member_count(inventory: Inventory, stages: AbstractSet[str], state: str) -> None:
-    """Refuse to make a cluster of an even number of members, or of fewer than three, in a run without preflight."""
+    """Refuse to create a cluster of an even number of members, or of fewer than three, in a run without preflight."""
     count = len(inventory.names)
     if inventory.chain or "preflight" in stages or "cutover" not in stages or state not in ("single", "regroup"):
         return
@@ -285,7 +287,8 @@ def _refuse_finalizing_other_members(inventory: Inventory, stages: AbstractSet[s
     """Refuse to restart members with the peers of a cluster that this run does not create."""
     if chain["state"] == "regroup" and "finalize" in stages and "cutover" not in stages:
         raise ChainError(
-            f"The stage finalize needs an inventory that matches the Raft membership. {' '.join(chain['apart'])} "
+            f"The stage finalize needs an inventory that matches the Raft membership. "
+            f"{' '.join(chain['membership_differences'])} "
             f"Nothing was changed. To change the members, run {inventory.values['commands']['migrate']}"
         )
 
@@ -293,8 +296,8 @@ def _refuse_finalizing_other_members(inventory: Inventory, stages: AbstractSet[s
 def _refuse_unread_members(
     inventory: Inventory, stages: AbstractSet[str], unread: Mapping[str, str], hosts: Mapping[str, Host]
 ) -> None:
-    # Preflight has a verdict for each such member, and status and rollback work without it. If the chain is read again
-    # within a run, the run goes on with the members that could be read.
+    # Preflight has a result for each such member, and status and rollback work without it. If the chain is read again
+    # within a run, the run continues with the members that could be read.
     if inventory.chain or stages & {"preflight", "status", "rollback"}:
         return
     if unread:
@@ -307,7 +310,7 @@ def _refuse_unread_members(
 
 
 def _refuse_without_cluster(inventory: Inventory, stages: AbstractSet[str], state: str) -> None:
-    """Refuse an action on a cluster where there is none; the plain command, which makes one, is no remedy for that."""
+    """Refuse an action that needs a cluster if there is none. The message must not suggest a migration as the fix."""
     if state != "single" or inventory.chain:
         return
     actions = stages & {"backup", "lead", "restart", "drill", "rebuild"}
@@ -320,10 +323,10 @@ def _refuse_without_cluster(inventory: Inventory, stages: AbstractSet[str], stat
         )
 
 
-def _refuse_a_healthy_member(wiped: str, host: Host) -> None:
-    """Refuse the name of a member that runs in ``evnode_wiped``: its machine was not lost.
+def _refuse_wiping_running_member(wiped: str, host: Host) -> None:
+    """Refuse ``evnode_wiped`` for a member that is running, because its host was not lost.
 
-    One that has taken the place of a lost machine may be named again, so that the same command can be repeated.
+    A host that has already replaced a lost one may be named again, so that the same command can be repeated.
     """
     if host.mode == "raft" and host.is_running and host.was_handed_over:
         raise ChainError(
@@ -340,7 +343,7 @@ def _seed(inventory: Inventory, chain: ChainFacts, profile: Profile | None) -> s
     if (has_source or must_copy) and not inventory.is_chosen("evnode_seed"):
         setting = "copy"
     elif chain["state"] == "replace" and chain["seed_from"] != inventory.sequencer and setting != "copy":
-        # A follower can stop for a moment, so the quicker way costs no block.
+        # A follower can stop briefly, so the faster method causes no downtime.
         setting = "follow" if inventory.is_chosen("evnode_seed") and setting == "follow" else "auto"
     elif setting == "auto" and chain["state"] in ("regroup", "replace") and not has_source:
         # The sequencer's host may lead the cluster, and a copy from it would stop the leader.
@@ -349,20 +352,22 @@ def _seed(inventory: Inventory, chain: ChainFacts, profile: Profile | None) -> s
 
 
 def _seed_source(inventory: Inventory, chain: ChainFacts, hosts: Mapping[str, Host]) -> str:
-    """Return the member that stores are copied from.
+    """Return the member from which block stores are copied.
 
-    For a new machine in the place of a lost one it is a follower, if a quorum runs without that one too.
+    For the replacement of a lost host it is a follower, if a quorum remains while that follower is stopped.
     """
     chosen = str(inventory.setting("evnode_seed_from") or "")
     if chosen or chain["state"] != "replace":
         return chosen or inventory.sequencer
-    running = {name: hosts[name].leads for name in chain["acting"] if hosts[name].is_running}
+    running = {name: hosts[name].leads for name in chain["raft_members"] if hosts[name].is_running}
     followers = [name for name, leads in running.items() if leads is False]
     has_margin = len(running) > chain["cluster"]["quorum"] and True in running.values()
     return followers[-1] if followers and has_margin else inventory.sequencer
 
 
-def _refuse_a_stop(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts, profile: Profile | None) -> None:
+def _refuse_downtime_in_prepare(
+    inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts, profile: Profile | None
+) -> None:
     if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == inventory.sequencer:
         is_pruned = pruned_height(profile) > 0
         choice = (

@@ -12,7 +12,7 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 from .._checks.overrides import check_inputs
-from .._model.verdicts import BLOCK, joined, sentence
+from .._model.check_results import BLOCK, as_sentence, merge_equal
 from .._node_config import sources
 from .._node_config.compare import config_state, rollback_changes
 from .._node_config.desired import Applied, carried_overrides
@@ -57,7 +57,7 @@ def override_errors(inventory: Inventory) -> list[str]:
     readings = [] if inventory.setting("evnode_program") else sources.readings_of(inventory).values()
     types = {key: kind for on_disk in readings for key, kind in (on_disk["setting_types"] or {}).items()}
     profile = inventory.find_sequencer_profile()
-    verdicts = check_inputs(
+    results = check_inputs(
         by_member(inventory, "evnode_config_overrides"),
         by_member(inventory, "evnode_environment"),
         types,
@@ -66,9 +66,9 @@ def override_errors(inventory: Inventory) -> list[str]:
         profile["round_trip_ms"] if profile else None,
     )
     messages = [
-        f"{'' if verdict.member == 'all' else f'{verdict.member}: '}{verdict.message} {sentence(verdict.remedy)}"
-        for verdict in joined(verdicts)
-        if verdict.severity == BLOCK
+        f"{'' if result.member == 'all' else f'{result.member}: '}{result.message} {as_sentence(result.remedy)}"
+        for result in merge_equal(results)
+        if result.severity == BLOCK
     ]
     return list(inventory.hide(messages))
 
@@ -101,7 +101,7 @@ def check(inventory: Inventory) -> ConfigCheck:
     if errors and inventory.values["strict"]:
         raise ConfigError("\n".join([*errors, "The configuration was not changed."]))
     states = config_states(inventory, is_invalid=bool(errors))
-    lines = _warn_of(errors)
+    lines = _format_warnings(errors)
     try:
         lines += _derivation_note(inventory, sources.original_of(inventory))
     except HaError as exc:
@@ -113,7 +113,7 @@ def check(inventory: Inventory) -> ConfigCheck:
             lines.append(f"WARNING: The configuration of {name} could not be read: {reason}")
     lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
     lines += _section("Drift (manual edits):", {name: state["drift"] for name, state in states.items()})
-    lines += _section("Restart pending:", _pending(states))
+    lines += _section("Restart pending:", _pending_restarts(states))
     restarts = [
         name for name, state in states.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))
     ]
@@ -130,7 +130,7 @@ def check(inventory: Inventory) -> ConfigCheck:
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
 
-def applied(inventory: Inventory) -> dict[str, list[str]]:
+def report_restarts(inventory: Inventory) -> dict[str, list[str]]:
     """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
     before: Mapping[str, ConfigState] = inventory.variable("node_config_checked").get("states") or {}
     after = config_states(inventory)
@@ -143,8 +143,8 @@ def applied(inventory: Inventory) -> dict[str, list[str]]:
         for name, state in after.items()
         if reasons[name] and name in before and before[name]["process"] != state["process"]
     }
-    lines = _section("Restarted:", restarted) + _section("Restart pending:", _pending(after))
-    if _pending(after):
+    lines = _section("Restarted:", restarted) + _section("Restart pending:", _pending_restarts(after))
+    if _pending_restarts(after):
         lines.append(f"To complete the change with a rolling restart, run: {inventory.values['commands']['restart']}")
     return {"lines": lines}
 
@@ -152,7 +152,7 @@ def applied(inventory: Inventory) -> dict[str, list[str]]:
 def rollback_check(inventory: Inventory) -> ConfigCheck:
     """Return what a rollback does to the settings. Never raises, because a rollback is the emergency exit."""
     errors, name = override_errors(inventory), inventory.sequencer
-    lines = _warn_of(errors)
+    lines = _format_warnings(errors)
     try:
         original = sources.original_of(inventory)
         inputs = sources.inputs_of(inventory, name, original, is_invalid=bool(errors))
@@ -183,7 +183,7 @@ def _find_original(inventory: Inventory) -> Original | None:
         return None
 
 
-def _warn_of(errors: Sequence[str]) -> list[str]:
+def _format_warnings(errors: Sequence[str]) -> list[str]:
     if not errors:
         return []
     heading = "WARNING: The inventory's settings are invalid, so this run keeps the ones that were applied last."
@@ -223,7 +223,7 @@ def _is_minor(state: ConfigState) -> bool:
     return state["restart_optional"] and not state["drift"]
 
 
-def _pending(states: Mapping[str, ConfigState]) -> dict[str, list[str]]:
+def _pending_restarts(states: Mapping[str, ConfigState]) -> dict[str, list[str]]:
     return {
         name: [state["restart_reason"]]
         for name, state in states.items()

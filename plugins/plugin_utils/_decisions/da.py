@@ -13,8 +13,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 
 from .._checks import da_health
 from .._checks.da_access import MANUAL, access_problem
+from .._model.check_results import BLOCK, WARN, as_sentence, format_table
 from .._model.health import DEGRADED, NOTICE, reason
-from .._model.verdicts import BLOCK, WARN, sentence, table
 from .._settings.inventory import reason_of
 
 if t.TYPE_CHECKING:
@@ -58,9 +58,9 @@ def health_reasons(inventory: Inventory, statuses: Mapping[str, Status], produce
     caught_up = []
     for name, status in statuses.items():
         settings = node_settings(inventory, status.get("profile"))
-        for verdict in da_health.check_node(name, status, settings, is_producer=name == producer):
-            if verdict.severity == WARN:
-                yield reason(verdict.id, DEGRADED, name, verdict.message, sentence(verdict.remedy))
+        for result in da_health.check_node(name, status, settings, is_producer=name == producer):
+            if result.severity == WARN:
+                yield reason(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
         da = status["da"]
         if status["raft"] and da and da["included"] and not da_health.is_inclusion_behind(da, settings):
             caught_up.append(name)
@@ -88,7 +88,9 @@ def require_access(inventory: Inventory) -> None:
         and (problem := access_problem(name, reading["access"], BLOCK))
     ]
     if problems:
-        raise DaError(f"A DA node refuses the settings in the inventory. Nothing was changed.\n{table(problems)}")
+        raise DaError(
+            f"A DA node refuses the settings in the inventory. Nothing was changed.\n{format_table(problems)}"
+        )
 
 
 def rollback_warnings(inventory: Inventory) -> DaWarnings:
@@ -105,7 +107,7 @@ def rollback_warnings(inventory: Inventory) -> DaWarnings:
     )
     lines = []
     if problem:
-        lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {sentence(problem.remedy)}")
+        lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {as_sentence(problem.remedy)}")
     elif reading.get("msg"):
         lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
     if progress and da_health.is_inclusion_behind(
@@ -126,12 +128,12 @@ def before_drill(inventory: Inventory) -> DaDrill:
     """
     statuses, settings = inventory.statuses("status"), node_settings(inventory, inventory.find_sequencer_profile())
     problems = [
-        verdict._replace(severity=BLOCK)
-        for verdict in da_health.check_da_health(statuses, settings)
-        if verdict.severity == WARN and verdict.rule is not da_health.DA_INCLUDED_BEHIND
+        result._replace(severity=BLOCK)
+        for result in da_health.check_da_health(statuses, settings)
+        if result.severity == WARN and result.rule is not da_health.DA_INCLUDED_BEHIND
     ]
     if problems:
-        raise DaError(f"A drill needs members that can all publish. No failure was injected.\n{table(problems)}")
+        raise DaError(f"A drill needs members that can all publish. No failure was injected.\n{format_table(problems)}")
     timeout_s = da_health.submit_timeout_s(settings)
     if timeout_s is None or str(settings.get("da.batch_min_items", 1)) not in ("0", "1"):
         return {"timeout_s": 0, "sentence": "Publishing was not checked, because the node waits for full batches."}

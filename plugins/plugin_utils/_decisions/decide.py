@@ -14,13 +14,13 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 
 from .._checks.client import clients
 from .._checks.da_health import check_da_health
-from .._checks.preflight import Evidence, judge
-from .._checks.verify import Chain, producing, standstill, verify
+from .._checks.preflight import Evidence, run_preflight
+from .._checks.verify import Chain, check_stalled_leader, describe_production, verify
 from .._model import members as _members
+from .._model.check_results import format_table, is_blocked, sort_by_severity
 from .._model.hosts import only_readable
 from .._model.rtt import max_rtt_ms
 from .._model.running_nodes import MAX_LAG, block_times, height_of
-from .._model.verdicts import is_blocked, table, worst_first
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import timings
 from .._settings import request as _request
@@ -39,25 +39,25 @@ from . import running as _running
 from . import status_table as _status_table
 from .availability import without_members_down
 from .backup import backup_member
-from .closing import closing
+from .dry_run import rollback_steps
 from .rebuild import rebuild
-from .rehearsal import rollback_steps
 from .revival import Report, revival
+from .run_summary import summarize_run
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
     from .._model.chain import StatusRow
-    from .._model.host_facts import ClientData, HostFacts, PortAnswer, RoundTrips
+    from .._model.host_facts import ClientData, HostFacts, PortProbe, RttMeasurement
     from .._model.results import (
-        HandoverEnd,
-        PauseFacts,
-        Planned,
+        DowntimeRange,
+        HandoverResult,
+        OutageRecovery,
+        PlanResult,
         Preflight,
-        Revived,
+        RollbackCheck,
         Statistics,
-        Verified,
-        WayBack,
+        VerifyResult,
     )
     from .._model.status import LastBlock, Receipt
     from .._settings.inventory import Inventory, Registered
@@ -72,16 +72,16 @@ def preflight(inventory: Inventory) -> Preflight:
     chain = inventory.chain
     read = {name: result or inventory.readings[name] for name, result in inventory.results("host_facts").items()}
     hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(inventory)
-    verdicts = judge(
+    check_results = run_preflight(
         Evidence(
             sequencer=inventory.find_sequencer_profile(),
             hosts=hosts,
             members=chain["cluster"]["members"],
             sequencers=inventory.sequencers,
             joiners=inventory.joiners,
-            rtt=_round_trips(inventory),
+            rtt=_rtt_measurements(inventory),
             unmeasured=unreadable(inventory.results("connections"), "rtt"),
-            ports=_reached_ports(inventory),
+            ports=_port_probes(inventory),
             da=_da.readings(inventory),
             outside=[
                 port
@@ -116,19 +116,19 @@ def preflight(inventory: Inventory) -> Preflight:
         )
     )
     return {
-        "verdicts": [verdict.as_dict() for verdict in verdicts],
-        "blocked": is_blocked(verdicts),
-        "table": "\n".join(filter(None, [new_clients.step, table(verdicts)])),
-        "round_trips": _round_trips(inventory),
+        "verdicts": [check_result.as_dict() for check_result in check_results],
+        "blocked": is_blocked(check_results),
+        "table": "\n".join(filter(None, [new_clients.step, format_table(check_results)])),
+        "round_trips": _rtt_measurements(inventory),
     }
 
 
-def plan(inventory: Inventory) -> Planned:
+def plan(inventory: Inventory) -> PlanResult:
     """Return ``steps``, ``failures``, ``pauses`` and ``fingerprint``. Raises DecisionError if another was approved."""
     _refuse_without_node(inventory)
     chain = inventory.chain
     sequencer, members = inventory.sequencer_profile, chain["cluster"]["members"]
-    round_trip_ms = max_rtt_ms(peer for peers in _round_trips(inventory).values() for peer in peers)
+    round_trip_ms = max_rtt_ms(peer for peers in _rtt_measurements(inventory).values() for peer in peers)
     facts = _host_facts(inventory)
     host, source = facts.get(inventory.sequencer), facts.get(chain["seed_from"])
     overrides = inventory.setting("evnode_config_overrides")
@@ -136,13 +136,13 @@ def plan(inventory: Inventory) -> Planned:
     copied: list[HostFacts | ClientData] = [source] if source else []
     if client and source and source["client"]:
         copied.append(source["client"])
-    free_disk, free_memory = _free_room(inventory) or (None, None)
+    free_disk, free_memory = _min_free_resources(inventory) or (None, None)
     options: _plan.Options = {
         "state": chain["state"],
         "joining": chain["joining"],
-        "lost": chain["lost"],
+        "hosts_without_config": chain["hosts_without_config"],
         "waiting": [name for name, profile in inventory.profiles.items() if profile["mode"] not in ("raft", "lost")],
-        "apart": chain["apart"],
+        "membership_differences": chain["membership_differences"],
         "following": [
             name
             for name, profile in inventory.profiles.items()
@@ -177,14 +177,16 @@ def plan(inventory: Inventory) -> Planned:
     }
     migration_plan = _plan.plan(sequencer, members, options)
     approved = _plan.expand(str(inventory.setting("evnode_approved_plan") or ""), migration_plan.fingerprint)
-    changed_parts = _plan.moved(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
+    changed_parts = (
+        _plan.changed_parts(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
+    )
     if changed_parts:
         raise DecisionError(
             f"The plan differs from the approved one in: {', '.join(changed_parts)}. Nothing was changed. Review it "
             "with --tags plan and without evnode_approved_plan, then approve the new fingerprint. "
             f"Approved: {approved}, current: {migration_plan.fingerprint}"
         )
-    pauses: dict[str, PauseFacts] = {
+    pauses: dict[str, DowntimeRange] = {
         way: {"low": pause.low, "high": pause.high} for way, pause in migration_plan.pauses.items()
     }
     settings = _chosen_settings(inventory)
@@ -205,7 +207,7 @@ def plan(inventory: Inventory) -> Planned:
 
 
 def _format_plan(inventory: Inventory, migration_plan: _plan.Plan, settings: str) -> tuple[list[str], list[str]]:
-    """Return the whole plan and the lines to print: only the headline in a run that goes on to apply the plan."""
+    """Return the whole plan and the lines to print: only the headline in a run that continues to apply the plan."""
     steps = [step for step in migration_plan.steps if step not in migration_plan.headline]
     rows = [*migration_plan.rows, ["Your settings", settings]]
     # Mask secrets first: one that is wrapped over two lines would not be recognized.
@@ -239,7 +241,7 @@ def _chosen_settings(inventory: Inventory) -> str:
     return str(inventory.hide(", ".join(chosen) or "none, all have their defaults"))
 
 
-def start(inventory: Inventory) -> None:
+def check_start(inventory: Inventory) -> None:
     """Raise DecisionError if the run must not change anything: unknown producer, or another plan was approved."""
     _refuse_without_node(inventory)
     chain, name = inventory.chain, inventory.sequencer
@@ -258,7 +260,7 @@ def start(inventory: Inventory) -> None:
 
 
 def _refuse_without_node(inventory: Inventory) -> None:
-    """Raise if the sequencer's unit runs another program, whose command line members would get."""
+    """Raise if the sequencer's unit runs another binary, whose command line members would get."""
     profile = inventory.find_sequencer_profile()
     for problem in profile["problems"] if profile else []:
         # Without the unit, what the host runs is unknown.
@@ -269,38 +271,38 @@ def _refuse_without_node(inventory: Inventory) -> None:
             )
 
 
-def cutover(inventory: Inventory) -> HandoverEnd:
+def cutover_outcome(inventory: Inventory) -> HandoverResult:
     """Return the outcome of the handover to the cluster: ``verdict``, ``stragglers``, ``reason`` and ``sentence``."""
     results = inventory.results("handover")
     quorum = inventory.chain["cluster"]["quorum"]
     outcome = _with_names(inventory, _outcome.handover_outcome(results, inventory.sequencer, quorum))
-    ended = _ended(inventory, outcome, _outcome.cutover_sentence)
-    # Other members are another cluster, so this run has first left the one that ran.
+    handover = _handover_result(inventory, outcome, _outcome.cutover_sentence)
+    # A change of members creates a new cluster, so this run has rolled back the old one first.
     way_back = inventory.values.get("way_back") or {}
     if way_back.get("pause_s") is not None:
-        ended["short"] = f"{way_back['short']} {ended['short']}"
-        ended["stats"] = {**ended["stats"], "evnode_summary": ended["short"]}
-    return ended
+        handover["short"] = f"{way_back['short']} {handover['short']}"
+        handover["stats"] = {**handover["stats"], "evnode_summary": handover["short"]}
+    return handover
 
 
-def back(inventory: Inventory) -> HandoverEnd:
+def rollback_outcome(inventory: Inventory) -> HandoverResult:
     """Return the outcome of the handover to the single sequencer, with the same keys."""
-    results = inventory.results("handover", inventory.chain["acting"])
+    results = inventory.results("handover", inventory.chain["raft_members"])
     outcome = _with_names(inventory, _outcome.handover_outcome(results, inventory.sequencer, 1))
-    ended = _ended(inventory, outcome, _outcome.rollback_sentence)
+    handover = _handover_result(inventory, outcome, _outcome.rollback_sentence)
     if outcome.verdict == "healthy":
-        ended["producing"] = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['short']}"
+        handover["producing"] = f"{inventory.sequencer} produces blocks as the single sequencer. {handover['short']}"
         # A change of members rolls back too, but then builds a new cluster.
         if inventory.chain["state"] != "regroup":
-            ended["note"] = f"{ended['short']} {_leftover_keys_note(inventory)}".rstrip()
-            summary = f"{inventory.sequencer} produces blocks as the single sequencer. {ended['note']}"
-            ended["stats"] = {**ended["stats"], "evnode_summary": summary}
+            handover["note"] = f"{handover['short']} {_leftover_keys_note(inventory)}".rstrip()
+            summary = f"{inventory.sequencer} produces blocks as the single sequencer. {handover['note']}"
+            handover["stats"] = {**handover["stats"], "evnode_summary": summary}
         receipts = inventory.receipts("handover")
-        ended["members"] = _status_table.rows_from_modes(
+        handover["members"] = _status_table.rows_from_modes(
             {name: "single" if name == inventory.sequencer else "follower" for name in results},
             {name: receipts[name].get("height") for name in results},
         )
-    return ended
+    return handover
 
 
 def _leftover_keys_note(inventory: Inventory) -> str:
@@ -321,9 +323,9 @@ def _with_names(inventory: Inventory, outcome: _outcome.Outcome) -> _outcome.Out
     return outcome._replace(reason=reason)
 
 
-def _ended(
+def _handover_result(
     inventory: Inventory, outcome: _outcome.Outcome, describe: Callable[[_outcome.Outcome, Receipt], str]
-) -> HandoverEnd:
+) -> HandoverResult:
     """Return the outcome of a handover together with the receipt of the sequencer's host."""
     receipt = inventory.receipts("handover").get(inventory.sequencer) or {}
     summary, pause = _outcome.handover_summary(receipt), _outcome.pause_s(receipt)
@@ -345,7 +347,7 @@ def _ended(
     }
 
 
-def verified(inventory: Inventory) -> Verified:
+def verify_cluster(inventory: Inventory) -> VerifyResult:
     """Return the ``verdicts`` on the cluster, their ``table``, whether it ``passed``, and who is ``producing``."""
     results = inventory.status_results("status")
     statuses, earlier = only_readable(results), inventory.earlier_statuses("status")
@@ -357,15 +359,19 @@ def verified(inventory: Inventory) -> Verified:
         window=_outcome.heights_to_compare(statuses, last_block),
         quorum=_members.quorum(len(inventory.names)),
     )
-    verdicts = worst_first([*verify(chain), *standstill(chain, earlier, _longest_interval_s(inventory))])
+    check_results = sort_by_severity(
+        [*verify(chain), *check_stalled_leader(chain, earlier, _longest_interval_s(inventory))]
+    )
     da_settings = _da.node_settings(inventory, inventory.find_sequencer_profile())
-    verdicts = worst_first([*without_members_down(inventory, verdicts), *check_da_health(statuses, da_settings)])
+    check_results = sort_by_severity(
+        [*without_members_down(inventory, check_results), *check_da_health(statuses, da_settings)]
+    )
     members = _status_table.members(results)
-    producer_sentence = producing(chain, earlier)
+    producer_sentence = describe_production(chain, earlier)
     return {
-        "verdicts": [verdict.as_dict() for verdict in verdicts],
-        "passed": not is_blocked(verdicts),
-        "table": table(verdicts),
+        "verdicts": [check_result.as_dict() for check_result in check_results],
+        "passed": not is_blocked(check_results),
+        "table": format_table(check_results),
         "producing": producer_sentence,
         "members": members,
         "peers": _status_table.full_node_peers(statuses, inventory.addresses),
@@ -383,46 +389,46 @@ def _cluster_stats(inventory: Inventory, members: Sequence[StatusRow], sentence:
 
 
 def _longest_interval_s(inventory: Inventory) -> float:
-    """Return the longest time between two blocks of the chain while it goes on."""
+    """Return the maximum time between two blocks of a healthy chain."""
     profile = inventory.find_sequencer_profile()
     return float((profile["longest_interval_s"] if profile else None) or 1.0)
 
 
-def rollback(inventory: Inventory) -> WayBack:
+def check_rollback(inventory: Inventory) -> RollbackCheck:
     """Return ``floor``, the highest block that is known to exist. Raises DecisionError if a rollback is refused.
 
     ``behind``: whether the sequencer's host lacks blocks that the others can serve before they leave the cluster.
     """
-    start(inventory)
+    check_start(inventory)
     chain, last_block = inventory.chain, _last_block(inventory, "status")
     if chain["state"] == "single":
         return {"floor": 0, "behind": False}
-    if chain["lost"]:
-        lost = ", ".join(chain["lost"])
+    if chain["hosts_without_config"]:
+        lost = ", ".join(chain["hosts_without_config"])
         raise DecisionError(
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
             f"run {inventory.values['commands']['migrate']}, then run --tags rollback again."
         )
     statuses = inventory.statuses("status")
-    floor = _outcome.highest(statuses, last_block)
+    floor = _outcome.max_height(statuses, last_block)
     if inventory.values.get("cutover"):
         # This run has created the cluster, so its members were reachable a minute ago. The handover counts them itself.
         return {"floor": floor, "behind": False}
     results = inventory.results("status")
     trust = str(inventory.setting("evnode_rollback_trust") or "")
-    obstacle = _outcome.rollback_obstacle(results, last_block, inventory.sequencer, trust, chain["missing"])
-    if obstacle:
-        raise DecisionError(f"Cannot roll back. {obstacle} Nothing was changed.")
+    error = _outcome.rollback_error(results, last_block, inventory.sequencer, trust, chain["missing"])
+    if error:
+        raise DecisionError(f"Cannot roll back. {error} Nothing was changed.")
     hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
     if hanging and not trust:
         raise DecisionError(hanging)
     others = [status for name, status in statuses.items() if name != inventory.sequencer]
-    goes_on = any(status["leader"] for status in others)
+    has_other_leader = any(status["leader"] for status in others)
     lag = floor - (height_of(statuses[inventory.sequencer]) if inventory.sequencer in statuses else 0)
-    return {"floor": floor, "behind": goes_on and lag > MAX_LAG}
+    return {"floor": floor, "behind": has_other_leader and lag > MAX_LAG}
 
 
-def outage(inventory: Inventory) -> Revived:
+def recover_from_outage(inventory: Inventory) -> OutageRecovery:
     """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
     profiles = inventory.profiles
     newest = max((int(profile["cluster"]) for profile in profiles.values()), default=0)
@@ -449,7 +455,7 @@ def outage(inventory: Inventory) -> Revived:
         for name, report in inventory.parts("outage", "report").items()
         if report and recorded[name]
     ]
-    # Every member had lost its configuration, and has one again that was made from the inventory.
+    # Every member had lost its configuration, and has one again that was built from the inventory.
     members = [names.get(node_id, node_id) for node_id in membership] or inventory.names
     decision = revival(reports, members)
     reason = "another host is unreachable" if inventory.chain["unread"] else "too few members were running for a quorum"
@@ -472,8 +478,8 @@ def _host_facts(inventory: Inventory) -> dict[str, HostFacts]:
     return only_readable({name: host_facts_of(result) for name, result in inventory.results("host_facts").items()})
 
 
-def _free_room(inventory: Inventory) -> tuple[int, int] | None:
-    """Return the least disk space and memory that the joiners have for a node, with what theirs uses already."""
+def _min_free_resources(inventory: Inventory) -> tuple[int, int] | None:
+    """Return the minimum disk space and memory that a joiner has for its node, including what that already uses."""
     joining = inventory.chain["joining"]
     facts = _host_facts(inventory)
     hosts = [facts[name] for name in joining if name in facts]
@@ -491,17 +497,17 @@ def inventory_flags(inventory: Inventory) -> dict[str, list[str]]:
     return {name: inventory.setting("evnode_application_flags", name) or [] for name in inventory.names}
 
 
-def _round_trips(inventory: Inventory) -> dict[str, list[RoundTrips]]:
+def _rtt_measurements(inventory: Inventory) -> dict[str, list[RttMeasurement]]:
     return {name: (result or {}).get("rtt") or [] for name, result in inventory.results("connections").items()}
 
 
-def _reached_ports(inventory: Inventory) -> dict[str, list[PortAnswer]]:
+def _port_probes(inventory: Inventory) -> dict[str, list[PortProbe]]:
     """Return the results of each member's port checks, and whether the probe had opened the port itself."""
     opened = {name: host["opened"] for name, host in _host_facts(inventory).items()}
     return {
         name: [
             {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}
-            for answer in t.cast("list[PortAnswer]", (result or {}).get("ports") or [])
+            for answer in t.cast("list[PortProbe]", (result or {}).get("ports") or [])
         ]
         for name, result in inventory.results("connections").items()
     }
@@ -513,36 +519,36 @@ def _last_block(inventory: Inventory, status: str) -> LastBlock:
 
 
 DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
-    "back": back,
+    "back": rollback_outcome,
     "backup": backup_member,
     "chain": _chain.describe,
     "config": _config.check,
-    "config_applied": _config.applied,
-    "cutover": cutover,
+    "config_applied": _config.report_restarts,
+    "cutover": cutover_outcome,
     "da_access": _da.require_access,
     "da_drill": _da.before_drill,
     "da_published": _da.after_fault,
     "da_rollback": _da.rollback_warnings,
-    "drill": _running.drill,
-    "health": closing,
-    "lead": _running.lead,
-    "margin": _running.margin,
-    "others": _running.others,
-    "outage": outage,
+    "drill": _running.measure_drill,
+    "health": summarize_run,
+    "lead": _running.check_leadership_transfer,
+    "margin": _running.require_spare_member,
+    "others": _running.require_peers_in_sync,
+    "outage": recover_from_outage,
     "plan": plan,
     "preflight": preflight,
     "raft_ports": _raft_ports.raft_ports,
     "rebuild": rebuild,
-    "replace": _running.replace,
+    "replace": _running.check_replacement,
     "request": _request.request,
-    "rollback": rollback,
+    "rollback": check_rollback,
     "rollback_config": _config.rollback_check,
     "restart_steps": _rolling_restart.restart_order,
     "restart_scope": _rolling_restart.restart_scope,
     "restarted": _rolling_restart.restart_report,
     "rollback_steps": lambda inventory: {"steps": rollback_steps(inventory)},
-    "start": start,
-    "verify": verified,
+    "start": check_start,
+    "verify": verify_cluster,
 }
 
 

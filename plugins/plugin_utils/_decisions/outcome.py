@@ -48,7 +48,7 @@ def handover_outcome(receipts: Mapping[str, Registered | None], sequencer: str, 
         reason = str(sequencer_receipt.get("reason") or "no reason was recorded")
         silent = {name: _why_silent(result) for name, result in receipts.items() if not member_receipts[name]}
         problems = [str(receipt["problem"]) for receipt in member_receipts.values() if receipt.get("problem")]
-        details = "; ".join([*(f"{name} {trouble}" for name, trouble in silent.items()), *problems])
+        details = "; ".join([*(f"{name} {why}" for name, why in silent.items()), *problems])
         producers = [sequencer] if sequencer_receipt.get("healthy") else []
         return Outcome("aborted", height, digest, producers, {}, f"{reason} ({details})" if details else reason)
     healthy, stragglers = [], {}
@@ -62,7 +62,12 @@ def handover_outcome(receipts: Mapping[str, Registered | None], sequencer: str, 
         return Outcome("healthy", height, digest, healthy, stragglers, "")
     reasons = "; ".join(f"{name}: {why}" for name, why in stragglers.items())
     return Outcome(
-        "unhealthy", height, digest, healthy, stragglers, f"too few members have block {_next(height)}: {reasons}"
+        "unhealthy",
+        height,
+        digest,
+        healthy,
+        stragglers,
+        f"too few members have block {_next_height(height)}: {reasons}",
     )
 
 
@@ -70,7 +75,7 @@ def _why_silent(result: Registered | None) -> str:
     return reason_of(result) or str((result or {}).get("msg") or "reported no result")
 
 
-def _next(height: int | None) -> int | str:
+def _next_height(height: int | None) -> int | str:
     return height + 1 if isinstance(height, int) else "N+1"
 
 
@@ -92,7 +97,7 @@ def last_block_of(receipts: Mapping[str, Receipt | None], sequencer: str) -> Las
     return {"n": height, "hash": block_hash} if height is not None and block_hash else {}
 
 
-def rollback_obstacle(
+def rollback_error(
     statuses: Mapping[str, Registered | None],
     last_block: LastBlock | None,
     sequencer: str,
@@ -102,8 +107,8 @@ def rollback_obstacle(
     """Return why a rollback is refused, empty if it is possible. Nothing has been stopped at this point.
 
     ``left_out``: members of the cluster that are not in the inventory, so their blocks are unknown. Without a quorum
-    among them they cannot have made a block alone. ``trust``: value of ``evnode_rollback_trust``, the host whose store
-    is used whatever the other members hold.
+    among them they cannot have produced a block alone. ``trust``: value of ``evnode_rollback_trust``, the host whose
+    block store is used whatever the other members hold.
     """
     if trust:
         return (
@@ -131,7 +136,7 @@ def rollback_obstacle(
     member_statuses: dict[str, Status | None] = {
         name: (result or {}).get("status") for name, result in statuses.items()
     }
-    differing = _other_histories(member_statuses, last_block or {})
+    differing = _describe_forks(member_statuses, last_block or {})
     return (
         f"The members have different blocks at the same height (a fork). {'; '.join(differing)}. {advice}"
         if differing
@@ -139,7 +144,7 @@ def rollback_obstacle(
     )
 
 
-def _other_histories(statuses: Mapping[str, Status | None], last_block: LastBlock) -> list[str]:
+def _describe_forks(statuses: Mapping[str, Status | None], last_block: LastBlock) -> list[str]:
     """Describe each block that was read and differs between members, or from the last block before the handover."""
     differences = []
     member_hashes = {name: _hashes(status) for name, status in statuses.items() if status}
@@ -159,14 +164,14 @@ def _other_histories(statuses: Mapping[str, Status | None], last_block: LastBloc
 
 
 def _hashes(store: Status) -> dict[int, str]:
-    """Return the hashes of the blocks that were read from a store, by height."""
+    """Return the hashes of the blocks that were read from a block store, by height."""
     hashes = {int(height): str(header["hash"]) for height, header in store["headers"].items() if header["hash"]}
     if store["height"] and store["head_hash"]:
         hashes[store["height"]] = store["head_hash"]
     return hashes
 
 
-def highest(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
+def max_height(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
     """Return the greatest height that a member reports, or that of the last handover if it is greater."""
     heights = [status["height"] for status in statuses.values() if status["height"] is not None]
     return max([*heights, int(last_block.get("n") or 0)])
@@ -189,9 +194,9 @@ _LAST_DOWNTIME_STEP = "start, election and first block"
 
 
 def pause_s(receipt: Receipt) -> float | None:
-    """Return for how long no block was made, from the timestamps of the blocks; None if one of them is unknown."""
+    """Return the downtime in seconds, from the timestamps of blocks N and N+1. None if one of them is unknown."""
     times, number = receipt.get("block_time_ns") or {}, receipt.get("n")
-    last, first = times.get(str(number)), times.get(str(_next(number)))
+    last, first = times.get(str(number)), times.get(str(_next_height(number)))
     return None if last is None or first is None else (int(first) - int(last)) / 1e9
 
 
@@ -222,13 +227,15 @@ def describe_downtime(receipt: Receipt) -> str | None:
 
 
 def handover_summary(receipt: Receipt) -> str:
-    """Return a readable summary of a receipt: the last block, the pause and the duration of each part."""
+    """Return a readable summary of a receipt: the last block, the downtime and the duration of each part."""
     if not receipt:
         return "The sequencer's host reported no result of the handover."
     if receipt.get("outcome") != "committed":
         return f"Aborted before the commit: {receipt.get('reason') or 'no reason was recorded'}."
     number, pause = receipt.get("n"), pause_s(receipt)
-    lines = [f"Block production stopped after block {number} ({receipt.get('hash')}) and resumed at {_next(number)}."]
+    lines = [
+        f"Block production stopped after block {number} ({receipt.get('hash')}) and resumed at {_next_height(number)}."
+    ]
     if pause is not None:
         lines.append(f"Downtime: {pause:.1f} s.")
     if phases := split_downtime(pause, receipt.get("parts") or {}):
@@ -236,8 +243,8 @@ def handover_summary(receipt: Receipt) -> str:
     return " ".join(lines)
 
 
-def _advice(receipt: Receipt, command: str) -> str:
-    """Return for how long no block was made in a handover that was called off, and whether repeating it can help."""
+def _retry_advice(receipt: Receipt, command: str) -> str:
+    """Return the downtime of an aborted handover, and whether a retry can help."""
     gap, repeats = receipt.get("gap_s"), int(receipt.get("repeats") or 0)
     sentences = [] if gap is None else [f"Downtime: {gap:.1f} s."]
     if repeats:
@@ -249,14 +256,14 @@ def _advice(receipt: Receipt, command: str) -> str:
 
 
 def cutover_sentence(outcome: Outcome, receipt: Receipt) -> str:
-    """Return the closing message of a failed cutover: its cause, and whether the sequencer makes blocks.
+    """Return the closing message of a failed cutover: its cause, and whether the sequencer produces blocks.
 
     ``receipt``: that of the sequencer's host.
     """
     if outcome.verdict == "aborted" and outcome.healthy:
         return (
             f"Cutover aborted: {outcome.reason}. The single sequencer produces blocks as before. "
-            f"{_advice(receipt, 'the same command again')}"
+            f"{_retry_advice(receipt, 'the same command again')}"
         )
     if outcome.verdict == "aborted":
         return (
@@ -277,7 +284,7 @@ def cutover_sentence(outcome: Outcome, receipt: Receipt) -> str:
 
 
 def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
-    """Return the closing message of a way back that did not succeed."""
+    """Return the closing message of a failed rollback."""
     if back.verdict in ("unhealthy", "unknown"):
         return (
             f"The sequencer's host reported no new block after the rollback ({back.reason}). Check it with --tags "
@@ -286,5 +293,5 @@ def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
     produces = "which is producing blocks" if back.healthy else "but the sequencer's host has seen no new block since"
     return (
         f"Rollback aborted: {back.reason}. The members rejoined the cluster, {produces}. "
-        f"{_advice(receipt, '--tags rollback again')}"
+        f"{_retry_advice(receipt, '--tags rollback again')}"
     )

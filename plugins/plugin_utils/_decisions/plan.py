@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan of a run: its steps, the expected pauses, and a fingerprint that an operator can approve."""
+"""The plan of a run: its steps, the expected downtime, and a fingerprint that an operator can approve."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
 
 
 class Choices(t.TypedDict, total=False):
-    """Settings that change what a run does, see ``Rules.planned``; the rest of them is only compared."""
+    """Settings that change what a run does, see ``Rules.planned``. Further keys only go into the fingerprint."""
 
     application_flags: Mapping[str, Sequence[str]]
     intake_ports: Sequence[int]
@@ -36,20 +36,20 @@ class Choices(t.TypedDict, total=False):
 
 
 class Options(t.TypedDict):
-    """What the run has found out, see ``ChainFacts``, and what the inventory says.
+    """Input of the plan, from discovery (see ``ChainFacts``), preflight and the inventory.
 
-    ``following``: the joiners that follow the chain already. ``new_clients``: the step that installs execution clients.
-    ``store_bytes`` and ``client_bytes``: sizes of what is copied, missing where it is unknown or not copied.
-    ``checkpoint_bytes``: what a copy takes on the disk of its source. ``changing_bytes``: what has to be copied while
-    the source stands still. ``free_disk`` and ``free_memory``: the least of all joiners. ``node_memory``: what the
-    sequencer's node uses. ``choices``: everything that the operator may set and that changes what is done.
+    ``following``: the joiners that already follow the chain. ``new_clients``: the step that installs execution clients.
+    ``store_bytes`` and ``client_bytes``: the sizes of the copied data, None if unknown or not copied.
+    ``checkpoint_bytes``: the disk space that a copy needs on its source. ``changing_bytes``: what has to be copied
+    while the source is stopped. ``free_disk`` and ``free_memory``: the minimum of all joiners. ``node_memory``: what
+    the sequencer's node uses. ``choices``: all settings that change what the run does.
     """
 
     state: str
     joining: Sequence[str]
-    lost: Sequence[str]
+    hosts_without_config: Sequence[str]
     waiting: Sequence[str]
-    apart: Sequence[str]
+    membership_differences: Sequence[str]
     following: Sequence[str]
     new_clients: str
     wiped: str
@@ -81,16 +81,16 @@ _PARTS = {
 _MEMBER = ("name", "node_id", "address", "sequencer")
 _SEPARATOR = "."
 
-# Seconds from the last block until the new producer leads, lowest and highest, as measured on two cores (make bench).
+# Seconds from the last block until the new producer leads, min and max, as measured on two cores (make bench).
 _TO_CLUSTER = (0.7, 2.5)
 TO_SINGLE = (0.8, 4.0)
 # Seconds for which the node stops for a small checkpoint, and bytes per second that a slow disk copies.
-_CHECKPOINT, _SLOW_DISK = (0.3, 3.0), 100e6
+_CHECKPOINT, _SLOW_DISK_BYTES_PER_S = (0.3, 3.0), 100e6
 
 # Blocks per second that a real node fetched on two idle cores, and bytes per second in a network of 1 Gbit/s.
-_FETCHED, _CARRIED = 700.0, 110e6
+_BLOCKS_PER_S, _NETWORK_BYTES_PER_S = 700.0, 110e6
 # From this duration on, ``auto`` copies instead of fetching all blocks.
-_LONG_S = 120.0
+_COPY_THRESHOLD_S = 120.0
 _UNITS = (("days", 86400), ("h", 3600), ("min", 60), ("s", 1))
 # If the journal does not show the last block, the node has to start once more to report it.
 _TO_CLUSTER_UNLOGGED = (1.2, 5.0)
@@ -102,8 +102,8 @@ _DOWNTIME_CAUSES = {
 }
 
 
-class Pause(t.NamedTuple):
-    """Expected time without new blocks in seconds, shortest and longest."""
+class Downtime(t.NamedTuple):
+    """The minimum and maximum expected time without new blocks, in seconds."""
 
     low: float
     high: float
@@ -119,7 +119,7 @@ class Plan(t.NamedTuple):
     headline: list[str]
     rows: list[list[str]]
     steps: list[str]
-    pauses: dict[str, Pause]
+    pauses: dict[str, Downtime]
     failures: list[str]
     fingerprint: str
     idle_s: float = 0
@@ -133,7 +133,7 @@ class Plan(t.NamedTuple):
         return lines + _lazy_note(self.pauses, self.idle_s)
 
 
-def _lazy_note(pauses: Mapping[str, Pause], idle_s: float) -> list[str]:
+def _lazy_note(pauses: Mapping[str, Downtime], idle_s: float) -> list[str]:
     if not pauses or not idle_s:
         return []
     return [f"In lazy mode (node.lazy_mode), without transactions, the next block follows after {idle_s:g} s as usual."]
@@ -144,16 +144,16 @@ def plan(profile: Profile, members: Sequence[MemberFacts], options: Options) -> 
     steps = migration_steps(profile, members, options)
     pauses = {}
     if options["state"] == "regroup":
-        pauses["to the single sequencer"] = expected_pause(profile, TO_SINGLE)
+        pauses["to the single sequencer"] = expected_downtime(profile, TO_SINGLE)
     source = next((member["name"] for member in members if member["sequencer"]), None)
     stops = options["seed"] == "copy" and options["seed_from"] == source
     if stops and options["state"] in ("regroup", "single") and not _is_prepared(options):
         low, high = _CHECKPOINT
-        slowest = high + float(options["changing_bytes"]) / _SLOW_DISK
-        pauses["to a checkpoint of the store"] = expected_pause(profile, (low, slowest))
+        slowest = high + float(options["changing_bytes"]) / _SLOW_DISK_BYTES_PER_S
+        pauses["to a checkpoint of the store"] = expected_downtime(profile, (low, slowest))
     if options["state"] in ("regroup", "single"):
         takes, starts = (_TO_CLUSTER, 1) if profile["logs_blocks"] else (_TO_CLUSTER_UNLOGGED, 2)
-        pauses["to the cluster"] = expected_pause(profile, takes, float(options["rtt_max_ms"]), starts)
+        pauses["to the cluster"] = expected_downtime(profile, takes, float(options["rtt_max_ms"]), starts)
     idle_s = float(profile["longest_interval_s"]) if is_lazy(profile) else 0
     return Plan(
         headline=_headline(members, options, pauses) + _lazy_note(pauses, idle_s),
@@ -184,21 +184,21 @@ def chosen_seed(setting: str, profile: Profile | None, client_unit: str) -> str:
     if pruned_height(profile):
         return "copy"
     executes_all = bool(profile["execution"]) and not client_unit
-    return "copy" if _following_s(profile) >= _LONG_S and not executes_all else "follow"
+    return "copy" if _full_sync_s(profile) >= _COPY_THRESHOLD_S and not executes_all else "follow"
 
 
-def _following_s(profile: Profile) -> float:
+def _full_sync_s(profile: Profile) -> float:
     """Return how long it takes at least to fetch all blocks, and to execute them as the sequencer does."""
     node = profile["node"]
-    return float(node["height"] or 0) * max(1 / _FETCHED, float(node["work_s"] or 0))
+    return float(node["height"] or 0) * max(1 / _BLOCKS_PER_S, float(node["work_s"] or 0))
 
 
-def _copying_s(profile: Profile, options: Options, joiners: int) -> float:
+def _copy_s(profile: Profile, options: Options, joiners: int) -> float:
     """Return how long a copy to all joiners takes, which share the source's network connection."""
     size_each = float(options["store_bytes"] or 0) + float(options["client_bytes"] or 0)
-    rate = min(_CARRIED / max(joiners, 1), float(options["bandwidth"] or _CARRIED))
+    rate = min(_NETWORK_BYTES_PER_S / max(joiners, 1), float(options["bandwidth"] or _NETWORK_BYTES_PER_S))
     executes_all = profile["execution"] and options["client_bytes"] is None
-    return size_each / rate + (_following_s(profile) if executes_all else 0)
+    return size_each / rate + (_full_sync_s(profile) if executes_all else 0)
 
 
 def failures(members: Sequence[MemberFacts]) -> list[str]:
@@ -215,7 +215,7 @@ def failures(members: Sequence[MemberFacts]) -> list[str]:
 
 
 def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: Options) -> str:
-    """Return an identifier of this plan. It has a digest for each part, which tells where two plans differ."""
+    """Return an identifier of this plan. It has a digest for each part, which shows where two plans differ."""
     parts: dict[str, object] = {name: {key: profile.get(key) for key in keys} for name, keys in _PARTS.items()}
     parts["members"] = [{key: member.get(key) for key in _MEMBER} for member in members]
     # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from its digest by guessing.
@@ -245,7 +245,7 @@ def expand(approved: str, current: str) -> str:
     return _SEPARATOR.join(f"{name}-{base64.b32decode(digest.upper()).hex()}" for name, digest in parts)
 
 
-def moved(approved: str, now: str) -> list[str]:
+def changed_parts(approved: str, now: str) -> list[str]:
     """Return the parts in which two fingerprints differ; all parts if the approved text is no fingerprint."""
     digests = [dict(part.rsplit("-", 1) for part in text.split(_SEPARATOR) if "-" in part) for text in (approved, now)]
     return sorted(
@@ -253,8 +253,8 @@ def moved(approved: str, now: str) -> list[str]:
     )
 
 
-def expected_pause(profile: Profile, takes: tuple[float, float], rtt_max_ms: float = 0, starts: int = 1) -> Pause:
-    """Return the expected pause if the new producer leads after ``takes`` seconds, with so many starts of the unit.
+def expected_downtime(profile: Profile, takes: tuple[float, float], rtt_max_ms: float = 0, starts: int = 1) -> Downtime:
+    """Return the expected downtime if the new producer is ready after ``takes`` seconds and ``starts`` unit starts.
 
     ev-node waits until the last block is one block time old, and then for another block time.
     """
@@ -265,7 +265,7 @@ def expected_pause(profile: Profile, takes: tuple[float, float], rtt_max_ms: flo
     start = starts * float(profile["start_s"])
     # Members exchange a few messages between the stop and the first block.
     low, high = takes[0] + 0.9 * start + 4 * rtt_max_ms / 1000, takes[1] + start + 12 * rtt_max_ms / 1000
-    return Pause(round(max(low, block) + block, 1), round(max(high, block) + block, 1))
+    return Downtime(round(max(low, block) + block, 1), round(max(high, block) + block, 1))
 
 
 def _duration(seconds: float) -> str:
@@ -294,11 +294,11 @@ def _sequencer_name(members: Sequence[MemberFacts]) -> str:
 
 
 def _is_prepared(options: Options) -> bool:
-    """Tell whether all new members already follow the chain."""
+    """Return whether all new members already follow the chain."""
     return {*options["joining"]} <= {*(options["following"])}
 
 
-def _headline(members: Sequence[MemberFacts], options: Options, pauses: Mapping[str, Pause]) -> list[str]:
+def _headline(members: Sequence[MemberFacts], options: Options, pauses: Mapping[str, Downtime]) -> list[str]:
     state, source = options["state"], _sequencer_name(members)
     if state == "cluster":
         return _cluster_steps(options)
@@ -334,7 +334,7 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: Optio
         "New members": ", ".join(host for name, host in hosts.items() if name in joining),
     }
     if state == "regroup":
-        rows["Changes"] = " ".join(options["apart"])
+        rows["Changes"] = " ".join(options["membership_differences"])
     if overrides := options["choices"].get("overrides"):
         rows["Confirmed"] = ", ".join(f"{key} {value}" for key, value in overrides.items()) + " (evnode_overrides)"
     if not _is_prepared(options):
@@ -371,8 +371,8 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: Options) ->
     """Return how the new members get the chain data, how long the other method would take, and their resources."""
     stored, clients = options["store_bytes"], options["client_bytes"]
     store_size = f" ({size(float(stored))} each)" if stored else ""
-    following = f"at least {_duration(_following_s(profile))}"
-    copying = f"about {_duration(_copying_s(profile, options, joiners))}"
+    following = f"at least {_duration(_full_sync_s(profile))}"
+    copying = f"about {_duration(_copy_s(profile, options, joiners))}"
     if options["seed"] == "copy":
         client_data = f" and the execution client's data ({size(float(clients))} each)" if clients else ""
         rows = {
@@ -436,7 +436,9 @@ def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: O
         return _cluster_steps(options)
     if options["state"] == "committed":
         for_members = {
-            "restore the configuration that another tool has removed, and start the node": options["lost"],
+            "restore the configuration that another tool has removed, and start the node": options[
+                "hosts_without_config"
+            ],
             "start as a member of the existing cluster": options["waiting"],
         }
         return [f"{', '.join(members)}: {step}." for step, members in for_members.items() if members]

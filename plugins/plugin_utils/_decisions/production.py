@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import typing as t
 
-from .._checks.producer import is_aggregator, makers_of_blocks, running_as
-from .._checks.verify import nodes_beside
+from .._checks.producer import describe_process, is_aggregator, possible_producers
+from .._checks.verify import describe_strays
 from .._model.health import DEGRADED, DOWN, NOTICE, Reason, reason
 from .._model.members import quorum
 from .._model.running_nodes import block_age_s, has_recent_block, profiles_of
@@ -25,9 +25,10 @@ _OUTAGE = "docs/troubleshoot/outage.md"
 
 
 class Hosts(t.NamedTuple):
-    """``statuses``: the hosts that were read. ``unread``: why each of the others was not.
+    """``statuses``: the hosts that were read. ``unread``: the other hosts.
 
-    ``earlier``: the first of two readings. ``sequencer``: the host in evnode_sequencer. ``raft_members``: see there.
+    ``earlier``: the first of two readings. ``sequencer``: the host in evnode_sequencer. ``raft_members``: see
+    ``membership.raft_members``.
     """
 
     statuses: Mapping[str, Status]
@@ -82,7 +83,7 @@ def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
         is_member = status["unit_active"] and status["mode"] in ("raft", "lost")
         if is_member or (_signs_alone(status) and status["height"] is not None):
             return None
-    hosts = [name for name, status in statuses.items() if makers_of_blocks(status)]
+    hosts = [name for name, status in statuses.items() if possible_producers(status)]
     return hosts[0] if len(hosts) == 1 and statuses[hosts[0]]["mode"] != "raft" else None
 
 
@@ -140,20 +141,20 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
     for name, status in statuses.items():
         strays = status["strays"] or []
         if name == without_unit:
-            sequencer, *_others = makers_of_blocks(status)
+            sequencer, *_others = possible_producers(status)
             strays = [stray for stray in strays if stray is not sequencer]
             advice = "Run --tags preflight to see how to move it to a systemd unit."
-            yield reason("no-unit", NOTICE, name, f"Its node runs {running_as(sequencer)}.", advice)
+            yield reason("no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice)
         for stray in strays:
             if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:
                 continue
-            for process in nodes_beside({name: {"strays": [stray], "chain_id": None}}, may_sign=True).get(name, []):
+            for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=True).get(name, []):
                 if stray["aggregator"] and stray["chain_id"]:
                     message = f"SPLIT BRAIN: a sequencer of this chain runs outside the unit: {process}."
                     yield reason(SPLIT_BRAIN, DOWN, name, message, remedy)
                 else:
                     yield reason("second-node", DEGRADED, name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
-            for process in nodes_beside({name: {"strays": [stray], "chain_id": None}}, may_sign=False).get(name, []):
+            for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=False).get(name, []):
                 message = f"Another process looks like a node, but cannot read the signing key: {process}."
                 yield reason("second-node", NOTICE, name, message, "Find out who started it.")
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Who may reach the Raft port of each member, and where the rules of a host say something else."""
+"""Determine who may connect to each member's Raft port, and which firewalls have other rules."""
 
 from __future__ import annotations
 
@@ -32,5 +32,5 @@ def raft_ports(inventory: Inventory) -> RaftPorts:
 
 
 def _differ(accepted: Addresses, known: Addresses) -> bool:
-    """Tell whether rules are missing or outdated; a member that could not be asked keeps the addresses that it had."""
+    """Return whether rules are missing or outdated. A member that could not be queried keeps its old addresses."""
     return accepted.keys() != known.keys() or any(found and found != accepted[name] for name, found in known.items())

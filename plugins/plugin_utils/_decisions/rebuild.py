@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import typing as t
 
+from .._model.check_results import BLOCK
 from .._model.running_nodes import height_of
-from .._model.verdicts import BLOCK
 from .running import RunningError, find_leader, require_quorum_without_joiners
 
 if t.TYPE_CHECKING:

@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decide which stopped members of a cluster may start while some hosts cannot be reached.
+"""Decide which stopped members of a cluster may start while some hosts are unreachable.
 
-A wrong start makes blocks a second time: a member that lags and one with an older state are a quorum, and the blocks
-that both lack may be on the host that is off. ``lab/model/outage.py`` searches for such starts with this function.
+A wrong start causes double-signing: a lagging member and one with outdated state form a quorum, and the blocks that
+both lack may be on the host that is down. ``lab/model/outage.py`` searches for such starts with this function.
 """
 
 from __future__ import annotations
@@ -20,30 +20,30 @@ if t.TYPE_CHECKING:
 
 
 class Report(t.NamedTuple):
-    """What a host that can be reached reports of its member."""
+    """The state of the member on a reachable host."""
 
     name: str
     mode: str | None
-    """``raft``, ``follower`` or ``single``; ``unmanaged`` or ``absent`` where the host has no mode link."""
+    """``raft``, ``follower`` or ``single``; ``unmanaged`` or ``absent`` if the host has no mode link."""
     runs: bool
     """Whether the node's unit is active."""
     cluster: int = 0
     """The number of the last cluster that this host was a member of."""
     log: int = 0
-    """The index of the newest entry in its Raft log; 0 where there is none but the membership.
+    """The index of the newest entry in its Raft log; 0 if there is none but the membership.
 
     Read it after the hosts have reported ``recorded``: the log of a running member grows.
     """
     recorded: Mapping[str, int] = types.MappingProxyType({})
     """By member, this one included, the highest ``log`` that this host has recorded in the cluster of this number."""
     obstacles: Sequence[str] = ()
-    """What has to end before this member may start: a fence, handover, promise, checkpoint or half copy, in words."""
+    """What prevents a start, as text: a fence, handover, promise, checkpoint or incomplete copy."""
 
 
 class Revival(t.NamedTuple):
-    """``start``: the members to start. ``reason``: why others stay stopped, empty where none does.
+    """``start``: the members to start. ``reason``: why others stay stopped, empty if none does.
 
-    ``awaited``: the host that has to come back first, empty where the return of a host is not what is missing.
+    ``awaited``: the host that has to come back first, empty if no host is awaited.
     """
 
     start: tuple[str, ...]
@@ -54,7 +54,7 @@ class Revival(t.NamedTuple):
 def revival(reports: Sequence[Report], members: Sequence[str]) -> Revival:
     """Return which stopped members may start. ``members``: the names of all members of the cluster.
 
-    None starts where a quorum would need a member whose state may be an older one.
+    No member starts if a quorum would need one whose state may be outdated.
     """
     stopped = [report for report in reports if report.name in members and not report.runs]
     if not stopped:
@@ -62,24 +62,26 @@ def revival(reports: Sequence[Report], members: Sequence[str]) -> Revival:
     if alone := [report.name for report in reports if _produces_alone(report)]:
         names = " and ".join(alone)
         return Revival((), f"{names} is set up as a single sequencer, so starting a member could cause a split brain")
-    acting = [report for report in reports if report.name in members and report.runs and report.mode == "raft"]
+    running = [report for report in reports if report.name in members and report.runs and report.mode == "raft"]
     needed = quorum(len(members))
     refused = {report.name: why for report in stopped if (why := _why_stopped(report, reports))}
-    # Members that run are no quorum yet: a start can give an older state among them the votes that it lacks.
-    outdated = {report.name: why for report in acting if (why := next(_outdated(report, reports), ""))}
-    if len(acting) < needed and outdated:
+    # The running members are no quorum yet. A start could give an outdated one the votes that it lacks.
+    outdated = {report.name: why for report in running if (why := next(_outdated_reasons(report, reports), ""))}
+    if len(running) < needed and outdated:
         return Revival(
-            (), f"{_listed(outdated)}. Stop that node before you start another member", _newest(reports, members)
+            (),
+            f"{_join_reasons(outdated)}. Stop that node before you start another member",
+            _awaited_member(reports, members),
         )
     start = tuple(report.name for report in stopped if report.name not in refused)
-    if len(acting) + len(start) >= needed:
-        return Revival(start, _listed(refused))
-    reason = f"a quorum is {needed} of {len(members)} members, but only {len(acting) + len(start)} can run"
-    return Revival((), "; ".join(filter(None, [reason, _listed(refused)])), _newest(reports, members))
+    if len(running) + len(start) >= needed:
+        return Revival(start, _join_reasons(refused))
+    reason = f"a quorum is {needed} of {len(members)} members, but only {len(running) + len(start)} can run"
+    return Revival((), "; ".join(filter(None, [reason, _join_reasons(refused)])), _awaited_member(reports, members))
 
 
 def _produces_alone(report: Report) -> bool:
-    """Tell whether a host makes blocks without a cluster, or does so once its node starts."""
+    """Return whether a host produces blocks without a cluster, or does so once its node starts."""
     return report.mode == "single" or (report.runs and report.mode not in ("raft", "follower"))
 
 
@@ -89,11 +91,11 @@ def _why_stopped(report: Report, reports: Sequence[Report]) -> str:
         return f"is in mode {report.mode}"
     if report.obstacles:
         return f"has {' and '.join(report.obstacles)}"
-    return next(_outdated(report, reports), "")
+    return next(_outdated_reasons(report, reports), "")
 
 
-def _outdated(report: Report, reports: Sequence[Report]) -> Iterator[str]:
-    """Yield the signs that the state of a member is older than one that it had before."""
+def _outdated_reasons(report: Report, reports: Sequence[Report]) -> Iterator[str]:
+    """Yield each sign that a member's state is older than a state that it had before."""
     newest = max(other.cluster for other in reports)
     if report.cluster != newest:
         yield f"belongs to cluster {report.cluster}, but the current cluster is {newest}"
@@ -105,8 +107,8 @@ def _outdated(report: Report, reports: Sequence[Report]) -> Iterator[str]:
             yield f"has an outdated Raft log: it ends at entry {report.log}, but {other.name} saw it reach {recorded}"
 
 
-def _newest(reports: Sequence[Report], members: Sequence[str]) -> str:
-    """Return the member among those that cannot be reached whose Raft log was the longest; empty if all are reached."""
+def _awaited_member(reports: Sequence[Report], members: Sequence[str]) -> str:
+    """Return the unreachable member with the longest recorded Raft log, empty if all are reachable."""
     newest = max(report.cluster for report in reports)
     lost = [name for name in members if name not in {report.name for report in reports}]
 
@@ -116,5 +118,5 @@ def _newest(reports: Sequence[Report], members: Sequence[str]) -> str:
     return max(lost, key=recorded, default="")
 
 
-def _listed(refused: Mapping[str, str]) -> str:
+def _join_reasons(refused: Mapping[str, str]) -> str:
     return "; ".join(f"{name} {why}" for name, why in refused.items())

@@ -11,7 +11,7 @@ from itertools import pairwise
 
 from .._model.running_nodes import block_times, find_leaders, find_raft_nodes
 from .availability import REPLACE_HINT, describe_quorum
-from .rehearsal import leader_restart_downtime
+from .dry_run import leader_restart_downtime
 from .running import RunningError
 
 if t.TYPE_CHECKING:
@@ -86,8 +86,8 @@ def _planned_steps(inventory: Inventory, order: Sequence[str], reasons: Mapping[
         return
     reboots = ", rebooting each host" if inventory.setting("evnode_reboot") else ""
     yield (
-        f"Restart {', '.join(order)} one at a time, with {_applied(inventory)}{reboots}. Each restart waits until the "
-        "other members are in sync."
+        f"Restart {', '.join(order)} one at a time, with {_describe_update(inventory)}{reboots}. Each restart waits "
+        "until the other members are in sync."
     )
     yield from (f"{name}: {reasons[name]}." for name in order)
     if order[-1] in find_leaders(inventory.statuses("before")):
@@ -110,7 +110,7 @@ def restart_report(inventory: Inventory) -> RestartReport:
         selected = scope["selected"]
         who = "All members" if len(selected) == len(inventory.names) else ", ".join(selected)
         verb = "runs" if len(selected) == 1 else "run"
-        lines.append(f"{who} {verb} with {_applied(inventory)}. {_longest_gap(inventory)}")
+        lines.append(f"{who} {verb} with {_describe_update(inventory)}. {_describe_max_gap(inventory)}")
     else:
         lines.append(_nothing_to_apply(inventory))
     return {"lines": [*lines, *_remaining_work(inventory, scope)]}
@@ -120,7 +120,7 @@ def _has_restarted(result: Mapping[str, object] | None) -> bool:
     return bool((result or {}).get("restart_reason"))
 
 
-def _applied(inventory: Inventory) -> str:
+def _describe_update(inventory: Inventory) -> str:
     binary = str(inventory.setting("evnode_program") or "")
     return f"the binary {binary}" if binary else "the settings from the inventory"
 
@@ -146,7 +146,7 @@ def _remaining_work(inventory: Inventory, scope: RestartScope) -> Iterator[str]:
             yield f"Restart pending on {name}: {result['restart_reason']}. To apply it, run {command}"
 
 
-def _longest_gap(inventory: Inventory) -> str:
+def _describe_max_gap(inventory: Inventory) -> str:
     """Return a sentence about the longest time between two blocks since the run began, as far as they were read."""
     first = max((status["height"] or 0 for status in inventory.statuses("before").values()), default=0)
     times = {int(height): time for height, time in block_times(inventory.statuses("after")).items()}

@@ -19,7 +19,7 @@ from .availability import REPLACE_HINT
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from .._model.results import Drilled, Fault, Level
+    from .._model.results import DrillResult, Fault, SyncCheck
     from .._model.status import Status
     from .._settings.inventory import Inventory
 
@@ -28,8 +28,8 @@ class RunningError(HaError):
     """The operation was refused, or its result is unknown; the message says why."""
 
 
-def replace(inventory: Inventory) -> Level:
-    """Return ``holders``, the members that are in sync. Raises RunningError if a replacement may not join yet."""
+def check_replacement(inventory: Inventory) -> SyncCheck:
+    """Return ``in_sync``, the members that are in sync. Raises RunningError if a replacement may not join yet."""
     joining = ", ".join(inventory.chain["joining"])
 
     def refusal(quorum: int, in_sync: int, lag: str) -> str:
@@ -39,7 +39,7 @@ def replace(inventory: Inventory) -> Level:
             "double-sign blocks. Wait until they have caught up, or fix them, and run again."
         )
 
-    return {"holders": require_quorum_without_joiners(inventory, refusal)}
+    return {"in_sync": require_quorum_without_joiners(inventory, refusal)}
 
 
 def require_quorum_without_joiners(inventory: Inventory, refusal: Callable[[int, int, str], str]) -> list[str]:
@@ -56,31 +56,31 @@ def require_quorum_without_joiners(inventory: Inventory, refusal: Callable[[int,
     return in_sync
 
 
-def margin(inventory: Inventory) -> Level:
-    """Return ``holders`` and the ``leader``. Raises RunningError if the chain would stop with one member less.
+def require_spare_member(inventory: Inventory) -> SyncCheck:
+    """Return ``in_sync`` and the ``leader``. Raises RunningError if losing one member would cost the quorum.
 
-    Exactly one member has to report that it leads. Leadership moves within milliseconds and members are read one after
-    the other, so several may report it. If all of these failed, there might be no quorum.
+    Exactly one member must report that it is the leader. Leadership moves within milliseconds and members are not read
+    at the same moment, so several may report it. Stopping all of these could cost the quorum.
     """
-    holders, lagging = split_by_sync(inventory)
-    if len(holders) <= inventory.chain["cluster"]["quorum"]:
+    in_sync, lagging = split_by_sync(inventory)
+    if len(in_sync) <= inventory.chain["cluster"]["quorum"]:
         raise RunningError(
-            f"Stopping the leader would leave no quorum of members in sync (in sync now: {len(holders)} of "
+            f"Stopping the leader would leave no quorum of members in sync (in sync now: {len(in_sync)} of "
             f"{len(inventory.names)}). Not in sync: {describe_lag(lagging)}. Nothing was changed. Fix these members, "
             "and run again."
         )
-    return {"holders": holders, "leader": find_leader(inventory)}
+    return {"in_sync": in_sync, "leader": find_leader(inventory)}
 
 
-def lead(inventory: Inventory) -> Level:
-    """Return the ``leader`` and its ``successor``. Raises RunningError if that member may not take its place.
+def check_leadership_transfer(inventory: Inventory) -> SyncCheck:
+    """Return the ``leader`` and its ``successor``. Raises RunningError if leadership must not be transferred.
 
-    The node of the old leader ends, so a quorum of the others has to be level.
+    The old leader's node exits, so a quorum of the other members must be in sync.
     """
     successor, quorum = inventory.successor, inventory.chain["cluster"]["quorum"]
-    (holders, lagging), leader = split_by_sync(inventory), find_leader(inventory)
-    level_others = [name for name in holders if name != leader]
-    if successor != leader and (successor in lagging or len(level_others) < quorum):
+    (in_sync, lagging), leader = split_by_sync(inventory), find_leader(inventory)
+    peers_in_sync = [name for name in in_sync if name != leader]
+    if successor != leader and (successor in lagging or len(peers_in_sync) < quorum):
         raise RunningError(
             f"Cannot transfer leadership: {successor} must be in sync, and so must a quorum that does not include "
             f"{leader}. Not in sync: {describe_lag(lagging)}. {leader} still leads. Fix these members, and run again. "
@@ -105,7 +105,7 @@ def find_leader(inventory: Inventory) -> str:
     return leaders[0]
 
 
-def others(inventory: Inventory) -> Level:
+def require_peers_in_sync(inventory: Inventory) -> SyncCheck:
     """Return the other members that are in sync. Raises RunningError if ``member`` must not be restarted now.
 
     All other members have to be in sync, except those that were ``down`` before the first restart. A member that has
@@ -122,7 +122,7 @@ def others(inventory: Inventory) -> Level:
                 f"start it, run {inventory.values['commands']['migrate']}"
             )
         # A member without a role does not count for the quorum, and its restart may restore it.
-        return {"holders": in_sync}
+        return {"in_sync": in_sync}
     if failed := {name: lag for name, lag in lagging.items() if name not in down}:
         raise RunningError(
             f"{member} was not restarted, because all other members must be in sync first. Not in sync: "
@@ -133,21 +133,22 @@ def others(inventory: Inventory) -> Level:
             f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
             f"{describe_lag(lagging)}. {REPLACE_HINT}"
         )
-    return {"holders": in_sync}
+    return {"in_sync": in_sync}
 
 
 def split_by_sync(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
-    """Return the members that are level, and what each of the others lacks.
+    """Return the members that are in sync, and what each of the others lacks.
 
-    A level member has every Raft log entry, and nearly every block in its node and its execution client, that any had
-    before. ev-node elects members by their Raft log only, but one whose client lags makes no block. Members are not
-    read at the same moment, but the second reading starts when the first has ended on all of them.
+    A member is in sync if it has every Raft log entry that any member had at the first reading, and nearly every block,
+    in both its node and its execution client. ev-node elects a leader by its Raft log only, but a leader whose client
+    lags produces no blocks. Members are not read at the same moment, but the second reading starts after the first has
+    finished on all of them.
     """
     earlier = inventory.statuses("reference").values()
     raft_index = max((status["raft_index"] or 0 for status in earlier), default=0)
     height = max((status["height"] or 0 for status in earlier), default=0)
     lags = {
-        name: _lag(status, raft_index, height)
+        name: _describe_missing(status, raft_index, height)
         for name, status in inventory.status_results("level").items()
         if name not in inventory.chain["joining"]
     }
@@ -158,8 +159,8 @@ def describe_lag(lagging: Mapping[str, str]) -> str:
     return ", ".join(f"{name} ({lag})" for name, lag in lagging.items())
 
 
-def _lag(status: Status | UnreadableHost, raft_index: int, height: int) -> str:
-    """Return what a member lacks to be level, empty if it is level."""
+def _describe_missing(status: Status | UnreadableHost, raft_index: int, height: int) -> str:
+    """Return what a member lacks, empty if it is in sync."""
     if isinstance(status, UnreadableHost) or not status["raft"] or not status["raft_index"]:
         return "does not respond as a Raft member"
     if status["raft_index"] < raft_index:
@@ -172,11 +173,10 @@ def _lag(status: Status | UnreadableHost, raft_index: int, height: int) -> str:
     return f"execution client at height {client['height']} of {height}" if client["height"] < height - MAX_LAG else ""
 
 
-def drill(inventory: Inventory) -> Drilled:
-    """Return the pause after each fault of this drill, ``faults`` and ``longest_s``, and ``lines`` to print.
+def measure_drill(inventory: Inventory) -> DrillResult:
+    """Return the downtime after each fault of this drill (``faults``, ``longest_s``), and ``lines`` to print.
 
-    ``waits`` tells how long followers wait for a silent leader, which is the largest part of most pauses.
-
+    ``waits`` describes how long followers wait for an unresponsive leader, which is usually most of the downtime.
     Raises RunningError if the blocks that were read do not reach back to the fault.
     """
     last = max((status["height"] or 0 for status in inventory.statuses("level").values()), default=0)
@@ -199,7 +199,7 @@ def drill(inventory: Inventory) -> Drilled:
         f"{one['led']} {one['kind']}: downtime {one['pause_s']:.1f} s, leader afterwards {one['leads']}"
         for one in faults
     ]
-    waits = _waits(inventory)
+    waits = _describe_election_delay(inventory)
     return {
         "faults": faults,
         "longest_s": max(one["pause_s"] for one in faults),
@@ -208,7 +208,7 @@ def drill(inventory: Inventory) -> Drilled:
     }
 
 
-def _waits(inventory: Inventory) -> str:
+def _describe_election_delay(inventory: Inventory) -> str:
     profiles = inventory.profiles
     now_ms = max((float(profile["heartbeat_ms"]) for profile in profiles.values()), default=0.0)
     round_trip_ms = inventory.sequencer_profile["round_trip_ms"]
@@ -221,5 +221,5 @@ def _waits(inventory: Inventory) -> str:
     text = f"Followers waited {span(now_ms)} for an unresponsive leader before they started an election."
     if now_ms <= final_ms:
         return text
-    # The drill has ended the node whose lease needed the longer time-outs.
+    # The drill has stopped the node whose lease needed the longer timeouts.
     return f"{text} To shorten this to {span(final_ms)}, run {inventory.values['commands']['migrate']}"

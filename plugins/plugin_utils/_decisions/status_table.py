@@ -85,7 +85,7 @@ def _row(name: str, status: Status, tip: int) -> StatusRow:
         "raft_index": status["raft_index"],
         "client": status["execution"]["height"] if status["execution"] else None,
         "unit": _UNIT[status["unit_active"]],
-        "since": None if status["unit_since_s"] is None else _span(status["unit_since_s"]),
+        "since": None if status["unit_since_s"] is None else _format_duration(status["unit_since_s"]),
         "version": status["version"],
         "da_access": da["access"]["result"] if da and "access" in da else None,
         # A full node does not learn what the leader has submitted: only Raft replicates that.
@@ -108,7 +108,7 @@ def _role(status: Status) -> str | None:
     return _ROLES.get(status["mode"] or "")
 
 
-def _span(seconds: float) -> str:
+def _format_duration(seconds: float) -> str:
     """Return a duration in its largest fitting unit."""
     for size, name in ((86400, "days"), (3600, "h"), (60, "min")):
         if seconds >= 2 * size:
@@ -121,7 +121,7 @@ def table(rows: Sequence[StatusRow]) -> list[str]:
     values: list[dict[str, object]] = [
         {
             **row,
-            "block_age": None if row["block_age_s"] is None else _span(row["block_age_s"]),
+            "block_age": None if row["block_age_s"] is None else _format_duration(row["block_age_s"]),
             "restart": "pending" if row["restart_pending"] else None,
             **{f"{kind}_service": version for kind, version in row["services"].items()},
         }
@@ -147,14 +147,14 @@ def _format(values: Sequence[Mapping[str, object]], columns: Sequence[str]) -> l
 def full_node_peers(statuses: Mapping[str, Status], addresses: Mapping[str, str]) -> str:
     """Return the value of ``p2p.peers`` for the chain's other full nodes, empty if no node can serve them.
 
-    It names the members of the cluster, or the single sequencer, and only those that answer.
+    It lists the cluster members that respond, or the single sequencer.
     """
-    makers = {
+    producers = {
         name: status for name, status in statuses.items() if status["raft"] or status["mode"] in ("single", "unmanaged")
     }
     peers = []
-    for name, status in makers.items():
-        # The node names the address of one of its interfaces.
+    for name, status in producers.items():
+        # The node reports the address of one of its interfaces.
         transport = _LISTEN_ADDRESS.fullmatch(str(status["p2p_address"] or ""))
         peer_id = str(status["peer_id"] or "")
         if not transport or not peer_id.isalnum():

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the module adopt returns of a sequencer that runs in a container or a terminal."""
+"""The result of the module adopt for a sequencer that runs in a container or a terminal."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from .strays import Origin, PublishedPort, Stray
 
 
 class Adoption(t.TypedDict):
-    """An earlier move. ``old`` names the container or process, ``before`` and ``after`` are the paths of the home."""
+    """An earlier adoption. ``old``: the container or process. ``before`` and ``after``: the paths of the home."""
 
     phase: str
     run: str
@@ -24,7 +24,7 @@ class Adoption(t.TypedDict):
 
 
 class Adopted(Adoption, total=False):
-    """Also says why ``docker compose up`` would fail, if it would, and what to add to a Compose file."""
+    """``trouble``: why ``docker compose up`` would fail. ``compose``: lines to add to the Compose file."""
 
     compose_problem: str
     compose: t.Sequence[str]
@@ -36,7 +36,7 @@ class Listener(t.TypedDict):
 
 
 class OtherContainer(t.TypedDict):
-    """A container in a network of the node's. ``names`` are those at which it is reached there."""
+    """Another container in one of the node's networks. ``names``: its DNS names there."""
 
     name: str
     service: str | None
@@ -59,7 +59,7 @@ class NetworkFacts(t.TypedDict):
 
 
 class HelperFacts(t.TypedDict):
-    """A container that shares the client's network, with the ports at which it listens there."""
+    """A sidecar container that shares the client's network, and the ports on which it listens."""
 
     name: str
     origin: Origin
@@ -69,9 +69,10 @@ class HelperFacts(t.TypedDict):
 
 
 class ClientFacts(t.TypedDict, total=False):
-    """The container with the node's execution client. ``stays`` says why it cannot move; else the rest is there.
+    """The container of the node's execution client.
 
-    ``data`` is its data directory, ``data_on_host`` the same one as the host sees it.
+    ``stays``: why it cannot be adopted. Without it, all other keys are present. ``data``: its data directory.
+    ``data_on_host``: the path of that directory on the host.
     """
 
     name: str
@@ -88,7 +89,7 @@ class ClientFacts(t.TypedDict, total=False):
 
 
 class AdoptFacts(t.TypedDict, total=False):
-    """``nodes``: those that may make blocks beside the unit. The rest is known where there is one, its ``origin``."""
+    """``nodes``: possible producers outside the unit. The keys from ``origin`` on need exactly one such node."""
 
     adoption: Adopted | None
     service: t.Mapping[str, str]
@@ -98,13 +99,13 @@ class AdoptFacts(t.TypedDict, total=False):
     variables: t.Sequence[str]
     neighbours: t.Sequence[str]
     dependents: t.Sequence[str]
-    generated: bool  # whether the unit that runs its container was made at boot
+    generated: bool  # whether the unit that runs its container was generated at boot
     network: NetworkFacts | None
     client: ClientFacts | None
 
 
 class MoveEnd(t.TypedDict):
-    """How a move has ended. ``pause_s`` is None if the node makes no block."""
+    """The outcome of an adoption. ``pause_s``: the downtime, None if the node produces no blocks."""
 
     phase: str
     old: str

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The chain as the first stage of a run describes it, for all later ones."""
+"""The result of discovery: the state of the chain and the work to do. All later stages use it."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class _MemberFactsRequired(t.TypedDict):
 
 
 class MemberFacts(_MemberFactsRequired, total=False):
-    """A member of a cluster. ``sequencer``: whether it makes blocks alone before and after the cluster."""
+    """A cluster member. ``sequencer``: whether it is the single sequencer before and after the cluster."""
 
     peer_id: str
 
@@ -43,7 +43,7 @@ class Endpoint(t.TypedDict):
 
 
 class StatusRow(t.TypedDict):
-    """A member in the table of the status. ``trouble`` holds sentences about its problems."""
+    """A member's row in the status table. ``trouble``: a sentence for each of its problems."""
 
     member: str
     role: str | None
@@ -71,16 +71,21 @@ class OutdatedSequencer(t.TypedDict):
 
 
 class ChainFacts(t.TypedDict):
-    """``state``: ``single``, ``committed``, ``cluster``, ``regroup``, ``replace`` or ``unknown``.
+    """The variable ``discovery_chain``.
 
-    ``changes``: whether this run changes hosts. ``cluster``: the one that runs, or the next one. ``old``: the one that
-    ends in this run because the inventory has other members, ``taken_out`` its members that are in it no more, with
-    their Raft addresses. ``apart`` has a sentence for each difference to the inventory, ``missing`` the node ids that
-    it lacks. ``acting``, ``waiting`` and ``away`` are the parts of the running cluster, see ``Parts``. ``lost``: hosts
-    whose configuration was removed. ``unread``: hosts that could not be read, with the reason. ``outdated``: why the
-    sequencer's host is not believed. ``starting``: the members of a cluster that is already made whose node does not
-    run as it should. ``joining``: the machines that become members. ``seed``: ``follow`` or ``copy``, with
-    ``seed_from`` as the source. ``down``: the unread members that this run works without, as a quorum remains.
+    ``state``: ``single``, ``committed``, ``cluster``, ``regroup``, ``replace`` or ``unknown``. ``changes``: whether
+    this run changes hosts. ``sequencer`` is empty if that host could not be read.
+
+    ``cluster``: the running cluster, or else the next one. ``old``: the cluster that this run dissolves because the
+    inventory has other members. ``taken_out``: the Raft address of each of its members that is removed.
+    ``membership_differences``: a sentence for each difference between the inventory and the Raft membership.
+    ``missing``: the node ids that the inventory lacks. ``raft_members``, ``waiting`` and ``away``: see
+    ``MembersByMode``.
+
+    ``unread``: the error of each host that could not be read. ``down``: those of them that this run works without,
+    because a quorum remains. ``hosts_without_config``: members whose configuration was removed. ``starting``: members
+    of an existing cluster whose node has to be started or enabled. ``joining``: hosts that become members. ``seed``:
+    ``follow``, or ``copy`` with ``seed_from`` as the source.
     """
 
     run: str
@@ -98,10 +103,10 @@ class ChainFacts(t.TypedDict):
     outdated: OutdatedSequencer | None
     outage: bool
     lacks_quorum: bool
-    lost: t.Sequence[str]
+    hosts_without_config: t.Sequence[str]
     missing: t.Sequence[str]
-    apart: t.Sequence[str]
-    acting: t.Sequence[str]
+    membership_differences: t.Sequence[str]
+    raft_members: t.Sequence[str]
     waiting: t.Sequence[str]
     starting: t.Sequence[str]
     joining: t.Sequence[str]

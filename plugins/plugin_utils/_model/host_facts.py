@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the modules host_info, rtt_info and member_client return of a host, for preflight."""
+"""The results of the modules host_info, rtt_info and member_client, for preflight."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class KmsAccess(t.TypedDict):
 
 
 class ClientAnswer(t.TypedDict):
-    """What an execution client answers; ``reason`` says why a value is missing."""
+    """The responses of an execution client. ``reason``: why a value is None."""
 
     version: str | None
     genesis_hash: str | None
@@ -67,7 +67,7 @@ class ClientAnswer(t.TypedDict):
 
 
 class ClientData(t.TypedDict, total=False):
-    """The unit of an execution client whose data can be copied; ``reason`` says why they cannot."""
+    """The unit of an execution client. If its data cannot be copied, there is only the ``reason``."""
 
     unit: str
     kind: str
@@ -155,8 +155,8 @@ class _PortAnswerRequired(t.TypedDict):
     source: str | None
 
 
-class PortAnswer(_PortAnswerRequired, total=False):
-    """What happened when a port of another host was tried; see ``module_utils/_facts/port.py``."""
+class PortProbe(_PortAnswerRequired, total=False):
+    """The result of connecting to a port of another host; see ``module_utils/_facts/port.py``."""
 
     unit: str | None
     rehearsal: bool
@@ -177,14 +177,14 @@ class _RoundTripsRequired(t.TypedDict):
     full_size: bool | None
 
 
-class RoundTrips(_RoundTripsRequired, total=False):
-    """The connections from one member to another, see ``module_utils/_facts/rtt.py``."""
+class RttMeasurement(_RoundTripsRequired, total=False):
+    """RTT, loss and MTU from one member to another; see ``module_utils/_facts/rtt.py``."""
 
     reason: str
 
 
 class NewClient(t.TypedDict):
-    """What a new machine says of the sequencer's execution client: whether it gets one, and why it cannot."""
+    """Whether a new host needs an execution client, and what prevents its installation."""
 
     needed: bool
     lacking: t.Sequence[str]

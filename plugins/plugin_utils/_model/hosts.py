@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The part that each host plays in the chain, as sequencer_info has read it."""
+"""The role of each host in the chain, and the type of a host that could not be read."""
 
 from __future__ import annotations
 

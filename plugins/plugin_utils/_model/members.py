@@ -24,7 +24,7 @@ if t.TYPE_CHECKING:
     from .chain import MemberFacts, OutdatedSequencer
 
 
-def settings_apart(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
+def describe_differing_settings(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
     """Return a sentence for each setting in which a member differs from ``reference``.
 
     Mappings are not shown, because they may hold a token.
@@ -52,7 +52,7 @@ def migration_state(modes: Mapping[str, str | None], sequencer: str | None) -> s
     """
     sequencer_mode = modes.get(sequencer) if sequencer else None
     if sequencer_mode == LOST:
-        # Also where all have lost it. After a rollback the others follow, and this host has its own files back.
+        # This includes the case that all have lost it. After a rollback the others are full nodes.
         return "unknown" if set(modes.values()) & {"follower", "single", "unmanaged"} else "committed"
     if sequencer_mode in (None, "absent", "follower"):
         return "unknown"
@@ -80,31 +80,31 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
         newer = [name for name in members if hosts[name].cluster == newest]
         known = f"only knows cluster {number}" if number else "knows no cluster"
         return {
-            "finding": f"{sequencer} has outdated state, for example from a restored snapshot: {_listed(newer)} in "
-            f"cluster {newest}, but {sequencer} {known}.",
+            "finding": f"{sequencer} has outdated state, for example from a restored snapshot: "
+            f"{_list_with_verb(newer)} in cluster {newest}, but {sequencer} {known}.",
             "remedy": f"Stop its unit immediately to prevent double-signing. {wipe}",
         }
     size = max(len(hosts[name].membership) for name in members)
     if host.mode == "raft" or not size or len(members) < quorum(size):
         return None
     return {
-        "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but {_listed(members)} still "
-        f"in cluster {newest}, enough for a quorum.",
+        "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but "
+        f"{_list_with_verb(members)} still in cluster {newest}, enough for a quorum.",
         "remedy": "Run --tags status to see which side produces the chain's blocks. If it is the cluster, stop the "
         f"unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the units on the other hosts and remove "
         "the node's home directory there.",
     }
 
 
-def _listed(names: Sequence[str]) -> str:
+def _list_with_verb(names: Sequence[str]) -> str:
     """Return names with the verb that follows them."""
     return f"{', '.join(names)} {'are' if len(names) > 1 else 'is'}"
 
 
-def follows_its_cluster(hosts: Mapping[str, Host], sequencer: str) -> bool:
-    """Tell whether the sequencer's host only follows the cluster that it belongs to, after a broken-off way back.
+def is_full_node_of_own_cluster(hosts: Mapping[str, Host], sequencer: str) -> bool:
+    """Return whether the sequencer's host is a full node of its own cluster, as after an interrupted rollback.
 
-    All others have to be in it: one that has left may have promised to stay out.
+    All other hosts must still be in that cluster, because one that has left may have promised to stay out.
     """
     host = hosts.get(sequencer, Host())
     others = [other for name, other in hosts.items() if name != sequencer]
@@ -115,56 +115,58 @@ def follows_its_cluster(hosts: Mapping[str, Host], sequencer: str) -> bool:
     )
 
 
-class Gaps(t.NamedTuple):
-    """Differences between the inventory and the membership of the cluster.
+class MembershipDiff(t.NamedTuple):
+    """Differences between the inventory and the Raft membership.
 
-    ``left_out``: node ids of cluster members that are not in the inventory. ``apart``: a sentence for each difference,
-    for these members as well as for hosts that are no members or have another Raft address.
+    ``left_out``: the node ids of members that are not in the inventory. ``differences``: a sentence for each of these,
+    and for each host that is not a member or has another Raft address.
     """
 
     left_out: list[str]
-    apart: list[str]
+    differences: list[str]
 
 
-def cluster_gaps(
+def compare_membership(
     hosts: Mapping[str, Host],
     sequencer: str,
     members: Sequence[MemberFacts],
     wiped: str = "",
-) -> Gaps:
-    """Compare the inventory with the membership that the sequencer's host has; no gaps if it is in no cluster.
+) -> MembershipDiff:
+    """Compare the inventory with the Raft membership on the sequencer's host. Without a cluster there is no difference.
 
-    The membership of a cluster is fixed when it is created: it is in the Raft logs, whatever is configured later.
-    ``wiped`` names a host that has lost its data and may take its old place again.
+    The membership is fixed when a cluster is created: it is in the Raft logs, whatever is configured later. ``wiped``:
+    a host that has lost its data and may rejoin under its old node id.
     """
     membership = dict(membership_of(hosts, sequencer))
     if not membership:
-        return Gaps([], [])
-    apart = []
+        return MembershipDiff([], [])
+    differences = []
     for member in members:
         name, node_id, address = str(member["name"]), str(member["node_id"]), str(member["raft_address"])
         raft_address = membership.pop(node_id, None)
         if raft_address is None:
-            apart.append(f"{name} ({node_id}) is not a member of the cluster.")
-        elif _canonical(raft_address) != _canonical(address):
-            apart.append(f"{name} ({node_id}) is at {raft_address} in the cluster and at {address} in the inventory.")
-        elif _is_of_an_older(hosts, name, sequencer):
-            apart.append(f"{name} ({node_id}) belongs to an older cluster, not to the running one.")
+            differences.append(f"{name} ({node_id}) is not a member of the cluster.")
+        elif _normalize_address(raft_address) != _normalize_address(address):
+            differences.append(
+                f"{name} ({node_id}) is at {raft_address} in the cluster and at {address} in the inventory."
+            )
+        elif _is_in_older_cluster(hosts, name, sequencer):
+            differences.append(f"{name} ({node_id}) belongs to an older cluster, not to the running one.")
         elif hosts.get(name, Host()).mode == "absent" and name != wiped:
-            apart.append(
+            differences.append(
                 f"{name} ({node_id}) is a member of the cluster, but its host no longer has any cluster state. If the "
                 f"old host was wiped or permanently destroyed, run with -e evnode_wiped={name} to replace it with this "
                 "one, without downtime."
             )
-    apart += [
+    differences += [
         f"{node_id} at {raft_address} is a member of the cluster but is not in the inventory."
         for node_id, raft_address in membership.items()
     ]
-    return Gaps(sorted(membership), apart)
+    return MembershipDiff(sorted(membership), differences)
 
 
-def _is_of_an_older(hosts: Mapping[str, Host], name: str, sequencer: str) -> bool:
-    """Tell whether a host still runs as a member of an earlier cluster, for example after a long downtime."""
+def _is_in_older_cluster(hosts: Mapping[str, Host], name: str, sequencer: str) -> bool:
+    """Return whether a host still runs as a member of an earlier cluster, for example after a long downtime."""
     host, current = hosts.get(name, Host()), hosts.get(sequencer, Host())
     return host.mode == "raft" and host.cluster < current.cluster
 
@@ -172,7 +174,7 @@ def _is_of_an_older(hosts: Mapping[str, Host], name: str, sequencer: str) -> boo
 def membership_of(hosts: Mapping[str, Host], sequencer: str) -> Mapping[str, str]:
     """Return the Raft address of each member of the running cluster by its node id.
 
-    The sequencer's host has it, or another member where that host has lost its configuration.
+    The sequencer's host has it, or another member if that host has lost its configuration.
     """
     host = hosts.get(sequencer, Host())
     if host.mode not in (LOST, "follower"):
@@ -181,26 +183,26 @@ def membership_of(hosts: Mapping[str, Host], sequencer: str) -> Mapping[str, str
     return next((other.membership for other in others if other.membership), {})
 
 
-class Parts(t.NamedTuple):
-    """Members of the running cluster by state.
+class MembersByMode(t.NamedTuple):
+    """The members of the running cluster, grouped by mode.
 
-    ``acting``: hosts that run in Raft mode. ``waiting``: members that still run as followers. ``away``: number of the
+    ``raft_members``: hosts in Raft mode. ``waiting``: members that still run as full nodes. ``away``: the number of
     other members, whose state is unknown.
     """
 
-    acting: list[str]
+    raft_members: list[str]
     waiting: list[str]
     away: int
 
 
-def cluster_parts(hosts: Mapping[str, Host], sequencer: str, members: Sequence[MemberFacts]) -> Parts:
+def group_by_mode(hosts: Mapping[str, Host], sequencer: str, members: Sequence[MemberFacts]) -> MembersByMode:
     """Group the members of the running cluster by the mode that each host reports."""
     membership = membership_of(hosts, sequencer)
-    acting = [
+    raft_members = [
         name
         for name, host in hosts.items()
-        if not _is_of_an_older(hosts, name, sequencer)
-        # The sequencer's host may have left first, to fetch blocks that it lacked. It leads every way back.
+        if not _is_in_older_cluster(hosts, name, sequencer)
+        # The sequencer's host may have left first, to fetch blocks that it lacked. It coordinates every rollback.
         and (host.mode == "raft" or (name == sequencer and host.mode == "follower"))
     ]
     ids = {str(member["name"]): str(member["node_id"]) for member in members}
@@ -209,16 +211,16 @@ def cluster_parts(hosts: Mapping[str, Host], sequencer: str, members: Sequence[M
         for name, host in hosts.items()
         if name != sequencer and host.mode == "follower" and ids.get(name) in membership
     ]
-    return Parts(acting, waiting, max(0, len(membership) - len(acting) - len(waiting)))
+    return MembersByMode(raft_members, waiting, max(0, len(membership) - len(raft_members) - len(waiting)))
 
 
 def quorum(members: int) -> int:
-    """Return how many members of a cluster of this size can elect a leader and make blocks."""
+    """Return how many members of a cluster of this size are needed to elect a leader and produce blocks."""
     return members // 2 + 1
 
 
-def regroup_obstacle(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
-    """Return why a cluster of other members cannot be created, empty if it can."""
+def membership_change_error(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
+    """Return why the members of the cluster cannot be changed, empty if they can."""
     mode = hosts.get(sequencer, Host()).mode
     if mode != "raft":
         return (
@@ -233,7 +235,7 @@ def regroup_obstacle(hosts: Mapping[str, Host], sequencer: str, left_out: Sequen
     return ""
 
 
-def _canonical(address: str) -> str:
+def _normalize_address(address: str) -> str:
     """Return a ``host:port`` in a normal form, so that two spellings of an IP address compare equal."""
     host, port = split_address(address)
     try:

@@ -43,7 +43,7 @@ class SignerFacts(t.TypedDict):
 
 
 class NodeFacts(t.TypedDict):
-    """What the running node answered; ``reason`` says why a value is missing."""
+    """The responses of the running node. ``reason``: why a value is None."""
 
     height: int | None
     hash: str | None

@@ -2,9 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the module sequencer_info returns in its two runs, before ``_node_config/profile.py`` makes a profile of it.
+"""The raw results of the module sequencer_info, from which ``_node_config/profile.py`` builds a profile.
 
-The first run reads unit, process and files. Their settings tell the second one what else to look at.
+The module runs twice. The first run reads the unit, the process and the files. Their settings determine what the second
+run probes.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ UnitUser = t.NewType("UnitUser", str)
 
 
 class AccountFacts(t.TypedDict):
-    """The account of a unit; the numbers are None where it does not exist."""
+    """The account of a unit. The ids are None if it does not exist."""
 
     user: UnitUser
     group: str | None
@@ -30,7 +31,7 @@ class AccountFacts(t.TypedDict):
 
 
 class UnitProperties(t.TypedDict, total=False):
-    """Properties of systemd under their own names."""
+    """Unit properties, named as in systemd."""
 
     LoadState: str
     ActiveState: str
@@ -45,7 +46,7 @@ class UnitProperties(t.TypedDict, total=False):
 class ExposedFile(t.TypedDict, total=False):
     """A file that root reads, and that the service account can write or replace at ``exposed_path``.
 
-    ``unread``: why its content is not known. ``commands``: those that run as root with what it holds.
+    ``unread``: why its content is unknown. ``commands``: the commands that it controls and that run as root.
     """
 
     path: str
@@ -57,7 +58,7 @@ class ExposedFile(t.TypedDict, total=False):
 
 
 class UnitSettings(t.TypedDict):
-    """What the unit's files say; ``db_path_by_root`` is the value without files that the service account can write."""
+    """Settings from the unit's files. ``db_path_by_root`` ignores files that the service account can write."""
 
     environment: t.Sequence[str]
     environment_files: t.Sequence[str]
@@ -119,7 +120,7 @@ class Genesis(t.TypedDict):
 
 
 class NodeFiles(t.TypedDict):
-    """Program, genesis and node key."""
+    """The node's binary, genesis and node key."""
 
     binary_sha256: str | None
     running_sha256: str | None
@@ -165,7 +166,7 @@ class ProbeRequest(t.TypedDict):
     signer_file: str | None
     paths: t.Mapping[str, str | None]
     rpc_address: str
-    patience_s: float
+    timeout_s: float
     stale_s: float
     is_member: bool
     unit: str

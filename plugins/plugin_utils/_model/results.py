@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What each decision returns. Tasks read it under the names here, and reports do."""
+"""The results of the decisions. Roles and the report read these keys."""
 
 from __future__ import annotations
 
@@ -10,40 +10,41 @@ import typing as t
 
 from .chain import ChainFacts, StatusRow
 from .health import Health
-from .host_facts import RoundTrips
+from .host_facts import RttMeasurement
 from .status import ProtectionProblem, Receipt
 
 Statistics = t.Mapping[str, object]
 """Values for ``set_stats``; AWX hands them to later jobs."""
 
 
-class Judged(t.TypedDict):
-    """Verdicts, and the same as a table."""
+class CheckTable(t.TypedDict):
+    """Check results, as data and as a table."""
 
     verdicts: t.Sequence[t.Mapping[str, str]]
     table: str
 
 
-class Preflight(Judged):
+class Preflight(CheckTable):
     blocked: bool
-    round_trips: t.Mapping[str, t.Sequence[RoundTrips]]
+    round_trips: t.Mapping[str, t.Sequence[RttMeasurement]]
 
 
-class PauseFacts(t.TypedDict):
+class DowntimeRange(t.TypedDict):
     low: float
     high: float
 
 
-class Planned(t.TypedDict):
-    """``expected`` has the pauses in sentences, ``settings`` those of the inventory that are not at their defaults.
+class PlanResult(t.TypedDict):
+    """The plan of a run.
 
-    ``text``: the whole plan as lines. ``shown``: the lines that this run prints.
+    ``text``: the whole plan as lines. ``shown``: the lines that this run prints. ``expected``: the expected downtime,
+    as sentences. ``settings``: the settings that differ from their defaults.
     """
 
     text: t.Sequence[str]
     shown: t.Sequence[str]
     steps: t.Sequence[str]
-    pauses: t.Mapping[str, PauseFacts]
+    pauses: t.Mapping[str, DowntimeRange]
     failures: t.Sequence[str]
     fingerprint: str
     idle_s: float
@@ -68,15 +69,15 @@ class _HandoverEndRequired(t.TypedDict):
     stats: Statistics
 
 
-class HandoverEnd(_HandoverEndRequired, total=False):
-    """The outcome of a handover with the receipt of the sequencer's host, as ``summary`` and ``short``er."""
+class HandoverResult(_HandoverEndRequired, total=False):
+    """The outcome of a handover, with the sequencer's receipt. ``short`` is a one-line form of ``summary``."""
 
     note: str
     producing: str
     members: t.Sequence[StatusRow]
 
 
-class Verified(Judged):
+class VerifyResult(CheckTable):
     """``peers``: value of ``p2p.peers`` for other full nodes. ``blocks``: time of each block that was read, in ns."""
 
     passed: bool
@@ -99,7 +100,7 @@ class _ClosingRequired(t.TypedDict):
     failure: str
 
 
-class Closing(_ClosingRequired, total=False):
+class RunSummary(_ClosingRequired, total=False):
     """The health of the chain at the end of a run. ``lines`` are printed last, and ``failure`` is empty for success.
 
     ``resumed``: whether this run has ended an outage. Only ``status`` has ``status_table`` and ``status_file``.
@@ -115,38 +116,39 @@ class Closing(_ClosingRequired, total=False):
     stats: Statistics
 
 
-class WayBack(t.TypedDict):
+class RollbackCheck(t.TypedDict):
     """``floor``: the highest block that is known to exist. ``behind``: whether the sequencer's host has to catch up."""
 
     floor: int
     behind: bool
 
 
-class Revived(t.TypedDict):
+class OutageRecovery(t.TypedDict):
     start: t.Sequence[str]
     sentence: str
 
 
 class RaftPorts(t.TypedDict):
-    """``addresses``: by member, those from which each other member may connect to it, by its name; none if unknown.
+    """The source addresses for the Raft firewall.
 
-    ``differ``: the members of a cluster whose Raft port other hosts reach, or not all of these.
+    ``addresses``: for each member, the source addresses of each other member, empty if unknown. ``differ``: the members
+    whose firewall rules are missing or outdated.
     """
 
     addresses: t.Mapping[str, t.Mapping[str, t.Sequence[str]]]
     differ: t.Sequence[str]
 
 
-class Level(t.TypedDict, total=False):
-    """``holders``: the members that are level with the newest state of the cluster."""
+class SyncCheck(t.TypedDict, total=False):
+    """``in_sync``: the members that have the cluster's latest Raft log entries and blocks."""
 
-    holders: t.Sequence[str]
+    in_sync: t.Sequence[str]
     leader: str
     successor: str
 
 
 class Fault(t.TypedDict):
-    """A fault of a drill: what happened to the member that ``led``, and which one ``leads`` since."""
+    """A fault injected by a drill. ``led``: the leader before it. ``leads``: the leader after it."""
 
     kind: str
     pause_s: float
@@ -154,7 +156,7 @@ class Fault(t.TypedDict):
     leads: str
 
 
-class Drilled(t.TypedDict):
+class DrillResult(t.TypedDict):
     faults: t.Sequence[Fault]
     longest_s: float
     lines: t.Sequence[str]
@@ -162,13 +164,13 @@ class Drilled(t.TypedDict):
 
 
 class Decisions(t.TypedDict, total=False):
-    """Results by the name of their decision, as far as a report shows them."""
+    """Results by the name of their decision, for the report."""
 
     chain: ChainFacts
     preflight: Preflight
-    plan: Planned
-    cutover: HandoverEnd
-    back: HandoverEnd
-    verify: Verified
-    health: Closing
-    drill: Drilled
+    plan: PlanResult
+    cutover: HandoverResult
+    back: HandoverResult
+    verify: VerifyResult
+    health: RunSummary
+    drill: DrillResult

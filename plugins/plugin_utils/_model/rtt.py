@@ -11,10 +11,10 @@ import typing as t
 if t.TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from .host_facts import RoundTrips
+    from .host_facts import RttMeasurement
 
 
-def max_rtt_ms(measurements: Iterable[RoundTrips], default: float = 0.0) -> float:
+def max_rtt_ms(measurements: Iterable[RttMeasurement], default: float = 0.0) -> float:
     """Return the largest RTT that ``rtt_info`` measured, or ``default`` if no peer answered."""
     samples = (measurement["max_ms"] for measurement in measurements)
     return max((float(sample) for sample in samples if sample is not None), default=default)

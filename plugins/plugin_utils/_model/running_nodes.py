@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the module node_status_info has read of running nodes."""
+"""Helpers for the statuses that the module node_status_info returns."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
     from .status import Status
 
 MAX_LAG = 5
-"""How many blocks a node or its execution client may be behind and still counts as level."""
+"""How many blocks a node or its execution client may be behind and still count as in sync."""
 
 
 def responding(results: Mapping[str, Status | UnreadableHost]) -> dict[str, Status]:
@@ -53,7 +53,7 @@ def block_age_s(status: Status) -> float | None:
 
 
 def has_recent_block(status: Status, interval_s: float) -> bool:
-    """Return whether a node's newest block is recent enough for a chain with at most ``interval_s`` between blocks."""
+    """Return whether a node's latest block is recent enough for a chain with at most ``interval_s`` between blocks."""
     age_s = block_age_s(status)
     return age_s is not None and age_s <= 2 * interval_s
 

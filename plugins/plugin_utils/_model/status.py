@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the module node_status_info returns of a member, and the receipt of its last handover."""
+"""The result of the module node_status_info: a member's status, and the receipt of its last handover."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if t.TYPE_CHECKING:
 
 
 class Header(t.TypedDict):
-    """A block of the chain. ``hash`` is missing while there is no block on top of it."""
+    """A block header. ``hash`` can be None for the latest block, because it is read from the next one."""
 
     hash: str | None
     parent: str
@@ -31,7 +31,7 @@ class Fork(t.TypedDict):
 
 
 class History(t.TypedDict):
-    """The blocks that were compared with the parent hash in the next one, and those that differ from it."""
+    """The range of blocks that was compared with the parent hash in the next block, and the mismatches."""
 
     lowest: int
     highest: int
@@ -39,7 +39,7 @@ class History(t.TypedDict):
 
 
 class ClientStatus(t.TypedDict):
-    """The newest block of an execution client, and its hashes by height."""
+    """The latest block of an execution client, and its hashes by height."""
 
     height: int
     hash: str
@@ -108,7 +108,7 @@ class LastBlock(t.TypedDict, total=False):
 
 
 class Receipt(LastBlock, total=False):
-    """The result of a handover as recorded on a host; see ``module_utils/_handover/program.py``.
+    """The result of a handover as recorded on a host; see ``module_utils/_handover/binary.py``.
 
     No key is required: the file may be missing, incomplete, or written by an earlier release.
     """

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a host returns of nodes that run beside the sequencer's unit, and of how a process was started."""
+"""Node processes that run outside the sequencer's unit, and how a process was started."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Mount(t.TypedDict):
 
 
 class Container(t.TypedDict, total=False):
-    """A container as its engine describes it; ``unread`` says why the engine does not."""
+    """A container as its engine describes it. ``unread``: why the engine returned no description."""
 
     id: str
     engine: str
@@ -92,7 +92,7 @@ class Stray(t.TypedDict):
     origin: Origin | None
 
 
-class Beside(t.TypedDict):
+class StrayReport(t.TypedDict):
     """The node processes outside of a member's unit, and the chain that the member belongs to."""
 
     strays: t.Sequence[Stray] | None

@@ -15,17 +15,17 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
 
+from .._model.check_results import BLOCK, RULES, WARN, declare_rule
 from .._model.readings import NO_ANSWER
-from .._model.verdicts import BLOCK, RULES, WARN, declare_rule
 from .member_files import RAFT_SETTINGS
 from .unfit import BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
 
+    from .._model.check_results import Rule
     from .._model.profile import Problem
     from .._model.readings import Access, NodeAnswer, Probed, ProcessFacts, SignerFile
-    from .._model.verdicts import Rule
     from .profile import Reading
 
 # Tolerance when the time of a file is compared with the start of a process: the start is known in whole seconds, and

@@ -32,9 +32,9 @@ from .unfit import BAD_SETTING
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
+    from .._model.check_results import Rule
     from .._model.profile import Problem, Profile, SettingFacts
     from .._model.readings import Probed, ProbeRequest, ProbeResult, Raw
-    from .._model.verdicts import Rule
 
 # Time that a node gets to answer and to produce a block, because preflight may run right after its start.
 _STARTUP_TIMEOUT_S = 5.0
@@ -145,7 +145,7 @@ class Reading:
             },
             "rpc_address": self.rpc_address if process else "",
             # A cluster member without a quorum never answers, so do not wait for it.
-            "patience_s": _STARTUP_TIMEOUT_S if self.is_alone else 0,
+            "timeout_s": _STARTUP_TIMEOUT_S if self.is_alone else 0,
             "stale_s": self.stale_s(),
             "is_member": self.raw["mode"] == "raft",
             # A joiner does the same work for each block, which takes long with an execution client.

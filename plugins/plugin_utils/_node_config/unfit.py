@@ -10,13 +10,13 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import bare_hex
 
-from .._model.verdicts import BLOCK, declare_rule
+from .._model.check_results import BLOCK, declare_rule
 from .effective import SettingError, is_on, namespace_hex, seconds, text_of
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
-    from .._model.verdicts import Rule
+    from .._model.check_results import Rule
     from .effective import Setting
 
     Settings = Mapping[str, Setting]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Progress line at the bottom of a terminal, overwritten while a run goes on."""
+"""The progress line at the bottom of a terminal, which is overwritten during a run."""
 
 from __future__ import annotations
 

@@ -14,8 +14,8 @@ from jinja2 import Environment, FileSystemLoader
 
 from .._decisions.outcome import split_downtime
 from .._model.chain import StatusRow
+from .._model.check_results import as_sentence
 from .._model.health import DOWN
-from .._model.verdicts import sentence
 from .visible import visible_data
 
 if t.TYPE_CHECKING:
@@ -24,7 +24,7 @@ if t.TYPE_CHECKING:
     from .._model.chain import ChainFacts
     from .._model.health import Health
     from .._model.profile import Profile
-    from .._model.results import Closing, Decisions, Fault, HandoverEnd, MissingProtection
+    from .._model.results import Decisions, Fault, HandoverResult, MissingProtection, RunSummary
     from .stages import Stages
 
 # The keys of ``parts`` in the JSON report, by their names in the receipt. Scripts read them, so they are not reworded.
@@ -105,15 +105,15 @@ class Bar(StageReport):
 
 
 class Mark(t.TypedDict):
-    """A block in the chart of a handover; ``after``: whether it was made after the handover."""
+    """A block in the chart of a handover; ``after``: whether it was produced after the handover."""
 
     height: int
     left: float
     after: bool
 
 
-class Line(t.TypedDict, total=False):
-    """The chart of a handover; empty where blocks beside it were not read."""
+class BlockChart(t.TypedDict, total=False):
+    """The chart of a handover. Empty if the blocks around the handover were not read."""
 
     blocks: Sequence[Mark]
     left: float
@@ -123,7 +123,7 @@ class Line(t.TypedDict, total=False):
 
 
 class Commands(t.NamedTuple):
-    """Commands as they have to be typed where the run was started: its own, and the ones that may follow."""
+    """The command of this run (``own``) and those that may follow it. ``plain`` is the one without tags."""
 
     own: str = "ansible-playbook migrate.yml -i inventory"
     plain: str = own
@@ -140,7 +140,7 @@ def report(
     chain = decisions["chain"]
     ends = {"cluster": decisions.get("cutover"), "single sequencer": decisions.get("back")}
     handovers = [_handover(way, end) for way, end in ends.items() if end]
-    # Other members are another cluster: the run then leaves the old one first.
+    # A change of members creates a new cluster, so the run rolls back the old one first.
     handovers.sort(key=lambda handover: handover["height"] or math.inf)
     if handovers and "verify" in decisions:
         # The receipt ends within a second of the handover. Verification has read later blocks.
@@ -151,7 +151,7 @@ def report(
     tables = [results["table"] for results in checked]
     failures = [text for stage in stages.all for text in stage.failures if text not in tables]
     has_failed = any(stage.failed for stage in stages.all)
-    closing: Closing = decisions.get("health") or {"lines": [], "failure": ""}
+    closing: RunSummary = decisions.get("health") or {"lines": [], "failure": ""}
     readings = (closing, verified, decisions.get("back"))
     asked_last = next((reading["members"] for reading in readings if reading and reading.get("members")), [])
     profile = t.cast("Profile | None", chain["sequencer"] or None)
@@ -198,7 +198,7 @@ def report(
     return visible_data(data)
 
 
-def _handover(way: str, ended: HandoverEnd) -> HandoverReport:
+def _handover(way: str, ended: HandoverResult) -> HandoverReport:
     receipt = ended["receipt"]
     parts = receipt.get("parts") or {}
     return {
@@ -217,7 +217,7 @@ def _handover(way: str, ended: HandoverEnd) -> HandoverReport:
 
 
 def _headline(
-    handovers: Sequence[HandoverReport], closing: Closing, *, failed: bool, changed: bool, check_mode: bool
+    handovers: Sequence[HandoverReport], closing: RunSummary, *, failed: bool, changed: bool, check_mode: bool
 ) -> str:
     producers = [handover["to"] for handover in handovers if handover["verdict"] == "healthy"]
     incomplete = ", but the run did not complete" if failed else ""
@@ -243,11 +243,11 @@ def page(data: Report) -> str:
     templates = Environment(
         loader=FileSystemLoader(Path(__file__).parent), autoescape=True, trim_blocks=True, lstrip_blocks=True
     )
-    templates.filters["sentence"] = sentence
+    templates.filters["sentence"] = as_sentence
     return templates.get_template("report.html.j2").render(
         data,
         bars=_bars(data),
-        lines=list(map(_line, data["handovers"])),
+        lines=list(map(_block_chart, data["handovers"])),
         longest_trip=max(
             (time for peers in data["round_trips"].values() for time in peers.values() if time), default=0
         ),
@@ -266,7 +266,7 @@ def _bars(data: Report) -> list[Bar]:
     ]
 
 
-def _line(handover: HandoverReport) -> Line:
+def _block_chart(handover: HandoverReport) -> BlockChart:
     """Return the blocks around a handover on a time axis: ten before it and ten after it."""
     last = handover["height"] or 0
     times = {int(height): int(time) / 1e9 for height, time in handover["blocks"].items()}

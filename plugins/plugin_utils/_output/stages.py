@@ -11,7 +11,7 @@ import typing as t
 
 from ansible.playbook.task_include import TaskInclude
 
-from .._settings.connection_errors import readable
+from .._settings.connection_errors import simplify_error
 from .._settings.request import STAGES
 
 if t.TYPE_CHECKING:
@@ -21,12 +21,12 @@ if t.TYPE_CHECKING:
     from ansible.playbook.task import Task
 
 
-# What Ansible says of a task that uses what the first stage has read.
+# Ansible's error for a task that needs discovery after it was skipped.
 _NOT_READ = "'discovery_chain' is undefined"
 
 
 class TaskData(t.TypedDict, total=False):
-    """What Ansible and the modules of this collection return, as far as it is shown."""
+    """The keys of a task result that the output uses."""
 
     msg: object
     censored: str
@@ -64,7 +64,7 @@ class TaskResult(t.NamedTuple):
                 "This task needs the results of earlier tasks, which were skipped, so it changed nothing. Select "
                 "stages with --tags instead of --start-at-task."
             )
-        return readable(message)
+        return simplify_error(message)
 
 
 class Stage:
@@ -93,11 +93,11 @@ class Stages:
         self.began = clock()
         self.all: list[Stage] = []
         self.producing = ""
-        """Who makes blocks, as the run has found out last."""
+        """The latest sentence on which node is producing blocks."""
         self.health = ""
         """The health of the chain and its reasons. The last lines of the run show them, and no stage does."""
         self.tells_of_chain = False
-        """Whether the run is one of this collection, and has read a chain."""
+        """Whether this is a run of the collection that has read a chain."""
 
     def play(self, name: str, tags: Iterable[str] = ()) -> Stage | None:
         """Begin the next stage, and return the one that has ended, if anything ran in it."""
@@ -106,7 +106,7 @@ class Stages:
         return ended
 
     def end(self) -> Stage | None:
-        """Return the stage that ends now; None where nothing ran in it."""
+        """Return the stage that ends now; None if nothing ran in it."""
         if not self.all:
             return None
         self.all[-1].ended = self._clock()
@@ -128,7 +128,7 @@ class Stages:
         if result.data.get("changed") and result.host not in stage.changed:
             stage.changed.append(result.host)
         shown = result.data.get("_ansible_verbose_always") and result.data.get("msg")
-        if shown and result.message not in (*stage.messages, readable(self.health)):
+        if shown and result.message not in (*stage.messages, simplify_error(self.health)):
             stage.messages.append(result.message)
 
     def unreachable(self, raw: RawResult) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The next command, as it has to be typed where this run was started."""
+"""Build the command that the operator can run next, with this run's playbook and options."""
 
 from __future__ import annotations
 
@@ -22,18 +22,18 @@ _PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
 
 
 def typed_command(*tags: str) -> str:
-    """Return the command of this run with other tags; without tags it is the plain command.
+    """Return the command of this run with other tags, or without any.
 
-    Extra variables are left out: they may hold a secret, and those for one run must not be repeated.
+    Extra variables are left out: they may contain a secret, and those meant for a single run must not be repeated.
     """
-    if "ORIGINAL_STDOUT_CALLBACK" in os.environ:  # ansible-runner, as AWX uses it: nobody types there
+    if "ORIGINAL_STDOUT_CALLBACK" in os.environ:  # ansible-runner, as in AWX, which has no command line
         return f"this job with the job tags {','.join(tags)}" if tags else "this job without job tags"
     words = ["ansible-playbook", _playbook(), *_options(), *(["--tags", ",".join(tags)] if tags else [])]
     return shlex.join(words)
 
 
 def _playbook() -> str:
-    """Return the playbook with all stages: the one of this run, or the one beside it."""
+    """Return the playbook with all stages: the one of this run, or migrate.yml in the same directory."""
     named = str((context.CLIARGS.get("args") or [_PLAYBOOK])[-1])
     if named.startswith(_INSTALLED):
         return f"{_INSTALLED}migrate"

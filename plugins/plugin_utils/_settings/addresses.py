@@ -23,7 +23,7 @@ class AddressError(HaError):
 
 
 def is_address(text: str) -> bool:
-    """Tell whether a text is an IP address, and not a name."""
+    """Return whether a text is an IP address, and not a name."""
     try:
         ipaddress.ip_address(text)
     except ValueError:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Say in one sentence why Ansible could not work on a host, with the remedy."""
+"""Shorten common SSH and sudo errors to one sentence with a remedy."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _UNKNOWN_KEY = "Host key verification failed"
 _PASSWORD = re.compile(r"(Missing|Incorrect) sudo password")
 
 
-def readable(message: str) -> str:
+def simplify_error(message: str) -> str:
     """Return the message, or a shorter one for a cause that many hosts share."""
     if _OTHER_KEY in message:
         entry = _OLD_ENTRY.search(message)

@@ -18,8 +18,17 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_p
 
 from .._model.hosts import UnreadableHost, only_readable
 from .addresses import found_on_hosts, is_address
-from .connection_errors import readable
-from .specs import MOVED, PASSED_ON, SettingError, misspelt, moved_overrides, outdated, specs, typed
+from .connection_errors import simplify_error
+from .specs import (
+    MOVED,
+    PASSED_ON,
+    SettingError,
+    convert_setting,
+    deprecation_notice,
+    describe_unknown_setting,
+    moved_overrides,
+    specs,
+)
 from .vault import Hider, named_by, plain, vaulted_texts
 
 if t.TYPE_CHECKING:
@@ -132,14 +141,14 @@ class Inventory:
         configured = plain(self._templated(name, host))
         if configured is None and name in self._of(host) and specs()[name]["type"] in ("int", "float", "bool"):
             raise SettingError(f"{name} is set but has no value. Give it one, or remove it to use the default.")
-        value: t.Any = specs()[name].get("default") if configured is None else typed(name, configured)
+        value: t.Any = specs()[name].get("default") if configured is None else convert_setting(name, configured)
         if name == "evnode_config_overrides":
             value = {**moved_overrides({name: plain(self._templated(name, host)) for name in MOVED}), **value}
             value = {str(key): override for key, override in value.items()}  # YAML allows numbers as keys
         return value
 
     def is_chosen(self, name: str) -> bool:
-        """Tell whether the inventory or the command line sets this, also to its default."""
+        """Return whether the inventory or the command line sets this, also to its default."""
         return name in self._of(self.sequencer or next(iter(self.names), ""))
 
     @property
@@ -156,7 +165,7 @@ class Inventory:
             for name in variables
             if str(name).startswith("evnode_")
         }
-        return sorted(filter(None, (outdated(name, value) for name, value in set_by_hosts)))
+        return sorted(filter(None, (deprecation_notice(name, value) for name, value in set_by_hosts)))
 
     def _templated(self, name: str, host: str) -> t.Any:
         """Return the value of a setting. Raises SettingError if its template uses an undefined variable."""
@@ -186,7 +195,7 @@ class Inventory:
         return Hider(text for variables in members for text in vaulted_texts(variables, [*specs(), *MOVED]))
 
     def uses_facts(self, setting: str) -> bool:
-        """Tell whether a setting of any member needs host facts that have not been gathered yet."""
+        """Return whether a setting of any member needs host facts that have not been gathered yet."""
         for variables in self._untemplated.values():
             named = named_by(variables, [setting])
             undefined = {name for name in named - variables.keys() if name.startswith("ansible_")} - {"ansible_host"}
@@ -197,9 +206,9 @@ class Inventory:
 
     @property
     def unknown(self) -> list[str]:
-        """Variables that look like settings of the collection but are not: misspelt, or from another version."""
+        """Variables that look like settings of the collection but are not: misspelled, or from another version."""
         named = {str(name) for host in self.names for name in self._of(host)}
-        return sorted(filter(None, map(misspelt, named - PASSED_ON)))
+        return sorted(filter(None, map(describe_unknown_setting, named - PASSED_ON)))
 
     def registered(self, variable: str, host: str) -> t.Any:
         """Return a variable of a host that the inventory or a task has set, None if there is none."""
@@ -218,7 +227,7 @@ class Inventory:
 
     @property
     def readings(self) -> dict[str, t.Any]:
-        """What the first stage has read of each member's host; None where it has not run."""
+        """What discovery has read of each member's host; None if it has not run."""
         return self.results("host")
 
     @property
@@ -295,10 +304,10 @@ def failure_of(result: Registered | None) -> UnreadableHost | None:
     if result.get("unreachable"):
         # Remove the texts that Ansible puts around the message of ssh.
         message = re.split("(?:via|over) ssh: ", str(result.get("msg", "no message")))[-1]
-        return UnreadableHost(" ".join(readable(message).split()), is_unreachable=True)
+        return UnreadableHost(" ".join(simplify_error(message).split()), is_unreachable=True)
     if result.get("failed") or result.get("exception"):
         return UnreadableHost(
-            readable(str(result.get("msg", "failed without a message"))), old_python=result.get("old_python")
+            simplify_error(str(result.get("msg", "failed without a message"))), old_python=result.get("old_python")
         )
     return None
 

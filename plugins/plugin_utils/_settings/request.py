@@ -25,7 +25,7 @@ from ansible.vars.manager import VariableManager
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 from .rules import RULES
-from .specs import PASSED_ON, SettingError, misspelt, specs
+from .specs import PASSED_ON, SettingError, describe_unknown_setting, specs
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
@@ -41,7 +41,7 @@ _TAGS = STAGES | {*ACTIONS, "prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
 # Molecule passes these to --skip-tags in every run.
 _MOLECULE = frozenset({"molecule-notest", "notest", "molecule-idempotence-notest"})
-_LIKE = 0.7
+_MIN_SIMILARITY = 0.7
 _UNIT = re.compile(r"[A-Za-z0-9:_.@\\-]*")
 _COLLECTION = Path(__file__).resolve().parents[3]
 
@@ -51,11 +51,11 @@ class RequestError(HaError):
 
 
 def request(inventory: Inventory) -> dict[str, t.Any]:
-    """Return ``tags``, the stages or the action to run (``all`` without a choice), and a ``warning``.
+    """Return ``tags``, the stages or the action to run (``all`` by default), and a ``warning``.
 
     ``facts``: whether settings use host facts, which then have to be gathered. ``plans_alone``: whether only the tag
-    ``plan`` was given, which includes preflight. ``lasting``: settings meant for one run that are in the inventory.
-    Raises RequestError.
+    ``plan`` was given, which includes preflight. ``single_run_settings``: settings in the inventory that are meant for
+    a single run. Raises RequestError.
     """
     if not inventory.names:
         raise RequestError(
@@ -65,7 +65,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     requested_tags, skipped = inventory.given_tags, inventory.skipped_tags
     # A playbook that imports this one may have put its own tag on all tasks.
     inherited = inventory.task_tags - _TAGS - _SPECIAL
-    _refuse_unknown((requested_tags | (skipped - _MOLECULE)) - _TAGS - _SPECIAL - inherited)
+    _refuse_unknown_tags((requested_tags | (skipped - _MOLECULE)) - _TAGS - _SPECIAL - inherited)
     verbs = sorted(requested_tags.intersection(ACTIONS) - skipped)
     if len(verbs) > 1:
         named = " and ".join(verbs)
@@ -78,9 +78,9 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     _refuse_wrong_members(inventory, verbs, given)
     _refuse_incomplete_rotation(inventory, verbs, given)
     if not verbs:
-        _refuse_an_old_ansible()
-        _refuse_strangers(inventory)
-        _refuse_the_wiped_sequencer(inventory)
+        _refuse_old_ansible()
+        _refuse_unknown_members(inventory)
+        _refuse_wiped_sequencer(inventory)
     _refuse_unit_names(inventory)
     tags = requested_tags & (_TAGS | {"all", "tagged"}) or ({"all"} if requested_tags & inherited else set())
     # The plan computes its figures from the measurements of preflight.
@@ -90,7 +90,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
     if "prepare" in tags - skipped:
         tags |= PREPARE
     facts = any(map(inventory.uses_facts, specs()))
-    lasting = [
+    single_run_settings = [
         setting
         for setting, rules in RULES.items()
         if rules.once and setting not in given and any(inventory.setting(setting, host) for host in inventory.names)
@@ -100,7 +100,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
         "facts": facts,
         "plans_alone": plans_alone,
         "warning": " ".join(f"{notice}." for notice in inventory.outdated),
-        "lasting": lasting,
+        "single_run_settings": single_run_settings,
     }
 
 
@@ -174,7 +174,7 @@ def _refuse_unit_names(inventory: Inventory) -> None:
                 )
 
 
-def _refuse_strangers(inventory: Inventory) -> None:
+def _refuse_unknown_members(inventory: Inventory) -> None:
     """Raise RequestError for a setting that names a member which is not in the inventory."""
     for name in ("evnode_seed_from", "evnode_wiped"):
         member = str(inventory.setting(name) or "")
@@ -185,7 +185,7 @@ def _refuse_strangers(inventory: Inventory) -> None:
             )
 
 
-def _refuse_the_wiped_sequencer(inventory: Inventory) -> None:
+def _refuse_wiped_sequencer(inventory: Inventory) -> None:
     """Raise RequestError if the host whose settings all members get is the one that has lost them."""
     wiped = str(inventory.setting("evnode_wiped") or "")
     if wiped and wiped == inventory.sequencer:
@@ -196,11 +196,11 @@ def _refuse_the_wiped_sequencer(inventory: Inventory) -> None:
         )
 
 
-def _refuse_an_old_ansible() -> None:
+def _refuse_old_ansible() -> None:
     """Raise RequestError for a version that the collection does not support; Ansible only warns of it."""
     supported = yaml_load((_COLLECTION / "meta" / "runtime.yml").read_text("utf-8"))["requires_ansible"]
-    found, least = ([int(number) for number in re.findall(r"\d+", text)[:2]] for text in (ANSIBLE, supported))
-    if found < least and C.COLLECTIONS_ON_ANSIBLE_VERSION_MISMATCH != "ignore":
+    found, minimum = ([int(number) for number in re.findall(r"\d+", text)[:2]] for text in (ANSIBLE, supported))
+    if found < minimum and C.COLLECTIONS_ON_ANSIBLE_VERSION_MISMATCH != "ignore":
         raise RequestError(
             f"Migrations are tested with ansible-core {supported}, but this is {ANSIBLE}. Install the version from "
             "requirements.txt in a virtual environment, as shown in the README. Nothing was changed. --tags status, "
@@ -208,17 +208,17 @@ def _refuse_an_old_ansible() -> None:
         )
 
 
-def _refuse_unknown(tags: set[str]) -> None:
+def _refuse_unknown_tags(tags: set[str]) -> None:
     """Raise RequestError for a tag that the playbook of this run does not have, and suggest a similar one."""
     if not tags:
         return
     only_own_plays, playbook_tags = _playbook_tags()
     for tag in sorted(tags - playbook_tags):
-        like = difflib.get_close_matches(tag, sorted(_TAGS | playbook_tags), n=1, cutoff=_LIKE)
+        similar = difflib.get_close_matches(tag, sorted(_TAGS | playbook_tags), n=1, cutoff=_MIN_SIMILARITY)
         # A playbook of the user may include tasks with further tags at run time, so only likely misspellings are
         # refused.
-        if like or only_own_plays:
-            hint = f"Did you mean {like[0]}?" if like else f"Valid tags: {', '.join(sorted(_TAGS))}."
+        if similar or only_own_plays:
+            hint = f"Did you mean {similar[0]}?" if similar else f"Valid tags: {', '.join(sorted(_TAGS))}."
             raise RequestError(f"There is no tag {tag}. {hint} Nothing was changed.")
 
 
@@ -243,11 +243,11 @@ def _playbook_tags() -> tuple[bool, set[str]]:
 
 
 def _refuse_unknown_settings(given: Mapping[str, t.Any]) -> None:
-    """Raise RequestError for a setting of the command line that there is not, because the run would go on without it.
+    """Raise RequestError for an unknown setting on the command line, because the run would silently ignore it.
 
-    Preflight reports those in the inventory: they also concern runs that do not use them.
+    Preflight reports unknown settings in the inventory, since those also concern runs that do not use them.
     """
-    unknown = sorted(filter(None, map(misspelt, map(str, given.keys() - PASSED_ON))))
+    unknown = sorted(filter(None, map(describe_unknown_setting, map(str, given.keys() - PASSED_ON))))
     if unknown:
         raise RequestError(
             f"Unknown setting passed with -e: {'; '.join(unknown)}. Correct the name. Nothing was changed."

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What holds for each setting beside its type and default, which are in the argument specification."""
+"""Constraints on each setting. Types and defaults are in the argument specification."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ class Rules(t.NamedTuple):
     alike: bool = False
     """Every member needs the same value, and a run with different ones is refused."""
     once: bool = False
-    """It is meant for one run, so that one in the inventory is named as a mistake."""
+    """It is meant for one run, so a value in the inventory gets a warning."""
     planned: str = ""
     """Its name in the fingerprint of a plan: with another value the plan has to be approved again."""
     limits: tuple[float, float] | None = None
     """The lowest and the highest valid number."""
     listed: bool = True
-    """The plan names it where it is not at its default."""
+    """The plan lists it if it differs from its default."""
 
 
 _PORT, _NOT_NEGATIVE = (0, 65535), (0, math.inf)

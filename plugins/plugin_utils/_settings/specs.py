@@ -74,7 +74,7 @@ def specs() -> dict[str, dict[str, t.Any]]:
     return options
 
 
-def outdated(name: str, value: t.Any) -> str:
+def deprecation_notice(name: str, value: t.Any) -> str:
     """Return the replacement for a setting or value of an earlier release, empty for a current one."""
     if name in MOVED:
         return f"{name}: use {MOVED[name]}{'.*' if name.endswith('timings') else ''} in {_OVERRIDES}"
@@ -84,14 +84,14 @@ def outdated(name: str, value: t.Any) -> str:
     return f"{name}: {value} was renamed to {seed}" if seed else ""
 
 
-def misspelt(name: str) -> str | None:
+def describe_unknown_setting(name: str) -> str | None:
     """Return a note about a variable that looks like a setting but is not, None for any other variable."""
     if name in specs() or name in MOVED or name in _WITHOUT_EFFECT or not _letters(name).startswith("evnode"):
         return None
     names = {_letters(setting): setting for setting in specs()}
-    like = difflib.get_close_matches(_letters(name), names, n=1, cutoff=0.85)
-    if like:
-        return f"{name} (did you mean {names[like[0]]}?)"
+    similar = difflib.get_close_matches(_letters(name), names, n=1, cutoff=0.85)
+    if similar:
+        return f"{name} (did you mean {names[similar[0]]}?)"
     return name if name.startswith("evnode_") else None
 
 
@@ -111,7 +111,7 @@ def moved_overrides(settings: Mapping[str, t.Any]) -> dict[str, t.Any]:
     return overrides
 
 
-def typed(name: str, value: t.Any) -> t.Any:
+def convert_setting(name: str, value: t.Any) -> t.Any:
     """Convert the value of a setting to its type, like a module option: ``a,b`` to a list, ``5`` to a number."""
     if name in _UNITS:
         value = str(value).strip().removesuffix(".service") or specs()[name]["default"]

@@ -8,9 +8,9 @@
     file: main.yml
   vars:
     node_config_stage: final
-  when: inventory_hostname in discovery_chain.lost
+  when: inventory_hostname in discovery_chain.hosts_without_config
 
 - name: Switch the member back to Raft mode
   evnode.sequencer_ha.member:
     state: restored
-  when: inventory_hostname in discovery_chain.lost
+  when: inventory_hostname in discovery_chain.hosts_without_config

@@ -12,7 +12,7 @@
 - name: Recreate missing configuration files
   ansible.builtin.include_tasks:
     file: lost.yml
-  when: discovery_chain.lost | length > 0
+  when: discovery_chain.hosts_without_config | length > 0
 
 - name: Restore the unit, drop-ins and links (no restart)
   evnode.sequencer_ha.member:

@@ -27,7 +27,7 @@
 - name: Transfer leadership before the reboot
   evnode.sequencer_ha.member:
     state: relieved
-    successor: "{{ restart_others.holders | first | default(omit) }}"
+    successor: "{{ restart_others.in_sync | first | default(omit) }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   when: evnode_reboot | bool

@@ -58,9 +58,9 @@
   vars:
     raft_bootstrap_to: single
     raft_bootstrap_cluster: "{{ rollback_cluster }}"
-    raft_bootstrap_members: "{{ rollback_cluster.members | selectattr('name', 'in', discovery_chain.acting) }}"
+    raft_bootstrap_members: "{{ rollback_cluster.members | selectattr('name', 'in', discovery_chain.raft_members) }}"
     raft_bootstrap_floor: "{{ rollback_check.floor }}"
-  when: inventory_hostname in discovery_chain.acting
+  when: inventory_hostname in discovery_chain.raft_members
 
 - name: Evaluate the handover results
   evnode.sequencer_ha.decide:

@@ -23,8 +23,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.config 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import DaAccess
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import (
     HostFacts,
-    PortAnswer,
-    RoundTrips,
+    PortProbe,
+    RttMeasurement,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import ProbeResult, Raw
@@ -63,7 +63,7 @@ def closed_port() -> Iterator[int]:
 
 def test_every_kind_of_mismatch_is_noticed() -> None:
     answer = {"peer": None, "address": "a", "port": 1, "stat": "open", "ms": None, "reason": None, "source": None}
-    assert list(mismatches([answer], t.Sequence[PortAnswer])) == [
+    assert list(mismatches([answer], t.Sequence[PortProbe])) == [
         "[0].state is missing",
         "[0].peer is None",
         "[0].stat is unknown",
@@ -104,8 +104,8 @@ def test_rtt_info(run_module: t.Any, closed_port: int) -> None:
         port = listener.getsockname()[1]
         result = run_module(rtt_info, {"peers": peers, "count": 1, "port": port, "ports": [port, closed_port]})
     assert {answer["state"] for answer in result["ports"]} == {"open", "refused", "taken"}
-    assert list(mismatches(result["ports"], t.Sequence[PortAnswer])) == []
-    assert list(mismatches(result["rtt"], t.Sequence[RoundTrips])) == []
+    assert list(mismatches(result["ports"], t.Sequence[PortProbe])) == []
+    assert list(mismatches(result["rtt"], t.Sequence[RttMeasurement])) == []
 
 
 def test_da_access_of_a_member_without_a_configuration() -> None:

@@ -25,8 +25,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import p
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account, lock
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import fence_path
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import OK
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import OK
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import timings as _timings
 from tests.unit.plugins.conftest import GROUP, USER, Commands
@@ -91,7 +91,7 @@ def reported(**parts: t.Any) -> set[str]:
         "sequencer": {"unit": "chain", "problems": []}, "hosts": {}, "members": MEMBERS, "sequencers": ["node-1"],
         "joiners": NAMES[1:], "rtt": {}, "ports": {}, "options": {"state": "single"},
     }  # fmt: skip
-    return {verdict.id for verdict in judge(make_evidence(**{**evidence, **parts})) if verdict.severity != OK}
+    return {verdict.id for verdict in run_preflight(make_evidence(**{**evidence, **parts})) if verdict.severity != OK}
 
 
 @pytest.fixture

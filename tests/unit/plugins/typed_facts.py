@@ -27,8 +27,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da impo
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import (
     Clock,
     HostFacts,
-    PortAnswer,
-    RoundTrips,
+    PortProbe,
+    RttMeasurement,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.hosts import UnreadableHost
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
@@ -55,9 +55,9 @@ _MODULE_RESULTS = {
     "host": HostFacts,
     "status": Status,
     "earlier": Status,
-    "rtt": t.Sequence[RoundTrips],
-    "ports": t.Sequence[PortAnswer],
-    "outside": t.Sequence[PortAnswer],
+    "rtt": t.Sequence[RttMeasurement],
+    "ports": t.Sequence[PortProbe],
+    "outside": t.Sequence[PortProbe],
     "access": DaAccess,
     "current_access": DaAccess,
     "progress": DaProgress,
@@ -151,9 +151,9 @@ def make_evidence(*args: t.Any, **kwargs: t.Any) -> Evidence:
             for name, host in hosts.items()
         },
         members=complete(t.Sequence[MemberFacts], given.members),
-        rtt=complete(t.Mapping[str, t.Sequence[RoundTrips]], given.rtt),
-        ports=complete(t.Mapping[str, t.Sequence[PortAnswer]], given.ports),
-        outside=complete(t.Sequence[PortAnswer], given.outside),
+        rtt=complete(t.Mapping[str, t.Sequence[RttMeasurement]], given.rtt),
+        ports=complete(t.Mapping[str, t.Sequence[PortProbe]], given.ports),
+        outside=complete(t.Sequence[PortProbe], given.outside),
         da=complete(t.Mapping[str, DaReading], given.da),
         options=complete(Options, {"joining": joining, **given.options}),
     )

@@ -88,7 +88,7 @@ def test_preflight_and_plan_leave_the_firewall_alone() -> None:
 def test_the_raft_port_is_tested_after_a_new_member_is_admitted(tmp_path: Path, state: str) -> None:
     hosts, answers = synced_members(leader="node-1")
     chain = hosts["node-1"]["discovery_chain"]
-    chain.update(state="replace", joining=["node-3"], acting=["node-1", "node-2"], old=None)
+    chain.update(state="replace", joining=["node-3"], raft_members=["node-1", "node-2"], old=None)
     hosts["node-1"]["preflight_host"] = {"host": {"listening": {"5001": True}}}  # node-2 was not read
     answers["decide"] = {"addresses": {name: {} for name in hosts}}
     answers["rtt_info"] = {"ports": [{"peer": "node-1", "state": state}, {"peer": "", "state": "free"}]}

@@ -29,7 +29,7 @@ def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_writte
     modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
     for name, variables in hosts.items():
         variables["discovery_self"] = {"sequencer": complete(Profile, {"mode": modes[name], "final": False})}
-        variables["discovery_chain"].update(acting=["node-1", "node-2"], waiting=[], old=None, away=1)
+        variables["discovery_chain"].update(raft_members=["node-1", "node-2"], waiting=[], old=None, away=1)
         variables["discovery_chain"]["cluster"].update(number=1, handover_port=5002, raft_dir="/srv/raft")
         variables["discovery_handover_key"] = "key"
     failure = {"failed": True, "msg": "injected failure"}

@@ -137,7 +137,7 @@ def test_next_cluster_has_its_number_in_all_names() -> None:
 
 def test_complete_cluster_needs_no_change() -> None:
     chain = run_decision("chain", discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT))
-    assert (chain["state"], chain["joining"], chain["acting"], chain["old"]) == ("cluster", [], NAMES, None)
+    assert (chain["state"], chain["joining"], chain["raft_members"], chain["old"]) == ("cluster", [], NAMES, None)
     assert chain["cluster"]["number"] == 1
 
 
@@ -271,7 +271,7 @@ def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
 
 
 @pytest.mark.parametrize(
-    ("second", "holders"),
+    ("second", "in_sync_members"),
     [
         (read_twice(84, raft_index=93), ["node-1", "node-2"]),
         (read_twice(84, raft_index=89), None),
@@ -280,11 +280,11 @@ def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
     ],
     ids=["level", "it lags", "it is away", "it only follows"],
 )
-def test_blank_member_joins_only_if_a_quorum_is_in_sync(second: t.Any, holders: t.Any) -> None:
+def test_blank_member_joins_only_if_a_quorum_is_in_sync(second: t.Any, in_sync_members: t.Any) -> None:
     hosts = {"node-1": read_twice(90, raft_index=93), "node-2": second}
     decision = run_decision("replace", hosts, discovery_chain={**CHAIN, "joining": ["node-3"]})
-    assert decision.get("holders") == holders
-    if holders is None:
+    assert decision.get("in_sync") == in_sync_members
+    if in_sync_members is None:
         assert "2 other members must have the complete Raft log" in decision["msg"]
         assert "Not in sync: node-2 (" in decision["msg"] and "node-3 was not started" in decision["msg"]
 
@@ -295,7 +295,7 @@ def test_members_of_a_fast_chain_are_in_sync_although_queried_in_turn() -> None:
         name: read_twice(index, raft_index=index + 30, leader=name == "node-1")
         for name, index in zip(NAMES, (1000, 1009, 1030), strict=True)
     }
-    assert run_decision("margin", hosts, discovery_chain=CHAIN)["holders"] == NAMES
+    assert run_decision("margin", hosts, discovery_chain=CHAIN)["in_sync"] == NAMES
     hosts["node-3"]["verification_level"]["status"]["raft_index"] = 1029
     refused = run_decision("margin", hosts, discovery_chain=CHAIN)["msg"]
     assert "2 of 3). Not in sync: node-3 (Raft index 1029 of 1030). Nothing was changed" in refused
@@ -315,7 +315,7 @@ def test_member_is_in_sync_only_if_node_and_client_are(change: t.Any, lag: str |
     """ev-node elects members by their Raft log, even those that cannot produce the next block."""
     hosts = {"node-1": read_twice(leader=True), "node-2": read_twice(), "node-3": read_twice(**change)}
     decision = run_decision("margin", hosts, discovery_chain=CHAIN)
-    assert (lag is None) == ("holders" in decision)
+    assert (lag is None) == ("in_sync" in decision)
     assert lag is None or f"2 of 3). Not in sync: node-3 ({lag}). Nothing was changed" in decision["msg"]
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from tests.unit.plugins.action.test_decide import NAMES, RAFT, chain_of, discovered_hosts, run_decision, status
 
-CHAIN = {"acting": NAMES[:2], "cluster": {"quorum": 2}}
+CHAIN = {"raft_members": NAMES[:2], "cluster": {"quorum": 2}}
 
 
 def decide_after_rollback(**first: t.Any) -> dict[str, t.Any]:

@@ -217,7 +217,7 @@ def test_each_restart_needs_a_quorum_of_the_others(lagging: list[str], down: lis
     hosts = {name: {} if name in lagging else read_twice() for name in members(5)["evnode_members"]}
     facts = {"joining": [], "cluster": {"quorum": 3}, "down": down}
     result = decide("others", hosts, discovery_chain=facts, restart_member="node-2", restart_scope={"down": down})
-    assert error in result["msg"] if error else result["holders"] == ["node-1", "node-3", "node-4"]
+    assert error in result["msg"] if error else result["in_sync"] == ["node-1", "node-3", "node-4"]
 
 
 def test_an_unreadable_member_may_be_the_leader() -> None:

@@ -71,8 +71,8 @@ def test_quorum_that_returns_after_a_rollback_needs_the_operator() -> None:
 def test_member_with_lost_files_is_not_a_single_sequencer(profiles: tuple[dict[str, t.Any], ...]) -> None:
     chain = chain_of(*profiles)
     lost = [name for name, profile in zip(NAMES, profiles, strict=True) if profile is LOST]
-    assert (chain["state"], chain["lost"], chain["cluster"]["number"]) == ("committed", lost, 1)
-    assert (chain["taken_out"], chain["apart"]) == ({}, [])
+    assert (chain["state"], chain["hosts_without_config"], chain["cluster"]["number"]) == ("committed", lost, 1)
+    assert (chain["taken_out"], chain["membership_differences"]) == ({}, [])
     message = refusal("rollback", chain, rollback_status={"status": {}})
     assert f"missing on {', '.join(lost)}." in message and "To restore it, run ansible-playbook" in message
 
@@ -84,7 +84,7 @@ def test_files_lost_after_a_rollback_leave_the_state_unknown() -> None:
 def test_sequencer_in_follower_mode_is_a_member_that_must_rejoin() -> None:
     follows = {**PROFILE, "mode": "follower", "cluster": 1}
     chain = chain_of(follows, RAFT, RAFT)
-    assert (chain["state"], chain["acting"], chain["waiting"]) == ("committed", NAMES, [])
+    assert (chain["state"], chain["raft_members"], chain["waiting"]) == ("committed", NAMES, [])
     # A second follower may have promised to stay out of the cluster.
     assert chain_of(follows, follows, RAFT)["state"] == "unknown"
 

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.sequencer import sequencer as judge
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.sequencer import check_sequencer as judge
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
 from tests.unit.plugins.conftest import CHAIN_USER, systemd_reply, write_process, write_script
 from tests.unit.plugins.typed_facts import make_evidence
@@ -86,7 +86,7 @@ class Sequencer:
     def profile(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:
         """Return the profile that a migration uses. The node is not queried, and its binary is not run."""
         reading = Reading(self.raw(program, arguments), self.overrides)
-        request = {**reading.request(), "rpc_address": "", "patience_s": 0, "settings": False}
+        request = {**reading.request(), "rpc_address": "", "timeout_s": 0, "settings": False}
         return reading.profile(discovery.probe(request, host=self.host))
 
 

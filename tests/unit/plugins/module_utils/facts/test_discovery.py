@@ -423,7 +423,7 @@ def test_the_probe_waits_a_while_for_a_new_block(
 ) -> None:  # fmt: skip
     monkeypatch.setattr(time, "time", lambda: 1_000_000.0)
     monkeypatch.setattr(discovery, "NodeClient", lambda *_args, **_kwargs: Node(*ages))
-    question = {"rpc_address": "127.0.0.1:7331", "patience_s": 5, "stale_s": 10}
+    question = {"rpc_address": "127.0.0.1:7331", "timeout_s": 5, "stale_s": 10}
     found = discovery._query_node(question, fake_clock)
     assert (found["height"], found["age_s"], found["reason"]) == (height, age_s, reason)
     assert (found["hash"], found["interval_s"]) == (("h20", 1.5) if height else (None, None))
@@ -435,7 +435,7 @@ def test_block_size_is_the_mean_of_the_recent_blocks_that_are_not_pruned(
     monkeypatch: pytest.MonkeyPatch, fake_clock: t.Any, pruned_height: int | None, block_bytes: int
 ) -> None:
     monkeypatch.setattr(discovery, "NodeClient", lambda *_args, **_kwargs: Node(0.5, pruned_height=pruned_height))
-    found = discovery._query_node({"rpc_address": "127.0.0.1:7331", "patience_s": 5}, fake_clock)
+    found = discovery._query_node({"rpc_address": "127.0.0.1:7331", "timeout_s": 5}, fake_clock)
     assert (found["pruned_height"], found["block_bytes"], found["reason"]) == (pruned_height, block_bytes, None)
 
 

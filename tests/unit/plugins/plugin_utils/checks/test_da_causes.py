@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
 from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
 from tests.unit.plugins.typed_facts import make_evidence
 
@@ -19,7 +19,7 @@ def da_findings(chain: Chain, reading: t.Any) -> list[str]:
     options: t.Any = chain.options
     hosts: t.Any = chain.hosts
     evidence = make_evidence(chain.profile(), hosts, members, ["node-1"], chain.joiners, {}, {}, options)
-    verdicts = judge(evidence._replace(da={"node-2": reading}))
+    verdicts = run_preflight(evidence._replace(da={"node-2": reading}))
     return [verdict.id for verdict in verdicts if verdict.id.startswith("da-") and verdict.severity != "ok"]
 
 

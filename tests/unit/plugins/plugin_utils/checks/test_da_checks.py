@@ -17,8 +17,12 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.truste
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.da_health import check_da_health, check_node
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.da_preflight import check_da
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import host_and_port
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import (
+    OK,
+    CheckResult,
+    merge_equal,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import OK, Verdict, joined
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml
 from tests.unit.plugins.typed_facts import complete, complete_statuses, make_evidence
 
@@ -34,7 +38,9 @@ PROGRESS = {
 }  # fmt: skip
 
 
-def preflight(changes: t.Mapping[str, t.Mapping[str, object]], ports: t.Any = None, **options: t.Any) -> list[Verdict]:
+def preflight(
+    changes: t.Mapping[str, t.Mapping[str, object]], ports: t.Any = None, **options: t.Any
+) -> list[CheckResult]:
     """Return the findings, with these changes to the probe result of each member or of ``all``."""
     readings: t.Any = {
         name: {"access": {**ACCESS, **SERVED, **changes.get("all", {}), **changes.get(name, {})}} for name in NAMES
@@ -45,10 +51,10 @@ def preflight(changes: t.Mapping[str, t.Mapping[str, object]], ports: t.Any = No
     evidence = make_evidence(
         {"da_start_height": 0}, hosts, [], NAMES[:1], NAMES[1:], {}, ports or {}, settings, da=readings
     )
-    return [verdict for verdict in joined(check_da(evidence)) if verdict.severity != OK]
+    return [verdict for verdict in merge_equal(check_da(evidence)) if verdict.severity != OK]
 
 
-def summary(verdicts: list[Verdict]) -> list[tuple[str, str, str]]:
+def summary(verdicts: list[CheckResult]) -> list[tuple[str, str, str]]:
     return [(verdict.id, verdict.severity, verdict.member) for verdict in verdicts if verdict.severity != OK]
 
 
@@ -119,7 +125,7 @@ def test_every_scheme_of_ev_node_has_a_default_port(address: str, port: int) -> 
     assert host_and_port(address) == ("da", port)
 
 
-def health(changes: t.Mapping[str, t.Mapping[str, object]], settings: t.Any = None) -> list[Verdict]:
+def health(changes: t.Mapping[str, t.Mapping[str, object]], settings: t.Any = None) -> list[CheckResult]:
     statuses: t.Any = {
         name: {
             "height": 1000,

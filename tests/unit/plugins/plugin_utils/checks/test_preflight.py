@@ -22,8 +22,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils import _checks
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import hosts, preflight, producer
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.client import Clients
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import is_blocked, table
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import format_table, is_blocked
 from tests.unit.plugins.typed_facts import make_evidence
 
 NAMES = [f"node-{number}" for number in range(1, 6)]
@@ -108,14 +108,14 @@ def world() -> World:
 
 
 def found(world: World) -> set[tuple[str, str, str]]:
-    return {(v.id, v.severity, v.member) for v in judge(make_evidence(**world)) if v.severity != "ok"}
+    return {(v.id, v.severity, v.member) for v in run_preflight(make_evidence(**world)) if v.severity != "ok"}
 
 
 def test_healthy_setup_has_no_findings(world):
-    verdicts = judge(make_evidence(**world))
+    verdicts = run_preflight(make_evidence(**world))
     assert found(world) == set()
     assert not is_blocked(verdicts)
-    text = table(verdicts)
+    text = format_table(verdicts)
     assert text.endswith(" ok, 0 warnings, 0 errors")
     assert "\n" not in text
     (timing,) = (verdict for verdict in verdicts if verdict.id == "raft-timings")
@@ -292,7 +292,7 @@ BLOCKS: list[tuple[str, str, Callable[[World], t.Any]]] = [
 @pytest.mark.parametrize(("check_id", "member", "inject"), BLOCKS)
 def test_errors_stop_a_run(world: World, check_id: str, member: str, inject: Callable[[World], t.Any]):
     inject(world)
-    verdicts = judge(make_evidence(**world))
+    verdicts = run_preflight(make_evidence(**world))
     blocking = {(verdict.id, verdict.member) for verdict in verdicts if verdict.severity == "block"}
     assert (check_id, member) in blocking
     # Consequences of the same cause may also be reported, but no second cause.
@@ -318,7 +318,7 @@ def test_every_member_has_to_reach_a_key_in_a_kms(world, node_1, node_3, expecte
         readable = {"node-1": node_1, "node-3": node_3}.get(name, True)
         world["hosts"][name]["kms"] = {"readable": readable, "reason": "denied", "user": "evnode", "command": "aws kms"}
     assert found(world) == expected
-    reported = [verdict.remedy for verdict in judge(make_evidence(**world)) if verdict.severity != "ok"]
+    reported = [verdict.remedy for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok"]
     assert all("as evnode: aws kms" in remedy for remedy in reported)
 
 
@@ -390,7 +390,9 @@ def test_warnings_do_not_stop_a_run(world: World, check_id: str, member: str, in
 def test_how_long_forced_inclusion_stops_a_chain(world, block_time, da_block_time, expected_text):
     setting("da.forced_inclusion_namespace", "forced")(world)
     world["sequencer"].update(block_time_s=block_time, da_block_time_s=da_block_time)
-    (reported,) = (verdict.found for verdict in judge(make_evidence(**world)) if verdict.id == "forced-inclusion")
+    (reported,) = (
+        verdict.found for verdict in run_preflight(make_evidence(**world)) if verdict.id == "forced-inclusion"
+    )
     assert expected_text in reported
     world["options"]["overrides"] = {"da.forced_inclusion_namespace": ""}
     assert found(world) == set()
@@ -452,7 +454,7 @@ def test_a_new_leader_needs_the_last_block_in_time(world, members, rtts, leaders
 def test_distant_quorum_reports_the_slowest_case(world):
     keep(3)(world)
     set_rtts(world, {"12": 1.0, "13": 30.0, "23": 40.0})
-    (verdict,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.id == "distant-quorum")
+    (verdict,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.id == "distant-quorum")
     assert verdict.expected == "the last block committed within 50 ms of an election"
     assert verdict.found == (
         "89 ms if node-1 fails and node-2 is elected: two round trips of 40 ms to node-3, and 9 ms for a disk write"
@@ -464,7 +466,10 @@ def test_a_longer_send_timeout_does_not_help_and_a_shorter_one_harms(world):
     set_rtts(world, {"12": 15.0, "13": 15.0, "23": 15.0})
     for send_timeout, verdicts in (("1s", 0), ("120ms", 1)):
         world["options"]["overrides"] = {"raft.send_timeout": send_timeout}
-        assert len([verdict for verdict in judge(make_evidence(**world)) if verdict.id == "distant-quorum"]) == verdicts
+        assert (
+            len([verdict for verdict in run_preflight(make_evidence(**world)) if verdict.id == "distant-quorum"])
+            == verdicts
+        )
 
 
 def test_an_unreachable_host_hides_nothing_of_the_others(world):
@@ -570,7 +575,7 @@ def test_unit_without_the_sequencer_is_one_finding(world, cause, nodes, check_id
     problem("home_unknown")(world)
     change_host("node-1", strays=nodes, listening={"5001": True}, listeners={"5001": "evm[9]"})(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
-    (reported,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert (reported.id, reported.member) == (check_id or cause.replace("_", "-"), "node-1")
     assert reported.remedy.startswith(remedy)
 
@@ -579,7 +584,7 @@ def test_unit_without_the_sequencer_is_one_finding(world, cause, nodes, check_id
 def test_a_sequencer_on_another_host_is_left_alone(world, cause, runs):
     problem(cause)(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
-    (reported,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert ("one may be running on node-2" in reported.found) is runs
     assert ("put the host that produces blocks in evnode_sequencer" in reported.remedy) is runs
 
@@ -589,14 +594,14 @@ def test_second_node_is_not_to_be_stopped_while_the_first_is_stalled(world):
     for cause, start in ((None, "stop that process"), ("chain_stalled", "find out which of the two nodes produces")):
         if cause:
             problem(cause)(world)
-        (remedy,) = (verdict.remedy for verdict in judge(make_evidence(**world)) if verdict.id == "second-node")
+        (remedy,) = (verdict.remedy for verdict in run_preflight(make_evidence(**world)) if verdict.id == "second-node")
         assert remedy.startswith(start)
 
 
 def test_the_sequencers_own_process_is_never_to_be_stopped_for_a_port(world):
     change_options(raft_port=9090)(world)
     change_host("node-1", listening={"9090": True}, listeners={"9090": "evm[105]"})(world)
-    (reported,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert (reported.id, reported.remedy[:20]) == ("port-taken", "set evnode_raft_port")
 
 
@@ -612,7 +617,7 @@ def test_another_chain_keeps_both_of_its_ports(world):
     change_options(raft_port=5001, handover_port=5002)(world)
     add_taken_ports(world, {5000: "testnet", 5001: "testnet"}, ["node-2"])
     add_taken_ports(world, {5004: None, 5001: "ev-node"}, ["node-3"])
-    (reported,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert (reported.id, reported.member, reported.found) == ("port-taken", "node-2", "the chain of testnet uses it")
     assert reported.remedy.endswith("free on all members, 5002 for example")
 
@@ -621,7 +626,7 @@ def test_node_of_another_chain_is_reported_if_it_has_the_port(world):
     world["sequencer"].update(unit="ev-node", chain_id="c-1")
     change_host("node-1", listening={"5001": True}, listeners={"5001": "evm[9]"}, strays=[node(chain_id="c-2")])(world)
     add_taken_ports(world, {5001: None, 5002: None})
-    (reported,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert (reported.id, reported.member, reported.found) == ("port-taken", "node-1", "evm[9] listens on it")
     assert reported.remedy.endswith("free on all members, 5003 for example")
 
@@ -631,7 +636,7 @@ def test_member_may_use_its_own_raft_port_even_if_the_sequencer_was_not_read(wor
     world["options"]["state"] = "single"
     own_port = {"listening": {"5001": True}, "listeners": {"5001": "evm[7]"}, "unit_pid": 7, "mode": "raft"}
     change_host("node-2", **own_port)(world)
-    assert "port-taken" not in {verdict.id for verdict in judge(make_evidence(**world))}
+    assert "port-taken" not in {verdict.id for verdict in run_preflight(make_evidence(**world))}
 
 
 @pytest.mark.parametrize(
@@ -647,7 +652,7 @@ def test_a_raft_port_may_refuse_only_new_members(world, joining, reported):
 def test_remedy_that_restarts_the_sequencer_states_the_downtime(world):
     entry = {"id": "namespace_missing", "found": "none", "remedy": "set it, and start again", "ends_with_restart": True}
     world["sequencer"].update(problems=[entry], block_time_s=3.0)
-    (remedy,) = (verdict.remedy for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (remedy,) = (verdict.remedy for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert remedy == "set it, and start again (about 8 s of downtime)"
 
 
@@ -687,7 +692,7 @@ def test_an_override_that_the_node_would_refuse_or_ignore(world, override, remed
         setting(key, value)(world)
     world["sequencer"]["namespaces"] = {}
     change_options(settings=TYPES, overrides=override)(world)
-    reported = [verdict for verdict in judge(make_evidence(**world)) if verdict.id == "config-override"]
+    reported = [verdict for verdict in run_preflight(make_evidence(**world)) if verdict.id == "config-override"]
     assert [verdict.remedy[: len(remedy)] for verdict in reported] == [remedy] if remedy else not reported
 
 
@@ -726,7 +731,7 @@ def test_each_unresolved_name_is_one_finding(world):
             if source != name:
                 pair(source, name, received=0, reason="cannot be resolved")(world)
     assert found(world) == {("bad-address", "block", "node-2"), ("bad-address", "block", "node-3")}
-    remedies = [verdict.remedy for verdict in judge(make_evidence(**world)) if verdict.id == "bad-address"]
+    remedies = [verdict.remedy for verdict in run_preflight(make_evidence(**world)) if verdict.id == "bad-address"]
     assert [remedy.rpartition(" ")[2] for remedy in remedies] == ["10.0.0.2", "10.0.0.3"]
 
 
@@ -737,7 +742,7 @@ def test_firewall_on_one_host_is_one_finding(world):
             {"peer": "node-3", "port": port, "state": "filtered", "reason": "no answer"} for port in (5001, 5002, 7676)
         ]
         pair(source, "node-3", received=0, reason="no answer")(world)
-    (reported,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert (reported.id, reported.member) == ("port-filtered", f"{', '.join(sources)} -> node-3")
     assert "open TCP ports 5001, 5002, 7676 from node-1" in reported.remedy
 
@@ -763,7 +768,7 @@ def test_a_setting_that_the_overrides_correct_for_all_members(world, name, overr
 
 
 def missing_tools(world: World) -> dict[tuple[str, str], str]:
-    return {(v.member, v.severity): v.remedy for v in judge(make_evidence(**world)) if v.id == "tool-missing"}
+    return {(v.member, v.severity): v.remedy for v in run_preflight(make_evidence(**world)) if v.id == "tool-missing"}
 
 
 def test_tools_for_a_copy_are_needed_only_on_the_hosts_that_copy(world):
@@ -822,7 +827,7 @@ def test_the_copy_port_has_to_pass_the_firewall(world, setting, state, check):
     [((-0.2, 0.2), (-0.2, 0.2), 0), ((2.8, 3.2), (-0.2, 0.2), 2.6), ((-0.2, 0.2), (2.8, 3.2), 2.6)],
 )
 def test_clock_offset_is_the_provable_minimum(one, other, seconds):
-    assert hosts.apart(one, other) == pytest.approx(seconds)
+    assert hosts.min_clock_offset(one, other) == pytest.approx(seconds)
 
 
 def test_a_slow_connection_proves_nothing_about_a_clock(world):
@@ -851,7 +856,7 @@ ENV = "/etc/default/chain"
 def test_existing_environment_file_on_a_joiner(world, own, other, expected):
     change_host("node-1", environment_files={ENV: own})(world)
     change_host("node-3", environment_files={ENV: other})(world)
-    reported = [verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok"]
+    reported = [verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok"]
     wanted = [] if expected is None else [("environment-file-differs", "block", "node-3", expected)]
     assert [(verdict.id, verdict.severity, verdict.member, verdict.expected) for verdict in reported] == wanted
 
@@ -887,7 +892,7 @@ def test_matching_clients_have_no_findings(world):
 
 
 def test_chain_without_clients_has_no_client_checks(world):
-    assert not any(verdict.id.startswith("execution") for verdict in judge(make_evidence(**world)))
+    assert not any(verdict.id.startswith("execution") for verdict in run_preflight(make_evidence(**world)))
 
 
 @pytest.mark.parametrize(
@@ -968,7 +973,7 @@ SAME = [f"--evm.eth-url={URL}", "--evm.engine-url", ENGINE, "--evm.genesis-hash=
 def test_application_flags_of_a_member_must_not_change_the_client(world: World, flags: list[str], differs: str):
     with_clients(world)
     world["options"]["application_flags"] = {"node-1": ["--evm.fee-recipient=0xfee"], "node-2": [], "node-3": flags}
-    expected_results = [verdict for verdict in judge(make_evidence(**world)) if verdict.id == "execution-flags"]
+    expected_results = [verdict for verdict in run_preflight(make_evidence(**world)) if verdict.id == "execution-flags"]
     assert [(verdict.severity, verdict.member) for verdict in expected_results] == (
         [("block", "node-3")] if differs else []
     )
@@ -1052,7 +1057,7 @@ def test_reason_why_a_client_cannot_be_installed_is_in_the_remedy(world: World) 
     with_clients(world)
     client("node-3", height=None, reason="refused")(world)
     world["options"]["clients"] = Clients({}, "found docker-ab.scope; start the same image", {})
-    (verdict,) = (verdict for verdict in judge(make_evidence(**world)) if verdict.severity != "ok")
+    (verdict,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert verdict.id == "execution-silent"
     assert verdict.remedy.endswith("found docker-ab.scope; start the same image")
 
@@ -1091,14 +1096,14 @@ def test_every_check_runs() -> None:
         for module in modules
         for name, function in vars(module).items()
         if not name.startswith("_")
-        and getattr(function, "__annotations__", None) == {"evidence": "Evidence", "return": "Iterator[Verdict]"}
+        and getattr(function, "__annotations__", None) == {"evidence": "Evidence", "return": "Iterator[CheckResult]"}
     }
-    assert checks == {*preflight._CHECKS, *preflight._SEQUENCER_CHECKS, producer.producer}
+    assert checks == {*preflight._CHECKS, *preflight._SEQUENCER_CHECKS, producer.check_producer}
 
 
 def test_a_service_on_the_sequencer_is_listed_without_the_path_of_its_url(world):
     setting("da.address", "http://10.0.0.1:7980/hush")(world)
     change_sequencer(application_flags=["--oracle=http://10.0.0.1:99?id=hush"])(world)
-    text = table(judge(make_evidence(**world)))
+    text = format_table(run_preflight(make_evidence(**world)))
     assert "da.address=http://10.0.0.1:7980" in text and "--oracle=http://10.0.0.1:99" in text
     assert "hush" not in text

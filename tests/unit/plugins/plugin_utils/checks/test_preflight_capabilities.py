@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
 from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
 from tests.unit.plugins.typed_facts import make_evidence
 
@@ -21,5 +21,7 @@ def test_a_low_port_needs_root(user, port, found):
     chain = Chain()
     profile = {**chain.profile(), "user": user, "ports": {"p2p": 7676, "rpc": port, "raft": None}}
     members = [{"name": name, "node_id": name, "address": f"10.0.0.{name[-1]}"} for name in chain.hosts]
-    results = judge(make_evidence(profile, chain.hosts, members, ["node-1"], chain.joiners, {}, {}, chain.options))
+    results = run_preflight(
+        make_evidence(profile, chain.hosts, members, ["node-1"], chain.joiners, {}, {}, chain.options)
+    )
     assert [result.found for result in results if result.id == "privileged-port"] == found

@@ -12,8 +12,8 @@ from collections.abc import Callable
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.producer import producer
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.producer import check_producer
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.members import Host, find_outdated_sequencer
 from tests.unit.plugins.plugin_utils.checks.test_preflight import NAMES, host
 from tests.unit.plugins.plugin_utils.node_config.test_profile import YAML, Case
@@ -36,7 +36,7 @@ class Chain(Case):
     def findings(self) -> list[str]:
         members = [{"name": name, "node_id": name, "address": f"10.0.0.{name[-1]}"} for name in self.hosts]
         evidence = make_evidence(self.profile(), self.hosts, members, ["node-1"], self.joiners, {}, {}, self.options)
-        return sorted(verdict.id for verdict in judge(evidence) if verdict.severity != "ok")
+        return sorted(verdict.id for verdict in run_preflight(evidence) if verdict.severity != "ok")
 
     def set_arguments(self, *arguments: str) -> None:
         self.arguments = list(arguments)
@@ -256,5 +256,7 @@ def test_a_sequencer_is_only_to_be_stopped_if_it_is_known_to_be_outdated(cluster
     hosts = {"node-1": Host(mode="single", cluster=cluster), "node-2": member, "node-3": member}
     chain = Chain()
     options = {**chain.options, "outdated": find_outdated_sequencer(hosts, "node-1")}
-    (result,) = producer(make_evidence(chain.profile(), chain.hosts, [], ["node-1"], chain.joiners, {}, {}, options))
+    (result,) = check_producer(
+        make_evidence(chain.profile(), chain.hosts, [], ["node-1"], chain.joiners, {}, {}, options)
+    )
     assert result.remedy.startswith(first_step)

@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import judge
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
 from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
 from tests.unit.plugins.typed_facts import make_evidence
 
@@ -31,5 +31,5 @@ def test_a_second_sequencer_is_reported_as_such(difference: dict[str, t.Any], ex
     chain.hosts["node-2"].update(unit_exists=True, mode="unmanaged", home_has_blocks=True, home_genesis_sha256="bb")
     options: t.Any = {**chain.options, "profiles": {"node-1": profile, "node-2": {**profile, **difference}}}
     members: t.Any = [{"name": name, "node_id": name, "address": f"10.0.0.{name[-1]}"} for name in chain.hosts]
-    verdicts = judge(make_evidence(profile, chain.hosts, members, ["node-1"], chain.joiners, {}, {}, options))
+    verdicts = run_preflight(make_evidence(profile, chain.hosts, members, ["node-1"], chain.joiners, {}, {}, options))
     assert [verdict.id for verdict in verdicts if verdict.severity != "ok"] == expected

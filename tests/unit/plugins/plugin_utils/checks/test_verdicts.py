@@ -13,13 +13,13 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import preflight, verify  # noqa: F401 (they declare the rules)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import add_restart_downtime
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.inventory import EVEN_MEMBERS, PUBLIC_ADDRESS
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import (
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import (
     BLOCK,
     OK,
     RULES,
     WARN,
     declare_rule,
-    table,
+    format_table,
 )
 from tests.unit.plugins.typed_facts import make_evidence
 
@@ -61,7 +61,7 @@ def test_every_remedy_that_restarts_the_sequencer_gets_its_downtime() -> None:
 
 def test_a_result_is_printed_as_a_wrapped_sentence_with_its_remedy_below() -> None:
     results = [PUBLIC_ADDRESS("node-2", "a private IP address", "198.51.100.7"), EVEN_MEMBERS("all", "odd", "4")]
-    assert table(results).splitlines() == [
+    assert format_table(results).splitlines() == [
         "ERROR  all     [even-members] The inventory has 4 members. An even number tolerates no more failures",
         "               than one member fewer, and makes a failure more likely.",
         "               Add or remove one host in evnode_joiners.",
@@ -81,4 +81,4 @@ def test_the_json_of_a_result_keeps_its_keys_and_has_the_message() -> None:
 def test_an_option_stays_on_one_line_with_its_value() -> None:
     for length in range(70, 90):
         result = EVEN_MEMBERS("all", "odd", "4", f"{'x' * length} --tags adopt")
-        assert "--tags adopt" in table([result])
+        assert "--tags adopt" in format_table([result])

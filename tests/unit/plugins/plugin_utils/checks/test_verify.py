@@ -12,8 +12,12 @@ from collections.abc import Callable
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.verify import Chain, producing, verify
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.verdicts import is_blocked, table
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.verify import (
+    Chain,
+    describe_production,
+    verify,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import format_table, is_blocked
 from tests.unit.plugins.typed_facts import complete_statuses
 
 SEAM = 10
@@ -233,7 +237,7 @@ def test_hashes_in_any_case_and_integer_heights(statuses):
 def test_the_table_shows_the_worst_first_and_counts_the_rest(statuses):
     second_leader(statuses)
     statuses["node-5"].update(member(5, height=SEAM))
-    shown = table(verify(chain(statuses))).splitlines()
+    shown = format_table(verify(chain(statuses))).splitlines()
     assert shown[0] == "ERROR  node-1, node-2  [leader] 2 members report that they are the leader."
     assert shown[1].startswith(f"{'':23}Run verify again")
     assert shown[3].startswith("WARN   node-5")
@@ -274,7 +278,7 @@ def test_node_outside_a_stopped_unit_is_also_reported(statuses: Statuses) -> Non
 def test_leader_whose_height_grew_is_reported_as_producing(statuses: Statuses) -> None:
     earlier = {name: member(1, height=TOP - 2) for name in statuses}
     statuses["node-5"] = {}
-    sentence = producing(chain(statuses), earlier)
+    sentence = describe_production(chain(statuses), earlier)
     assert (
         sentence
         == f"The cluster is producing blocks: node-1 is the leader at height {TOP}, and 4 of 5 members respond."
@@ -287,13 +291,13 @@ def test_without_exactly_one_leader_no_producer_is_reported(
 ) -> None:
     earlier = {name: member(1, height=TOP - 2) for name in statuses}
     change(statuses)
-    assert "is producing blocks" not in producing(chain(statuses), earlier)
-    assert producing(chain(statuses), earlier).startswith("No cluster leader was seen producing blocks")
+    assert "is producing blocks" not in describe_production(chain(statuses), earlier)
+    assert describe_production(chain(statuses), earlier).startswith("No cluster leader was seen producing blocks")
 
 
 def test_stalled_leader_is_not_reported_as_producing(statuses: Statuses) -> None:
-    assert producing(chain(statuses), copy.deepcopy(statuses)).startswith("No cluster leader was seen")
-    assert producing(chain(statuses), {}).startswith("No cluster leader was seen")
+    assert describe_production(chain(statuses), copy.deepcopy(statuses)).startswith("No cluster leader was seen")
+    assert describe_production(chain(statuses), {}).startswith("No cluster leader was seen")
 
 
 def test_process_that_cannot_read_the_signer_is_only_a_warning(statuses):
@@ -301,7 +305,7 @@ def test_process_that_cannot_read_the_signer_is_only_a_warning(statuses):
     statuses["node-3"]["strays"] = [stray(may_sign=False, user="user guest")]
     verdicts = verify(chain(statuses))
     assert failed_checks(verdicts) == {("second-node", "warn", "node-3")}
-    assert "started by user guest" in " ".join(table(verdicts).split())
+    assert "started by user guest" in " ".join(format_table(verdicts).split())
     assert not is_blocked(verdicts)
 
 
@@ -318,7 +322,7 @@ def test_orphaned_block_is_reported_with_members_and_remedy(statuses):
         ("warn", "node-4"),
         ("warn", "node-2, node-4"),
     ]
-    text = " ".join(table(verdicts).split())
+    text = " ".join(format_table(verdicts).split())
     assert (
         f"Block 7 ({'aa' * 8}) is orphaned. The chain continues from a different block 7, {hash_at(7)[:16]} "
         "(held by node-1, node-3, node-5). Blocks were compared from height 5."

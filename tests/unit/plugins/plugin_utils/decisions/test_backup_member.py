@@ -25,7 +25,7 @@ def chosen(
 
     facts = {
         "state": "cluster",
-        "apart": [],
+        "membership_differences": [],
         "joining": [],
         "sequencer": {"execution": None},
         "cluster": {"quorum": len(names) // 2 + 1},
@@ -55,7 +55,7 @@ def test_a_follower_in_sync_is_chosen() -> None:
         ({"evnode_backup_from": "x"}, "x is not a member"),
         ({"pending": "bc"}, "c has a pending restart"),
         ({"chain": {"state": "committed"}}, "needs a complete cluster"),
-        ({"chain": {"apart": ["d is not in the inventory"]}}, "needs a complete cluster"),
+        ({"chain": {"membership_differences": ["d is not in the inventory"]}}, "needs a complete cluster"),
         ({"chain": {"sequencer": {"execution": {"eth_url": "url"}}}}, "evnode_execution_service"),
     ],
 )

@@ -38,7 +38,7 @@ def test_free_resources_are_the_minimum_of_the_joiners_including_their_own_nodes
         "node-2": {"free_bytes": 70, "store_bytes": None, "memory": {"available": 9, "node": None}},
         "node-3": {"free_bytes": 50, "store_bytes": 25, "memory": {"available": 5, "node": 3}},
     }
-    assert _decisions._free_room(inventory(hosts)) == (70, 8)
-    assert _decisions._free_room(inventory({"node-2": {}})) is None
+    assert _decisions._min_free_resources(inventory(hosts)) == (70, 8)
+    assert _decisions._min_free_resources(inventory({"node-2": {}})) is None
     unread = {"free_bytes": None, "store_bytes": None, "memory": {"available": None, "node": None}}
-    assert _decisions._free_room(inventory({"node-2": unread})) == (0, 0)
+    assert _decisions._min_free_resources(inventory({"node-2": unread})) == (0, 0)

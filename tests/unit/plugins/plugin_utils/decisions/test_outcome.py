@@ -80,30 +80,31 @@ def test_only_the_sequencers_host_decides_whether_it_was_committed():
 )
 def test_rollback_problems_are_found_before_anything_is_stopped(fields, expected_text):
     live = {name: running(b10="h10", b11="h11") for name in MEMBERS} | {"node-4": fields}
-    reason = _outcome.rollback_obstacle(live, FREEZE, "node-1")
+    reason = _outcome.rollback_error(live, FREEZE, "node-1")
     assert expected_text in reason and bool(reason) is bool(expected_text)
 
 
 def test_rollback_trust_must_be_the_future_sequencer():
     live = {"node-1": running(), "node-2": GONE}
-    assert _outcome.rollback_obstacle(live, FREEZE, "node-1", "node-1") == ""
-    refused = _outcome.rollback_obstacle(live, FREEZE, "node-1", "node-2")
+    assert _outcome.rollback_error(live, FREEZE, "node-1", "node-1") == ""
+    refused = _outcome.rollback_error(live, FREEZE, "node-1", "node-2")
     assert "is node-2, but the host in the group evnode_sequencer is node-1" in refused
 
 
 def test_members_missing_from_the_inventory_must_not_be_a_quorum():
     live = {name: running() for name in MEMBERS[:3]}
-    assert _outcome.rollback_obstacle(live, FREEZE, "node-1", left_out=["node-4", "node-5"]) == ""
+    assert _outcome.rollback_error(live, FREEZE, "node-1", left_out=["node-4", "node-5"]) == ""
     del live["node-3"]
-    refused = _outcome.rollback_obstacle(live, FREEZE, "node-1", left_out=["node-3", "node-4", "node-5"])
+    refused = _outcome.rollback_error(live, FREEZE, "node-1", left_out=["node-3", "node-4", "node-5"])
     assert "node-3, node-4, node-5 are missing from the inventory. They are a quorum of the cluster's 5" in refused
 
 
 def test_highest_block_is_the_maximum_reported():
     assert (
-        _outcome.highest({"node-1": {"height": 12}, "node-2": {"height": 14}, "node-3": {"height": None}}, FREEZE) == 14
+        _outcome.max_height({"node-1": {"height": 12}, "node-2": {"height": 14}, "node-3": {"height": None}}, FREEZE)
+        == 14
     )
-    assert _outcome.highest({"node-1": {"height": None}}, FREEZE) == 10
+    assert _outcome.max_height({"node-1": {"height": None}}, FREEZE) == 10
 
 
 @pytest.mark.parametrize(

@@ -30,7 +30,7 @@ MEMBERS: list[dict[str, t.Any]] = [
 ]
 OPTIONS: dict[str, t.Any] = complete(planning.Options, {
     "state": "single", "seed": "follow", "timings": {"heartbeat_timeout": "350ms"}, "rtt_max_ms": 0.2,
-    "apart": ["node-9 is no member of the cluster."], "choices": {"seed": "follow", "extra_peers": []},
+    "membership_differences": ["node-9 is no member of the cluster."], "choices": {"seed": "follow", "extra_peers": []},
     "joining": ["node-2", "node-3"], "seed_from": "node-1", "raft_log": RaftLogEstimate(7700, 1 << 20),
 })  # fmt: skip
 
@@ -44,7 +44,7 @@ def changed_parts(change: t.Callable[[dict[str, t.Any], list[dict[str, t.Any]], 
     """Return the parts of the fingerprint that differ from the approved plan."""
     profile, members, options = copy.deepcopy((PROFILE, MEMBERS, OPTIONS))
     change(profile, members, options)
-    return planning.moved(plan().fingerprint, planning.plan(profile, members, options).fingerprint)
+    return planning.changed_parts(plan().fingerprint, planning.plan(profile, members, options).fingerprint)
 
 
 def rows(profile: t.Any = None, **options: t.Any) -> dict[str, str]:
@@ -148,10 +148,10 @@ def test_volatile_facts_do_not_change_the_fingerprint() -> None:
 
 @pytest.mark.parametrize("approved", ["yes", "0123abcd", "chain-0123abcd"])
 def test_invalid_fingerprint_approves_nothing(approved: str) -> None:
-    assert planning.moved(approved, plan().fingerprint)
+    assert planning.changed_parts(approved, plan().fingerprint)
 
 
-def downtime(profile: t.Any = None, direction: str = "to the cluster", **options: t.Any) -> planning.Pause:
+def downtime(profile: t.Any = None, direction: str = "to the cluster", **options: t.Any) -> planning.Downtime:
     return plan(profile, state="regroup", **options).pauses[direction]
 
 

@@ -51,24 +51,24 @@ def test_inventory_that_matches_the_cluster_has_no_gaps():
     # Two members have missed the start: one with a store that followed, and one with a copied store.
     for modes in (["raft"] * 4, ["raft", "raft", "follower", "unmanaged"]):
         profiles = cluster_of(*MEMBERS) | {name: Host(mode) for name, mode in zip(MEMBERS[1:], modes, strict=True)}
-        assert _members.cluster_gaps(profiles, "node-1", listed(*MEMBERS)) == ([], [])
+        assert _members.compare_membership(profiles, "node-1", listed(*MEMBERS)) == ([], [])
 
 
 @pytest.mark.parametrize("profile", [Host(), Host("single")])
 def test_a_single_sequencer_is_in_no_cluster(profile):
-    assert _members.cluster_gaps({"node-1": profile}, "node-1", listed("node-1", "node-9")) == ([], [])
+    assert _members.compare_membership({"node-1": profile}, "node-1", listed("node-1", "node-9")) == ([], [])
 
 
 @pytest.mark.parametrize("address", ["[fd00::2]:5001", "[FD00:0:0::2]:5001"])
 def test_an_address_may_be_written_in_several_ways(address):
     profiles = {"node-2": Host("raft", membership={"node-2": "[fd00::2]:5001"})}
-    assert _members.cluster_gaps(profiles, "node-2", listed("node-2", addresses={"node-2": address})) == ([], [])
+    assert _members.compare_membership(profiles, "node-2", listed("node-2", addresses={"node-2": address})) == ([], [])
 
 
 def test_differences_between_inventory_and_cluster_are_listed():
     profiles = cluster_of(*MEMBERS) | {"node-2": Host("absent"), "node-3": Host("raft")}
     members = listed("node-1", "node-2", "node-3", "node-6", addresses={"node-3": "10.0.0.33:5001"})
-    assert _members.cluster_gaps(profiles, "node-1", members) == (
+    assert _members.compare_membership(profiles, "node-1", members) == (
         ["node-4", "node-5"],
         [
             "node-2 (node-2) is a member of the cluster, but its host no longer has any cluster state. If the old "
@@ -85,23 +85,23 @@ def test_differences_between_inventory_and_cluster_are_listed():
 def test_member_of_an_older_cluster_is_not_a_member_of_this_one():
     """As after a long outage of that host, during which the others have created a new cluster."""
     now = {name: Host("raft", 2, cluster_of(*MEMBERS)["node-1"].membership) for name in MEMBERS}
-    gaps = _members.cluster_gaps({**now, "node-3": Host("raft", 1)}, "node-1", listed(*MEMBERS))
+    gaps = _members.compare_membership({**now, "node-3": Host("raft", 1)}, "node-1", listed(*MEMBERS))
     assert gaps == ([], ["node-3 (node-3) belongs to an older cluster, not to the running one."])
 
 
 def test_hosts_are_classified_by_their_role_in_the_running_cluster():
     others = {"node-2": Host("raft"), "node-3": Host("follower"), "node-7": Host("follower")}
-    parts = _members.cluster_parts(cluster_of(*MEMBERS) | others, "node-1", listed("node-1", *others))
+    parts = _members.group_by_mode(cluster_of(*MEMBERS) | others, "node-1", listed("node-1", *others))
     assert parts == (["node-1", "node-2"], ["node-3"], 2)
 
 
 def test_membership_change_needs_a_remaining_member_and_removes_only_a_minority():
     profiles = cluster_of(*MEMBERS) | {"node-7": Host("follower")}
-    assert _members.regroup_obstacle(profiles, "node-1", ["node-4", "node-5"], 5) == ""
-    assert "Remove at most 2 at a time" in _members.regroup_obstacle(
+    assert _members.membership_change_error(profiles, "node-1", ["node-4", "node-5"], 5) == ""
+    assert "Remove at most 2 at a time" in _members.membership_change_error(
         profiles, "node-1", ["node-3", "node-4", "node-5"], 5
     )
-    assert "is in mode follower" in _members.regroup_obstacle(profiles, "node-7", [], 5)
+    assert "is in mode follower" in _members.membership_change_error(profiles, "node-7", [], 5)
 
 
 def test_incomplete_profile_is_an_error_and_an_unread_host_is_empty() -> None:

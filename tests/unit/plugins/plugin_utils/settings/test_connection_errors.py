@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.connection_errors import readable
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.connection_errors import simplify_error
 
 CHANGED = """\
 @@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@
@@ -32,9 +32,9 @@ Host key verification failed.
     ],
 )
 def test_known_cause_gets_one_sentence_with_its_remedy(message: str, shown: str) -> None:
-    assert shown in readable(message)
-    assert "\n" not in readable(message)
+    assert shown in simplify_error(message)
+    assert "\n" not in simplify_error(message)
 
 
 def test_other_messages_are_unchanged() -> None:
-    assert readable("Permission denied (publickey).\r\n") == "Permission denied (publickey).\r\n"
+    assert simplify_error("Permission denied (publickey).\r\n") == "Permission denied (publickey).\r\n"

@@ -166,7 +166,7 @@ def test_one_time_setting_in_the_inventory_is_reported() -> None:
     """Otherwise every rollback would trust one store, whatever the others have."""
     settings = {"evnode_rollback_trust": "node-1", "evnode_take_over": False, "evnode_watch_port": 9310}
     variables = {"groups": {"evnode_members": NAMES}, "hostvars": dict.fromkeys(NAMES, settings)}
-    assert _request.request(Inventory(variables))["lasting"] == ["evnode_rollback_trust"]
+    assert _request.request(Inventory(variables))["single_run_settings"] == ["evnode_rollback_trust"]
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a run prints, records and exits with once it has read the health of the chain."""
+"""The last lines of a run, its statistics and its exit status, derived from the health of the chain."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from .protections import missing_protections
 
 if t.TYPE_CHECKING:
     from .._model.health import Health
-    from .._model.results import Closing, Statistics
+    from .._model.results import RunSummary, Statistics
     from .._settings.inventory import Inventory
     from .production import Hosts
 
 
-def closing(inventory: Inventory) -> Closing:
+def summarize_run(inventory: Inventory) -> RunSummary:
     """Return the ``health``, its ``lines``, the ``status_table``, and the ``failure`` with which the run has to end."""
     hosts = read_hosts(inventory)
     is_status = "status" in inventory.run_tags
     if inventory.variable("ansible_limit"):
-        return _limited(inventory, hosts)
+        return _summarize_with_limit(inventory, hosts)
     if inventory.values.get("others_continue") and not all(inventory.results("status").values()):
         return {"lines": [], "failure": ""}  # they show the health at the end of the run
     resumed = _began_in_outage(inventory)
@@ -41,7 +41,7 @@ def closing(inventory: Inventory) -> Closing:
     summary = " ".join(filter(None, [state["summary"], _handover_note(inventory)]))
     peers = "" if _has_split_brain(state) else status_table.full_node_peers(hosts.statuses, inventory.addresses)
     missing = missing_protections(inventory, hosts.statuses)
-    result: Closing = {
+    result: RunSummary = {
         "health": state,
         "resumed": resumed and state["state"] != DOWN,
         "lines": [*format_reasons(state["reasons"]), *_new_peers_note(inventory, peers), summary],
@@ -57,8 +57,8 @@ def closing(inventory: Inventory) -> Closing:
     return result
 
 
-def _limited(inventory: Inventory, hosts: Hosts) -> Closing:
-    """Return the rows of the hosts that --limit selects. The health of the chain cannot be told from these."""
+def _summarize_with_limit(inventory: Inventory, hosts: Hosts) -> RunSummary:
+    """Return the rows of the hosts that --limit selects. They are not enough to compute the chain's health."""
     if inventory.setting("evnode_fail_on_degraded") or inventory.setting("evnode_status_file"):
         raise HaError(
             "evnode_fail_on_degraded and evnode_status_file need the health of all members. Run again without --limit."

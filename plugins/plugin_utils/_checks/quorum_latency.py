@@ -9,8 +9,8 @@ from __future__ import annotations
 import typing as t
 from itertools import permutations
 
+from .._model.check_results import WARN, CheckResult, declare_rule
 from .._model.members import quorum
-from .._model.verdicts import WARN, Verdict, declare_rule
 from .._node_config.timings import SEND, TimingError, duration_ms, first_poll_ms
 from .evidence import raft_timings
 
@@ -20,12 +20,12 @@ if t.TYPE_CHECKING:
     from .evidence import Evidence
 
 
-class Answer(t.NamedTuple):
-    """How long a new leader waits for a follower: two round trips, and a write to the slower disk of the two."""
+class CommitLatency(t.NamedTuple):
+    """How long a new leader waits for a follower: two RTTs, and a write to the slower of their disks."""
 
     total_ms: float
     follower: str
-    trip_ms: float
+    rtt_ms: float
     write_ms: float
 
 
@@ -46,17 +46,17 @@ DISTANT_QUORUM = declare_rule(
 )
 
 
-def distance(evidence: Evidence) -> Iterator[Verdict]:
+def check_quorum_latency(evidence: Evidence) -> Iterator[CheckResult]:
     """Check for each member whether it could lead without the last block of a leader that has died."""
     try:
         limit_ms = first_poll_ms(duration_ms(raft_timings(evidence)[SEND]))
     except TimingError:
-        return  # the check ``network.mesh`` reports it
+        return  # the check ``network.check_links`` reports it
     names = list(evidence.answering)
     late = {
         (leader, dead): answer
         for leader, dead in permutations(names, 2)
-        if (answer := _commit(evidence, leader, [name for name in names if name not in (dead, leader)]))
+        if (answer := _commit_latency(evidence, leader, [name for name in names if name not in (dead, leader)]))
         and answer.total_ms > limit_ms
     }
     if not late:
@@ -64,26 +64,26 @@ def distance(evidence: Evidence) -> Iterator[Verdict]:
     (leader, dead), worst = max(late.items(), key=lambda item: item[1].total_ms)
     found = (
         f"{worst.total_ms:.0f} ms if {dead} fails and {leader} is elected: two round trips of "
-        f"{worst.trip_ms:.0f} ms to {worst.follower}, and {worst.write_ms:.0f} ms for a disk write"
+        f"{worst.rtt_ms:.0f} ms to {worst.follower}, and {worst.write_ms:.0f} ms for a disk write"
     )
     for name in dict.fromkeys(leader for leader, _dead in late):
         yield DISTANT_QUORUM(name, f"the last block committed within {limit_ms:g} ms of an election", found)
 
 
-def _commit(evidence: Evidence, leader: str, followers: list[str]) -> Answer | None:
-    """Return the answer with which a new leader has a quorum; None if there is none, or not enough was measured."""
+def _commit_latency(evidence: Evidence, leader: str, followers: list[str]) -> CommitLatency | None:
+    """Return the latency of the follower that completes a new leader's quorum. None if too few were measured."""
     answers = []
     for follower in followers:
-        trip_ms = _trip_ms(evidence, leader, follower)
-        if trip_ms is not None:
+        rtt_ms = _min_rtt_ms(evidence, leader, follower)
+        if rtt_ms is not None:
             write_ms = max(float(evidence.answering[name]["sync_ms"] or 0) for name in (leader, follower))
-            answers.append(Answer(2 * trip_ms + write_ms, follower, trip_ms, write_ms))
+            answers.append(CommitLatency(2 * rtt_ms + write_ms, follower, rtt_ms, write_ms))
     needed = quorum(len(evidence.members)) - 1
     return sorted(answers)[needed - 1] if 0 < needed <= len(answers) else None
 
 
-def _trip_ms(evidence: Evidence, one: str, other: str) -> float | None:
-    """Return the shortest round trip between two members. A busy host measures longer ones at times."""
+def _min_rtt_ms(evidence: Evidence, one: str, other: str) -> float | None:
+    """Return the minimum RTT between two members. The other samples may be inflated by a busy host."""
     times = [
         float(peer["min_ms"])
         for source, target in ((one, other), (other, one))

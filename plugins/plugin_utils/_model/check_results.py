@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Verdicts of preflight and verification, and the rules that declare them."""
+"""The results of preflight and verify checks, and the rules that declare these checks."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class Rule(t.NamedTuple):
     ``severities``: those that a result may have, the default first. ``why``: the reason for the check. ``evidence``:
     what the check examines, and its limits. ``remedy`` and ``message``: the defaults for a result. ``message`` is a
     template that may use ``{expected}`` and ``{found}``. ``steps``: Markdown for a section of its own, if the remedy
-    does not fit into one line. ``downtime_at``: see ``Verdict``.
+    does not fit into one line. ``downtime_at``: see ``CheckResult``.
     """
 
     id: str
@@ -52,17 +52,17 @@ class Rule(t.NamedTuple):
         severity: str = "",
         message: str = "",
         ends_with_restart: bool = False,
-    ) -> Verdict:
+    ) -> CheckResult:
         """Return a result. ``ends_with_restart``: the last step of ``remedy`` is a restart of the sequencer."""
         if severity and severity not in self.severities:
             raise ValueError(f"{self.id} is declared with {self.severities}, not with {severity}")
         severity = severity or self.severities[0]
         if severity == OK:
-            return Verdict(self, severity, member, expected, found, remedy, "")
+            return CheckResult(self, severity, member, expected, found, remedy, "")
         message = message or self.message.format(expected=expected, found=found)
         remedy = remedy or self.remedy
         downtime_at = len(remedy) if ends_with_restart else self.downtime_at if remedy == self.remedy else None
-        return Verdict(self, severity, member, expected, found, remedy, _with_period(message), downtime_at)
+        return CheckResult(self, severity, member, expected, found, remedy, _with_period(message), downtime_at)
 
 
 RULES: dict[str, Rule] = {}
@@ -93,7 +93,7 @@ def declare_rule(
     return RULES[identity]
 
 
-class Verdict(t.NamedTuple):
+class CheckResult(t.NamedTuple):
     """The result of a check. ``severity``: ``ok``, ``warn`` or ``block``. Only ``block`` stops a run.
 
     ``member`` may also be a list of members, a pair, or ``all``. ``message`` is the sentence that is printed, and is
@@ -120,27 +120,27 @@ class Verdict(t.NamedTuple):
         return {"id": self.id, **fields, "why": self.rule.why}
 
 
-def worst_first(verdicts: Iterable[Verdict]) -> list[Verdict]:
+def sort_by_severity(results: Iterable[CheckResult]) -> list[CheckResult]:
     """Sort by severity, and keep the order within each severity."""
-    return sorted(verdicts, key=lambda verdict: _RANK[verdict.severity])
+    return sorted(results, key=lambda result: _RANK[result.severity])
 
 
-def joined(verdicts: Iterable[Verdict]) -> list[Verdict]:
-    """Merge verdicts that differ only in their member. Those with severity ``ok`` stay separate."""
-    members: dict[Verdict, list[str]] = {}
-    for verdict in verdicts:
-        key = verdict if verdict.severity == OK else verdict._replace(member="")
+def merge_equal(results: Iterable[CheckResult]) -> list[CheckResult]:
+    """Merge results that differ only in their member. Those with severity ``ok`` stay separate."""
+    members: dict[CheckResult, list[str]] = {}
+    for result in results:
+        key = result if result.severity == OK else result._replace(member="")
         names = members.setdefault(key, [])
-        if verdict.member not in names:
-            names.append(verdict.member)
-    return [verdict._replace(member=", ".join(names)) for verdict, names in members.items()]
+        if result.member not in names:
+            names.append(result.member)
+    return [result._replace(member=", ".join(names)) for result, names in members.items()]
 
 
-def is_blocked(verdicts: Iterable[Verdict]) -> bool:
-    return any(verdict.severity == BLOCK for verdict in verdicts)
+def is_blocked(results: Iterable[CheckResult]) -> bool:
+    return any(result.severity == BLOCK for result in results)
 
 
-def sentence(remedy: str) -> str:
+def as_sentence(remedy: str) -> str:
     """Return a remedy, which is stored as a lower-case clause, as a sentence."""
     return _with_period(remedy[:1].upper() + remedy[1:])
 
@@ -150,21 +150,21 @@ def _with_period(text: str) -> str:
     return text if not text or text.endswith((".", "?", "!")) else f"{text}."
 
 
-def table(verdicts: Sequence[Verdict]) -> str:
-    """Return the verdicts as text, worst first. Those with severity ``ok`` are only counted.
+def format_table(results: Sequence[CheckResult]) -> str:
+    """Return the results as text, worst first. Those with severity ``ok`` are only counted.
 
-    A remedy that several consecutive verdicts share is printed once, below the last of them.
+    A remedy that several consecutive results share is printed once, below the last of them.
     """
     lines = []
-    bad = [verdict for verdict in worst_first(verdicts) if verdict.severity != OK]
-    width = min(max((len(verdict.member) for verdict in bad), default=0), _MAX_HOST_COLUMN)
+    bad = [result for result in sort_by_severity(results) if result.severity != OK]
+    width = min(max((len(result.member) for result in bad), default=0), _MAX_HOST_COLUMN)
     indent = f"{'':5}  {'':{width}}  "
-    for verdict, after in zip_longest(bad, bad[1:]):
-        label = f"{_LABELS[verdict.severity]:5}  {verdict.member:{width}}  [{verdict.id}] "
-        lines += _wrap(verdict.message, label, indent)
-        if after is None or after.remedy != verdict.remedy:
-            lines += _wrap(sentence(verdict.remedy), indent, indent)
-    counts = Counter(verdict.severity for verdict in verdicts)
+    for result, after in zip_longest(bad, bad[1:]):
+        label = f"{_LABELS[result.severity]:5}  {result.member:{width}}  [{result.id}] "
+        lines += _wrap(result.message, label, indent)
+        if after is None or after.remedy != result.remedy:
+            lines += _wrap(as_sentence(result.remedy), indent, indent)
+    counts = Counter(result.severity for result in results)
     warnings = "1 warning" if counts[WARN] == 1 else f"{counts[WARN]} warnings"
     errors = "1 error" if counts[BLOCK] == 1 else f"{counts[BLOCK]} errors"
     lines.append(f"{counts[OK]} ok, {warnings}, {errors}")
