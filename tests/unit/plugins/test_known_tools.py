@@ -30,7 +30,7 @@ SHELL_BUILTINS = {
 }  # fmt: skip
 
 # Functions that put a binary of their own before the argument list: the node, its execution client, a container engine.
-_TAKES_SUBCOMMAND = {"_call", "_engine", "_told"}
+_TAKES_SUBCOMMAND = {"_run_binary", "_run_client", "_run_engine"}
 _NAME = r"(?:/[\w/]*bin/)?([a-z][a-z0-9-]*)"
 _RUNNER = re.compile(r"_?run|run_bounded|Popen|Command|_run_or_raise")
 _LOOKS_LIKE_SHELL = re.compile(
@@ -66,7 +66,7 @@ def in_python(source: str) -> set[str]:
             if _RUNNER.fullmatch(function) and isinstance(argument, (ast.List, ast.Tuple)):
                 first_words += argument.elts[:1]
             ignored += node.args if function in _TAKES_SUBCOMMAND else []
-            first_words += {"which": node.args[:1], "_said": node.args[1:2]}.get(function, [])
+            first_words += {"which": node.args[:1], "_stdout_of": node.args[1:2]}.get(function, [])
         elif isinstance(node, ast.Assign):
             name = getattr(node.targets[0], "id", "")
             first_words += getattr(node.value, "elts", [])[:1] if name == "argv" else []
