@@ -12,15 +12,13 @@
   reason: This timer runs in that phase only, and no other one does.
 - defect: "coordinator.step: isinstance(event, p.Started) and state.phase == COMMITTED -> *or*"
   reason: The start of the node follows the commit only, and no other event reaches this line in that phase.
-- defect: "_members._is_of_an_older: 0 -> 1"
-  reason: A host in Raft mode without a number reports cluster 1.
 - defect: "raft_store._read_meta: 0 -> 1"
   reason: These are replaced by those of the first valid page.
-- defect: "raft_store._read_meta: best[0] < 0 -> (best[0] <= 0)"
+- defect: "raft_store._read_meta: best* < 0 -> (best* <= 0)"
   reason: The newer one of two pages never has the transaction 0.
-- defect: "as_account._answer: 20 -> 21"
+- defect: "as_account._read_result: 20 -> 21"
   reason: The size of a buffer.
-- defect: "as_account._serve: 0 -> 1"
+- defect: "as_account._run_child: 0 -> 1"
   reason: Nobody reads the exit code of this process.
 - defect: "trust.exposure: 1 -> 2"
   reason: Half as many links are followed, which are still more than any path has.
