@@ -181,7 +181,7 @@ lint-alerts:
 
 .PHONY: lint-go
 lint-go:
-	unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l lab/standin lab/geth)
+	unformatted=$$("$$(go env GOROOT)/bin/gofmt" -l lab/standin lab/geth lab/celestia)
 	if [ -n "$$unformatted" ]; then echo "not gofmt'ed: $$unformatted" >&2; exit 1; fi
 	for module in lab/standin lab/geth/kzg; do $(GO) -C "$$module" vet ./...; done
 
@@ -332,6 +332,16 @@ changes: standin ## change a cluster's membership N times; N=10 [EVNODE_BINARY=â
 .PHONY: preflight-matrix
 preflight-matrix: standin ## plant one fault at a time and check what preflight reports; S="WORDS ..." selects some
 	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),matrix,$(LAB_NAME)) $(BIN)/python -m lab.matrix $(S)
+
+# Not in CI: the first build takes a quarter of an hour.
+.PHONY: celestia
+celestia: export LAB_NAME := $(if $(filter file,$(origin LAB_NAME)),celestia,$(LAB_NAME))
+celestia: export LAB_HOSTS := 3
+celestia: export LAB_VOLATILE := 1
+celestia: $(VENV)/.ready ## test against a private Celestia network; S="PYTEST ARGUMENTS" [EVNODE_BINARY=â€¦]
+	$(GO) -C lab/celestia build -ldflags='-s -w' -o ../../build/celestia/ github.com/celestiaorg/celestia-node/cmd/celestia ./validator
+	trap '$(LAB) down' EXIT
+	$(BIN)/python $(PYTEST) -rP lab/celestia $(S)
 
 .PHONY: vm
 vm: standin ## test cutover, power cut and rollback with a virtual member (SELinux, XFS); needs an idle machine

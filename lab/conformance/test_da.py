@@ -3,12 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The answers of a Celestia node that the collection's DA checks rely on.
 
-Here the tests run against the lab's DA stand-in. To run them against real nodes, override the fixture `da_nodes`.
+Here the tests run against the lab's DA stand-in. `make celestia` runs them against real light nodes.
 """
 
 from __future__ import annotations
 
 import base64
+import contextlib
 import dataclasses
 import re
 import shlex
@@ -18,7 +19,8 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from lab import da_standin
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings, probe
+from lab import da_standin, network
 from lab.conformance.conftest import da_node
 from lab.da_client import DaClient, DaError
 
@@ -59,6 +61,11 @@ def error_of(client: DaClient, method: str, *params: Any) -> str:
         client.call(method, *params)
     assert (raised.value.status, raised.value.code) == (200, 1), raised.value
     return str(raised.value)
+
+
+def probe_with(client: DaClient, start_height: int | None = None) -> dict[str, Any]:
+    with network.inside(client.netns) if client.netns else contextlib.nullcontext():
+        return dict(probe(DaSettings(client.url, client.token or ""), start_height=start_height))
 
 
 class TestDaNode:
@@ -119,3 +126,16 @@ class TestDaNode:
 
     def test_a_websocket_handshake_is_accepted(self, da_nodes: DaNodes) -> None:
         assert da_nodes.funded.request("GET", None, WEBSOCKET_HANDSHAKE)[0] == 101
+
+    def test_the_probe_tells_the_causes_apart(self, da_nodes: DaNodes) -> None:
+        for token in (None, da_nodes.unfunded.token):
+            assert probe_with(dataclasses.replace(da_nodes.funded, token=token))["result"] == "token rejected"
+        assert probe_with(da_nodes.read_only)["result"] == "read-only"
+        assert probe_with(da_nodes.unfunded)["result"] == "unfunded"
+        access = probe_with(da_nodes.funded, 1)
+        assert (access["result"], access["start_served"], access["websocket"]) == ("ok", True, True)
+
+    @pytest.mark.parametrize("height", [0, 1, 10_000_000])
+    def test_the_probe_detects_an_unserved_height(self, da_nodes: DaNodes, height: int) -> None:
+        access = probe_with(da_nodes.pruned, height)
+        assert (access["start_served"], access["tail"]) == (False, da_nodes.pruned.height("header.Tail"))
