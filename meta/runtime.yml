@@ -20,6 +20,7 @@ action_groups:
     - node_status_info
     - outage_info
     - peer_id_info
+    - restore
     - rtt_info
     - run_lock
     - secret_files

@@ -287,6 +287,13 @@
 - fault: a sequencer that is stopped
   does: systemctl stop @unit@
   finds: {unit-inactive: node-1}
+- fault: a member's home that was restored without the member's configuration
+  does: |
+    systemctl stop @unit@
+    mv @home@/data @home@/data.store
+    ln -s /etc/evnode-ha/@unit@/current/store @home@/data
+    ln -sf /etc/evnode-ha/@unit@/current/evnode.yaml @home@/config/evnode.yaml
+  finds: {restored-home: node-1}
 - fault: a unit that was not read again
   does: echo '# later' >> /etc/systemd/system/@unit@.service
   finds: {unit-not-loaded: node-1}

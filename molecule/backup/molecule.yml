@@ -1,5 +1,5 @@
 ---
-# Backups of a running cluster: archives of a home, and the playbook.
+# Back up a cluster, lose every member, restore and migrate again.
 verifier:
   name: testinfra
   directory: .

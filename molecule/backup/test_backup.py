@@ -1,37 +1,166 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups of a running cluster: archives of a home, and the playbook."""
+"""Back up a cluster, lose every member, restore and migrate again. A full node on node-4 follows throughout.
+
+The tests build on each other. Those named `interrupted`, `refused` and `home` can be deselected.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import dataclasses
+import json
 import os
 import re
+import subprocess
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 
-from lab import execution, machine, traffic
+from lab import chain, execution, fleet, full_node, machine, traffic
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
-from lab.testkit import history
-from lab.testkit.playbook import Controller
+from lab.shell import wait_for
+from lab.testkit import history, leaks
+from lab.testkit.playbook import Controller, Outcome
 
-HOSTS = 3
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
-SETTINGS = {"evnode_execution_service": execution.UNIT if EXECUTION else ""}
+BACKUP = "/root/backup"
+OVERRIDES = {"jwt_file": "/etc/ethereum/jwt.hex"} if EXECUTION else {}
+# The full node keeps dialling the old members' port.
+WITHOUT_PEERS = {"evnode_extra_peers": [], "evnode_config_overrides": {"p2p.listen_address": "/ip4/0.0.0.0/tcp/7677"}}
 
 
 def shell(host: Host, script: str) -> str:
-    return machine.execute(host, ["sh", "-ec", script]).stdout
+    return machine.execute(host, ["sh", "-ec", script], timeout=600).stdout
+
+
+def pack(host: Host, archive: Path, *arguments: str) -> None:
+    with archive.open("wb") as file:
+        subprocess.run(machine.enter_argv(host, ["tar", "cSf", "-", *arguments]), stdout=file, check=True, timeout=300)
+
+
+def unpack(host: Host, archive: Path, directory: str) -> None:
+    with archive.open("rb") as file:
+        subprocess.run(
+            machine.enter_argv(host, ["tar", "xf", "-", "-C", directory]), stdin=file, check=True, timeout=300
+        )
+
+
+def kill_at(controller: Controller, task: str, *arguments: str, host: Host | None = None) -> None:
+    """Kill the controller, and cut the power of `host`, when a task has started."""
+    run = controller.start("killed", arguments)
+    wait_for(task, lambda: None if task in run.tasks() or run.has_exited() else "not yet", timeout=600, interval=0.1)
+    assert task in run.tasks(), run.wait().errors()
+    run.has_exited(within=1.5)  # lets the task reach the host
+    if host:
+        machine.power_cut(host)
+    run.kill()
+    if host:
+        fleet.power_on(controller.lab, [host])
 
 
 @pytest.fixture(scope="module")
-def cluster(lab: Settings, controller: Controller) -> Settings:
-    outcome = controller.run("migrate")
+def controller(lab: Settings, directory: Path) -> Controller:
+    members = dataclasses.replace(lab, size=3)
+    machine.power_cut(lab.hosts[4])
+    fleet.write_inventory(members)
+    return Controller(members, directory, settings={"evnode_execution_service": execution.UNIT if EXECUTION else ""})
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Settings, controller: Controller, directory: Path) -> Settings:
+    layout, first = lab.layout, lab.hosts[0]
+    pack(first, directory / "unit.tar", "-C", "/", f"etc/systemd/system/{layout.unit}.service")
+    (directory / "secrets").mkdir()
+    files = {"signer.json": f"{layout.home}/config/signer.json", "passphrase": layout.passphrase_file}
+    for name, path in {**files, **({"jwt": "/etc/ethereum/jwt.hex"} if EXECUTION else {})}.items():
+        (directory / "secrets" / name).write_text(shell(first, f"cat {path}"), encoding="utf-8")
+    outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
     assert outcome.code == 0, outcome.errors()
-    return lab
+    assert "data is now a symlink, so a backup of it contains no blocks" in outcome.text
+    return controller.lab
+
+
+@dataclasses.dataclass
+class Recovery:
+    """The operator's side of a restore onto node-1."""
+
+    lab: Settings
+    controller: Controller
+    witness: Host
+    settings: dict[str, object]
+
+    def arguments(self, **settings: object) -> list[str]:
+        return ["--tags", "restore", "-e", json.dumps({**self.settings, **settings})]
+
+    def run(self, name: str, *options: str, **settings: object) -> Outcome:
+        return self.controller.run(name, *self.arguments(**settings), *options)
+
+    def confirmation(self) -> dict[str, object]:
+        return {"evnode_restore_height": self.height(), "evnode_restore_old_hosts_destroyed": True}
+
+    def height(self) -> int:
+        return history.height(self.lab, self.witness) or 0
+
+    def destroy_members(self) -> None:
+        fleet.run_on_each(self.lab.hosts, machine.power_cut)
+        for host in self.lab.hosts:
+            fleet.replace(self.lab, host)
+        if EXECUTION:
+            execution.up(self.lab)
+
+    def restore_and_migrate(self, number: int, note: Callable[[str], None], **settings: object) -> None:
+        lab, first = self.lab, self.lab.hosts[0]
+        waiting = self.run("unconfirmed", **settings)
+        last = self.height()
+        assert waiting.code != 0 and f"-e evnode_restore_height={last} " in waiting.text, waiting.errors()
+        assert history.mode(lab, first) == "follower" and not history.produced(lab, first)
+        public = history.blocks(lab, self.witness, 1, last)
+        confirmed = {**settings, **self.confirmation()}
+        restored = self.run("confirmed", **confirmed)
+        assert restored.code == 0, restored.errors()
+        assert history.produced(lab, first)[0] == last + 1
+        again = self.run("again", **confirmed)
+        assert (again.code, again.count("changed")) == (0, 0), again.errors()
+        migrated = self.controller.run(
+            "migrate", "-e", json.dumps({"evnode_extra_peers": self.settings["evnode_extra_peers"]})
+        )
+        assert migrated.code == 0, migrated.errors()
+        for host in lab.hosts:
+            shell(host, f"test -s {lab.layout.home}/raft-{number}/raft-log.db")
+        top, nodes = (history.height(lab, first) or 0) + 3, [*lab.hosts, self.witness]
+        history.wait_for_height(lab, top, nodes)
+        assert history.blocks(lab, self.witness, 1, last) == public
+        assert history.disagreements(lab, 1, top, nodes) == []
+        assert history.find_double_signing(lab) == []
+        note(
+            f"cluster {number}: synced to {last} in {waiting.seconds:.0f} s, confirmed in {restored.seconds:.0f} s, "
+            f"migrated in {migrated.seconds:.0f} s; the full node and all members agree on blocks 1 to {top}"
+        )
+
+
+@pytest.fixture(scope="module")
+def recovery(lab: Settings, cluster: Settings, controller: Controller, directory: Path) -> Recovery:
+    witness, layout = lab.hosts[3], lab.layout
+    full_node.start(cluster, witness, controller)
+    path = machine.root(witness) / layout.home.lstrip("/") / "config/evnode.yaml"
+    rpc = {"rpc.address": f"0.0.0.0:{layout.ports['rpc']}"}
+    path.write_text(chain.edit_yaml(path.read_text(encoding="utf-8"), rpc), encoding="utf-8")
+    shell(witness, f"systemctl restart {layout.unit}")
+    chain.wait_for_blocks(lab, witness, above=1)
+    peer_id = chain.node(lab, witness).call("/evnode.v1.P2PService/GetNetInfo", {})["netInfo"]["id"]
+    settings: dict[str, object] = {
+        "evnode_restore_from": BACKUP,
+        "evnode_program": str(chain.binary(lab)),
+        "evnode_restore_secrets": str(directory / "secrets"),
+        "evnode_restore_full_nodes": [f"{witness.address}:{layout.ports['rpc']}"],
+        "evnode_extra_peers": [f"/ip4/{witness.address}/tcp/{layout.ports['p2p']}/p2p/{peer_id}"],
+        "evnode_overrides": OVERRIDES,
+    }
+    return Recovery(cluster, controller, witness, settings)
 
 
 def test_an_archive_of_each_home_has_the_blocks_and_the_configuration(cluster: Settings) -> None:
@@ -59,10 +188,22 @@ def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Se
             assert started.returncode == 1 and f"{layout.home}/data" in started.stderr, started.stderr
 
 
+def test_an_interrupted_backup_is_finished_by_the_same_command(cluster: Settings, controller: Controller) -> None:
+    follower = next(host for host in reversed(cluster.hosts) if host.name not in history.leaders(cluster))
+    arguments = ["--tags", "backup", "-e", f"evnode_backup_from={follower.name}"]
+    kill_at(controller, "Stop the follower briefly to copy the changed files", *arguments, host=follower)
+    history.wait_for_height(cluster, (history.height(cluster, cluster.hosts[0]) or 0) + 3)
+    kill_at(controller, "Stop the follower briefly to copy the changed files", *arguments)
+    history.wait_for_height(cluster, (history.height(cluster, cluster.hosts[0]) or 0) + 10)
+    outcome = controller.run("backup", *arguments)
+    assert outcome.code == 0, outcome.errors()
+    assert len(shell(follower, "ls -A /var/backups/evnode").split()) == 1
+
+
 def test_a_backup_under_traffic_changes_no_leader(
-    cluster: Settings, controller: Controller, note: Callable[[str], None]
+    recovery: Recovery, controller: Controller, directory: Path, note: Callable[[str], None]
 ) -> None:
-    lab, first = cluster, cluster.hosts[0]
+    lab, first = recovery.lab, recovery.lab.hosts[0]
     before, begin = history.leaders(lab), history.height(lab, first) or 0
     if not EXECUTION:
         traffic.start(lab, first.name, 20)
@@ -74,4 +215,102 @@ def test_a_backup_under_traffic_changes_no_leader(
     note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.max_block_gap_s(lab, first, begin):.2f} s")
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
     shell(lab.host(name), f"cd {path}; sha256sum --check --quiet SHA256SUMS; test ! -e secrets")
+    pack(lab.host(name), directory / "backup.tar", "-C", path, ".")
+    wanted = int(path.rpartition("-")[2]) + 100
+    with Sender(first) if EXECUTION else contextlib.nullcontext():
+        history.wait_for_height(lab, wanted, [recovery.witness], timeout=600)
     traffic.stop(lab)
+
+
+def test_a_restore_is_refused_while_a_member_exists(recovery: Recovery) -> None:
+    outcome = recovery.run("member")
+    assert outcome.code != 0 and "node-1 still belongs to the cluster" in outcome.text
+
+
+@pytest.fixture(scope="module")
+def blank(recovery: Recovery, directory: Path) -> Host:
+    """node-1 after the loss of all members, with the backup on it."""
+    recovery.destroy_members()
+    first = recovery.lab.hosts[0]
+    shell(first, f"mkdir -m 700 {BACKUP}")
+    unpack(first, directory / "backup.tar", BACKUP)
+    return first
+
+
+def test_bad_input_is_refused_before_anything_changes(recovery: Recovery, blank: Host, directory: Path) -> None:
+    layout = recovery.lab.layout
+
+    def refused(reason: str, **settings: object) -> None:
+        outcome = recovery.run("refused", **settings)
+        assert outcome.code != 0 and reason in outcome.text, outcome.errors()
+
+    refused("does not contain: ", evnode_restore_secrets="")
+    other = directory / "other-secrets"
+    subprocess.run(["cp", "-r", directory / "secrets", other], check=True)
+    (other / "signer.json").write_text(shell(recovery.witness, f"cat {layout.home}/config/signer.json"), "utf-8")
+    refused("The key or the backup is of another chain", evnode_restore_secrets=str(other))
+    shell(blank, f"cp -a {BACKUP} /root/damaged; echo >> $(find /root/damaged/store -type f | head -1)")
+    refused("has the wrong checksum", evnode_restore_from="/root/damaged")
+    shell(blank, f"mkdir -p {layout.user_home}; mount -t tmpfs -o size=64m,mode=755 small {layout.user_home}")
+    refused(f"add home: {layout.home} to evnode_overrides")
+    refused("of free disk space", evnode_overrides={**OVERRIDES, "home": layout.home})
+    shell(blank, f"umount {layout.user_home}; rmdir {layout.user_home}")
+    checked = recovery.run("check", "--check")
+    assert checked.code == 0, checked.errors()
+    created = [layout.user_home, layout.binary, "/etc/evnode-ha", "/var/lib/evnode-ha"]
+    assert not shell(blank, f"ls -d {' '.join(created)} 2>/dev/null || getent passwd {layout.user} || true")
+
+
+def test_an_interrupted_restore_starts_no_sequencer(recovery: Recovery, blank: Host) -> None:
+    arguments = recovery.arguments(**WITHOUT_PEERS)
+    kill_at(recovery.controller, "Install the service account, the binary and the chain data", *arguments, host=blank)
+    kill_at(recovery.controller, "Install the keys and the unit, and start a full node", *arguments)
+    kill_at(recovery.controller, "Catch up with the DA layer and the full nodes", *arguments, host=blank)
+    assert history.mode(recovery.lab, blank) == "follower"
+
+
+@pytest.mark.skipif(bool(os.environ.get("EVNODE_BINARY")), reason="the real node catches up from the DA layer")
+def test_block_production_is_refused_behind_a_full_node_or_without_one(recovery: Recovery, blank: Host) -> None:
+    alone = {**WITHOUT_PEERS, "evnode_health_timeout": 10, **recovery.confirmation()}
+    behind = recovery.run("behind", **alone, evnode_restore_accept_fork=["da", "full_nodes"])
+    assert behind.code != 0 and f"is at height {recovery.height()}. Add that node" in behind.text, behind.errors()
+    unasked = recovery.run("unasked", **alone, evnode_restore_full_nodes=[])
+    assert unasked.code != 0 and "-e evnode_restore_accept_fork=full_nodes" in unasked.text, unasked.errors()
+    # No other playbook gets around the confirmation.
+    for tags in ("all", "rollback"):
+        outcome = recovery.controller.run("other", "--tags", tags)
+        assert outcome.code != 0 and history.mode(recovery.lab, blank) == "follower", outcome.tail()
+
+
+@pytest.mark.usefixtures("blank")
+def test_the_backup_becomes_a_new_cluster_without_a_fork(
+    recovery: Recovery, directory: Path, note: Callable[[str], None]
+) -> None:
+    recovery.restore_and_migrate(2, note)
+    scanner = leaks.SecretScanner(leaks.secrets_of(recovery.lab))
+    assert not [log.name for log in directory.glob("*.log") if scanner.in_file(log)]
+
+
+@pytest.mark.skipif(bool(EXECUTION), reason="a node home does not contain the execution client's data")
+def test_the_home_of_a_member_becomes_a_new_cluster(
+    recovery: Recovery, directory: Path, note: Callable[[str], None]
+) -> None:
+    lab, layout, first = recovery.lab, recovery.lab.layout, recovery.lab.hosts[0]
+    follower = next(host for host in lab.hosts[1:] if host.name not in history.leaders(lab))
+    shell(follower, f"systemctl stop {layout.unit}")
+    pack(follower, directory / "home.tar", "-C", "/", layout.home.lstrip("/"))
+    history.wait_for_height(lab, recovery.height() + 5, [recovery.witness])
+    recovery.destroy_members()
+    shell(first, f"useradd --system --user-group --create-home {layout.user}")
+    unpack(first, directory / "home.tar", "/")
+    settings = {"evnode_restore_from": layout.home, "evnode_restore_secrets": ""}
+    overrides = {"user": layout.user, "binary": layout.binary, "passphrase_file": layout.passphrase_file}
+    checked = recovery.run("without-unit", "--check", **settings, evnode_overrides=overrides)
+    assert checked.code == 0, checked.errors()
+
+    unpack(first, directory / "unit.tar", "/")
+    machine.install_binary(first, chain.binary(lab), layout.binary)
+    shell(first, f"systemctl daemon-reload; systemctl enable --now {layout.unit}")
+    preflight = recovery.controller.run("preflight", "--tags", "preflight")
+    assert preflight.code != 0 and "restored-home" in preflight.text and "unit-inactive" not in preflight.text
+    recovery.restore_and_migrate(3, note, **settings)

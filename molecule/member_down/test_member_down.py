@@ -73,6 +73,13 @@ def test_leadership_is_transferred(lab: Settings, controller: Controller, start:
     assert history.leaders(lab) == [successor]
 
 
+def test_a_follower_is_backed_up(lab: Settings, controller: Controller, start: tuple[int, str]) -> None:
+    before = history.leaders(lab)
+    outcome = controller.run("backup", "--tags", "backup", *CHANGE)
+    assert outcome.code == 0, outcome.errors()
+    assert "Wrote the backup of height" in outcome.text and history.leaders(lab) == before
+
+
 def test_the_member_catches_up_at_a_later_run(lab: Settings, controller: Controller, start: tuple[int, str]) -> None:
     returned = lab.hosts[1]
     fleet.power_on(lab, [returned])

@@ -7,6 +7,9 @@
   vars:
     stage_left: No backup was written. Fix the error above and run the same command again.
   tasks:
+    - name: "Skip: this member is down, and the others have a quorum"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in discovery_chain.down
     - name: Copy the data while the follower runs
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml

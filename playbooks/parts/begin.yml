@@ -11,7 +11,7 @@
       register: discovery_request
     - name: Declare the tags of the on-demand actions # its plays are imported by the last lines of migrate.yml
       ansible.builtin.meta: noop
-      tags: [status, adopt, backup, lead, restart, rebuild, rotate, drill, rollback, remove]
+      tags: [status, adopt, backup, restore, lead, restart, rebuild, rotate, drill, rollback, remove]
 
 # A separate play, because even a skipped task costs the controller a process for every host.
 - name: Gather the facts that settings refer to
@@ -39,11 +39,11 @@
     begin_request: "{{ hostvars['localhost'].discovery_request | default({}) }}"
     begin_tags: "{{ begin_request.tags | default(playbook_tags | default(ansible_run_tags) | list) }}"
   tasks:
-    # Status reads every node itself, a sequencer that is still to be adopted has no unit to read, and the tags of an
-    # importing playbook select nothing here.
+    # Status reads every node itself, a sequencer that is still to be adopted or restored has no unit to read, and
+    # the tags of an importing playbook select nothing here.
     - name: "Skip: this run does not compare the members"
       ansible.builtin.meta: end_play
-      when: begin_tags in [[], ['status'], ['adopt']]
+      when: begin_tags in [[], ['status'], ['adopt'], ['restore']]
     - name: Read and compare the members
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.discovery

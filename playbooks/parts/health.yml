@@ -10,7 +10,9 @@
   tasks:
     - name: "Skip: status has shown the health, or this run is not about the chain"
       ansible.builtin.meta: end_play
-      when: "'status' in health_tags or (discovery_chain is not defined and 'adopt' not in health_tags)"
+      when: >-
+        'status' in health_tags or (discovery_chain is not defined and 'adopt' not in health_tags
+        and ('restore' not in health_tags or ansible_check_mode))
     - name: Query every node
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.verification

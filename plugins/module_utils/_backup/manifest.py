@@ -38,15 +38,15 @@ _MAX_DEPTH = 100  # far below Python's recursion limit
 
 
 class BackupError(HaError):
-    """A backup cannot be written."""
+    """A backup cannot be written or restored."""
 
 
 def write_manifest(backup: TrustedPath, manifest: Mapping[str, t.Any]) -> None:
     """Write the manifest, and the checksums of all files in the format of sha256sum."""
-    names = [name for name in _names(backup) if name not in (MANIFEST, CHECKSUMS)]
+    names = [name for name in file_names(backup) if name not in (MANIFEST, CHECKSUMS)]
     content = {"format": FORMAT, **manifest, "file_count": len(names) + 1}
     write_atomic(join(backup, MANIFEST), f"{json.dumps(content, indent=1)}\n".encode(), mode=0o600)
-    lines = [f"{_checksum(backup, name)}  {name}\n" for name in (MANIFEST, *names)]
+    lines = [f"{checksum(backup, name)}  {name}\n" for name in (MANIFEST, *names)]
     write_atomic(join(backup, CHECKSUMS), os.fsencode("".join(lines)), mode=0o600)
 
 
@@ -63,7 +63,7 @@ def require_space(sizes: Mapping[str, int]) -> None:
             )
 
 
-def _names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
+def file_names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
     """Yield the relative path of each file. Raises BackupError for a link or any other special file."""
     if prefix.count("/") > _MAX_DEPTH:
         raise BackupError(
@@ -74,12 +74,12 @@ def _names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
         path = join(directory, name)
         mode = os.lstat(path).st_mode
         if stat.S_ISDIR(mode):
-            yield from _names(path, f"{prefix}{name}/")
+            yield from file_names(path, f"{prefix}{name}/")
         elif stat.S_ISREG(mode) and "\n" not in name:
             yield prefix + name
         else:
             raise BackupError(f"A backup can only contain regular files and directories, but {path!r} is neither")
 
 
-def _checksum(backup: TrustedPath, name: str) -> str:
+def checksum(backup: TrustedPath, name: str) -> str:
     return sha256_file(join(backup, *name.split("/")), max_bytes=_MAX_FILE_SIZE)

@@ -43,7 +43,7 @@ from .._system.as_account import (
 )
 from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError
-from .._system.files import read_bytes, sha256_file
+from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import (
     DROP_IN,
@@ -223,6 +223,7 @@ def read(
         "arguments_by_root": by_root[1:],
         "home": home,
         "home_error": home_error,
+        "member_links": _member_links(home, config_dir) if home and mode == "unmanaged" and not managed_unit else [],
         "exposed_home": exposed_home,
         "files": _read_file_facts(
             binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
@@ -350,6 +351,12 @@ def _read_content(path: str, account: Account) -> bytes | None:
         return read_file(account, path)
     except HaError:
         return None
+
+
+def _member_links(home: str, config_dir: str) -> list[str]:
+    """Return the links in a node home that lead into a member's configuration, which this host does not have."""
+    paths = [os.path.join(home, name) for name in ("data", "config/evnode.yaml")]
+    return [path for path in paths if (read_link(path) or "").startswith(f"{config_dir}/") and not os.path.exists(path)]
 
 
 def _original_directory(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPath:

@@ -154,6 +154,12 @@ class Store(t.NamedTuple):
             self._as_owner(self._finish_second_half)
         self.close(open_in)
 
+    def relink(self) -> None:
+        """Repair the store link in a home that was restored without the modes. No node may use the operator's path."""
+        if locate(self.db_path) == self.own and not os.path.lexists(self._spare):
+            self.close()
+            self._as_owner(lambda paths: switch_link(paths.db, self._target))
+
     def _swap_in_link(self, paths: _Paths) -> None:
         self._remove_spare(paths)
         os.symlink(self._target, paths.spare)

@@ -16,7 +16,7 @@ import re
 import typing as t
 import urllib.parse
 
-from .._system.errors import printable
+from .._system.errors import HaError, printable
 from .._system.host_port import join_address
 from .._system.json_text import parse_json
 from . import http_client
@@ -76,6 +76,10 @@ class DaSettings(t.NamedTuple):
             fee_granter=str(options.get("fee_granter_address") or ""),
             key_name=str(options.get("key_name") or ""),
         )
+
+
+class DaError(HaError):
+    """A call to a DA node failed. The message contains no secrets."""
 
 
 class _ProbeError(Exception):
@@ -142,6 +146,14 @@ class _Client:
             if is_reachable:
                 raise _ProbeError(UNCHECKED, "it did not return a valid HTTP response") from None
             raise _ProbeError(UNREACHABLE, self.mask(exc.reason)) from None
+
+
+def call(settings: DaSettings, method: str, *params: object) -> t.Any:
+    """Return the result of one JSON-RPC call. Raises DaError."""
+    try:
+        return _Client(settings).call(method, *params)
+    except _ProbeError as exc:
+        raise DaError(f"{method} failed: {exc.reason}") from None
 
 
 def probe(settings: DaSettings, *, start_height: int | None = None) -> dict[str, t.Any]:

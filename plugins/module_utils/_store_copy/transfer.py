@@ -276,7 +276,7 @@ def copy(
         ]
         with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log) as ssh:
             try:
-                size = _receive(directory, t.cast("t.IO[bytes]", ssh.stdout), limit, bandwidth, changed)
+                size = receive(directory, t.cast("t.IO[bytes]", ssh.stdout), limit, bandwidth, changed)
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     ssh.wait(60)
             finally:
@@ -299,7 +299,7 @@ def _require_stopped(directory: Directory, run: Runner) -> None:
         raise StoreError(f"Cannot write the chain data while {service} is running. Run the playbook again.")
 
 
-def _receive(directory: Directory, pipe: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:
+def receive(directory: Directory, pipe: t.IO[bytes], limit: float, bandwidth: float, changed: bool) -> int | None:
     """Extract an archive, confined to the directory. Return its size, or None if it is incomplete."""
     stream = archive.Stream(pipe.fileno(), limit, bandwidth)
     try:

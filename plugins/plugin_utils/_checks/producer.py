@@ -15,7 +15,7 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 
 from .._model.check_results import BLOCK, CheckResult, declare_rule
-from .._node_config.problems import NOT_EVNODE, UNIT_INACTIVE, rule_of
+from .._node_config.problems import NOT_EVNODE, RESTORED_HOME, UNIT_INACTIVE, rule_of
 from .evidence import value
 
 if t.TYPE_CHECKING:
@@ -97,6 +97,9 @@ def check_producer(evidence: Evidence) -> Iterator[CheckResult]:
         )
         return
     problems = {problem["id"]: problem for problem in evidence.sequencer["problems"]} if evidence.sequencer else {}
+    if restored := problems.get("restored_home"):
+        yield RESTORED_HOME(evidence.sequencers[0], "a sequencer's own home", restored["found"], restored["remedy"])
+        return
     cause = next((problems[name] for name in ("unit_missing", "not_evnode", "unit_inactive") if name in problems), None)
     if cause is None or evidence.migrated or not evidence.sequencers:
         return

@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
 REPLACE_HINT = "If a host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 
 _CLUSTER_ACTIONS = frozenset({"drill", "lead", "rebuild", "restart", "rotate"})
-_WORK_WITH_MEMBERS_DOWN = frozenset({"lead", "restart"})
+_WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "restart"})
 
 
 class AvailabilityError(HaError):

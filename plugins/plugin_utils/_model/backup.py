@@ -30,3 +30,30 @@ class Manifest(t.TypedDict, total=False):
     contains_secrets: bool
     required_secrets: list[str]
     file_count: int
+
+
+class DaScan(t.TypedDict):
+    """See ``Scan`` in ``module_utils/_backup/published.py``."""
+
+    next_height: int
+    highest_block: int
+    head: int | None
+    error: str | None
+
+
+class FullNodeFacts(t.TypedDict):
+    """See ``FullNode`` in ``module_utils/_backup/full_nodes.py``."""
+
+    address: str
+    height: int | None
+    error: str | None
+
+
+class Sync(t.TypedDict):
+    """The newest block of a restored node, and what the DA layer and the full nodes have."""
+
+    height: int
+    hash: str | None
+    next_proposer: str | None
+    da: DaScan
+    full_nodes: list[FullNodeFacts]

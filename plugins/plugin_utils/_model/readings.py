@@ -142,6 +142,7 @@ class Raw(t.TypedDict):
     process: ProcessFacts | None
     mode: str
     managed: bool
+    member_links: t.Sequence[str]
     provisioned: bool
     binary: str
     arguments: t.Sequence[str]

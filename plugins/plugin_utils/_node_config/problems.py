@@ -49,7 +49,9 @@ def find_problems(reading: Reading, probed: Probed, proposer: str | None) -> Non
 
     One cause gives one problem: a check is skipped if its input is missing for a reason that is already reported.
     """
-    if _check_home(reading) or _check_running_binary(reading, probed) or _check_framework(reading, probed):
+    if _check_home(reading) or _check_restored_home(reading):
+        return
+    if _check_running_binary(reading, probed) or _check_framework(reading, probed):
         return
     _check_unit(reading, probed)
     # The other checks use the unit's command line, which has to be that of a node.
@@ -214,6 +216,32 @@ def _check_home(reading: Reading) -> bool:
         return False
     for finding, remedy in reading.refused_paths():
         reading.add_problem(PATH_OUTSIDE_HOME, finding, remedy)
+    return True
+
+
+RESTORED_HOME = declare_rule(
+    "restored-home",
+    BLOCK,
+    why="The node home is a copy of a cluster member's, without the member's configuration in `/etc/evnode-ha`. The "
+    "node cannot start on it. If its links were repaired by hand, it would sign the heights after the copy again. The "
+    "sequencer's other settings are not checked.",
+    evidence="`data` and `config/evnode.yaml` in the home.",
+    remedy="if all members are lost, run --tags restore, see docs/operate/backup.md#restore-from-a-node-home",
+)
+
+
+def _check_restored_home(reading: Reading) -> bool:
+    """Return whether the home is that of a member of a lost cluster."""
+    links, home = reading.raw.get("member_links"), reading.raw["home"]
+    if not links:
+        return False
+    reading.yaml_known = False
+    reading.add_problem(
+        RESTORED_HOME,
+        f"{home} is the home of a cluster member, with broken links into {CONFIG_DIR}: {', '.join(links)}",
+        f"do not repair the links, or the node may double-sign. If all members are lost, run --tags restore -e "
+        f"evnode_restore_from={home}, see docs/operate/backup.md#restore-from-a-node-home",
+    )
     return True
 
 

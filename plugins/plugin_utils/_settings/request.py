@@ -35,7 +35,9 @@ if t.TYPE_CHECKING:
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
 STAGES = PREPARE | {"config", "cutover", "verify", "finalize"}
-ACTIONS = ("status", "adopt", "backup", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove")
+ACTIONS = (
+    "status", "adopt", "backup", "restore", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove",
+)  # fmt: skip
 """Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | {*ACTIONS, "prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
@@ -43,6 +45,7 @@ _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
 _MOLECULE = frozenset({"molecule-notest", "notest", "molecule-idempotence-notest"})
 _MIN_SIMILARITY = 0.7
 _UNIT = re.compile(r"[A-Za-z0-9:_.@\\-]*")
+_HOST_AND_PORT = re.compile(r"([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}")
 _COLLECTION = Path(__file__).resolve().parents[3]
 
 
@@ -77,6 +80,7 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
         _refuse_successor(inventory)
     _refuse_wrong_members(inventory, verbs, given)
     _refuse_incomplete_rotation(inventory, verbs, given)
+    _refuse_incomplete_restore(inventory, verbs, given)
     if not verbs:
         _refuse_old_ansible()
         _refuse_unknown_members(inventory)
@@ -160,6 +164,37 @@ def _refuse_incomplete_rotation(inventory: Inventory, verbs: list[str], given: M
                 f"{setting} must be the path of a regular file on the controller that contains the new secret. "
                 "Correct the path. Nothing was changed."
             )
+
+
+def _refuse_incomplete_restore(inventory: Inventory, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise RequestError for a restore without its inputs, or a backup to restore without the tag."""
+    source, binary = inventory.setting("evnode_restore_from"), inventory.setting("evnode_program")
+    if verbs != ["restore"]:
+        if source and "evnode_restore_from" in given:
+            raise RequestError(
+                "evnode_restore_from has no effect in this run. Use --tags restore. Nothing was changed."
+            )
+        return
+    secrets, checksum = inventory.setting("evnode_restore_secrets"), inventory.setting("evnode_program_sha256")
+    requirements = {
+        "exactly one host in the group evnode_sequencer": len(inventory.sequencers) == 1,
+        "evnode_restore_from, the absolute path of the backup on the host in evnode_sequencer": source.startswith("/"),
+        "evnode_program, the node binary: an absolute path on the controller, or a URL with evnode_program_sha256": (
+            re.fullmatch("[0-9a-fA-F]{64}", checksum)
+            if "://" in binary
+            else binary.startswith(("/", "~")) and os.path.isfile(os.path.expanduser(binary))
+        ),
+        "a directory on the controller in evnode_restore_secrets": (
+            not secrets or os.path.isdir(os.path.expanduser(secrets))
+        ),
+        "RPC addresses such as 10.0.0.9:7331 in evnode_restore_full_nodes": all(
+            _HOST_AND_PORT.fullmatch(address) for address in inventory.setting("evnode_restore_full_nodes")
+        ),
+    }
+    if missing := [text for text, is_met in requirements.items() if not is_met]:
+        raise RequestError(
+            f"--tags restore needs {'; and '.join(missing)}. See docs/operate/backup.md#restore. Nothing was changed."
+        )
 
 
 def _refuse_unit_names(inventory: Inventory) -> None:

@@ -5,6 +5,7 @@
     directory: "{{ evnode_backup_dir }}"
     client: "{{ backup_client }}"
     timeout: "{{ evnode_copy_timeout }}"
+  timeout: "{{ evnode_copy_timeout }}" # reading the data for the checksums has no other limit
   register: backup_written
   when: backup_is_source
 

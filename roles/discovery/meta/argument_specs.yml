@@ -148,7 +148,7 @@ argument_specs:
         type: float
         default: 10
       evnode_program:
-        description: With C(restart), the new node binary, as a path on the controller or a URL.
+        description: With C(restart) or C(restore), the node binary, as a path on the controller or a URL.
         type: str
         default: ""
       evnode_program_sha256:
@@ -206,6 +206,37 @@ argument_specs:
           variables.
         type: bool
         default: false
+      evnode_restore_from:
+        description: With C(restore), the directory of a backup, or the restored home of a member, on the host in
+          C(evnode_sequencer).
+        type: str
+        default: ""
+      evnode_restore_secrets:
+        description: With C(restore), a directory on the controller with the secrets that the backup lacks, such as
+          C(signer.json) and C(passphrase). Its files replace those in the backup.
+        type: str
+        default: ""
+      evnode_restore_full_nodes:
+        description: With C(restore), the RPC addresses (C(host:port)) of the chain's full nodes, as the restored host
+          reaches them. The restore is refused if one of them is ahead or has another block.
+        type: list
+        elements: str
+        default: []
+      evnode_restore_height:
+        description: With C(restore), confirms the height of the chain's last block, which the first run prints.
+        type: int
+        default: 0
+      evnode_restore_old_hosts_destroyed:
+        description: With C(restore), confirms that no member of the lost cluster can ever start again.
+        type: bool
+        default: false
+      evnode_restore_accept_fork:
+        description: With C(restore), start block production although the DA head was not reached (C(da)), or although
+          no full node responded (C(full_nodes)). The sequencer may then sign existing heights again, and fork the chain.
+        type: list
+        elements: str
+        choices: [da, full_nodes]
+        default: []
       evnode_secure_logging:
         description: Whether to mask the results of tasks that handle secrets.
         type: bool

@@ -57,6 +57,12 @@ evnode_new_jwt_secret_file: "" # with rotate: a file on the controller with the 
 evnode_backup_dir: /var/backups/evnode # on the follower; each backup is a new directory in it
 evnode_backup_from: "" # the follower to back up; by default, any that is in sync
 evnode_backup_secrets: false # include the signing key and the other secrets
+evnode_restore_from: "" # with restore: a backup, or a member's home, on the host in evnode_sequencer
+evnode_restore_secrets: "" # a directory on the controller with signer.json, passphrase and the other secrets
+evnode_restore_full_nodes: [] # RPC addresses (host:port) of the chain's full nodes
+evnode_restore_height: 0 # confirms the chain's last block; the restore prints it
+evnode_restore_old_hosts_destroyed: false # confirms that no old member can start again
+evnode_restore_accept_fork: [] # da, full_nodes: produce blocks without that check, which can fork the chain
 
 # --- Debugging --------------------------------------------------------------------------------------------------------
 evnode_secure_logging: true # false shows masked task results; use it only with test keys

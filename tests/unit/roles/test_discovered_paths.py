@@ -27,7 +27,7 @@ _ALLOWED = {
     # Below a directory that only root can write.
     "restart_copy",
     # A checksum.
-    "restart_sha256",
+    "restart_sha256", "evnode_program_sha256",
     # Temporary files on the controller.
     "provision_directory.path", "provision_removed",
     # Created by binary_export, and fetched without root.

@@ -580,6 +580,14 @@ def test_unit_without_the_sequencer_is_one_finding(world, cause, nodes, check_id
     assert reported.remedy.startswith(remedy)
 
 
+def test_a_restored_home_is_one_finding(world):
+    problem("restored_home")(world)
+    change_host("node-1", raft_dir_entries=["raft-log.db"])(world)
+    assert [verdict.id for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok"] == [
+        "restored-home"
+    ]
+
+
 @pytest.mark.parametrize(("cause", "runs"), [("unit_missing", True), ("unit_inactive", True), ("not_evnode", False)])
 def test_a_sequencer_on_another_host_is_left_alone(world, cause, runs):
     problem(cause)(world)

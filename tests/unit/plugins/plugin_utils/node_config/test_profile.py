@@ -88,6 +88,7 @@ class Case:
             "wrapper": None,
             "cluster": 0,
             "handed_over": False,
+            "member_links": [],
             "restart": "",
             "binary": "/opt/node",
             "home": "/srv/n",
@@ -348,6 +349,7 @@ def test_problems_in_the_settings(case: Case, old: str, new: str, problem: str) 
     [
         ("raw.properties.LoadState", "not-found", "unit_missing"),
         ("raw.process", None, "unit_inactive"),
+        ("raw.member_links", ["/srv/node/data"], "restored_home"),
         ("raw.properties.NeedDaemonReload", True, "unit_not_loaded"),
         ("raw.unit_settings.flags", ["privileged"], "exec_prefix"),
         ("raw.unit_settings.commands", 2, "several_commands"),

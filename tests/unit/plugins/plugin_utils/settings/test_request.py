@@ -206,9 +206,10 @@ def test_every_action_has_a_declared_tag_and_its_plays() -> None:
 def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
     required = {"evnode_leader": "node-2", "evnode_rebuild": "node-2", "evnode_new_passphrase_file": __file__}
+    required |= {"evnode_restore_from": "/backup", "evnode_program": __file__}
     settings = dict.fromkeys(NAMES, required)
     variables = {
-        "groups": {"evnode_members": NAMES},
+        "groups": {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1]},
         "hostvars": settings,
         "ansible_run_tags": ["all"],
         **first["vars"],

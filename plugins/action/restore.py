@@ -1,0 +1,158 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Controller side of restore: builds the node's configuration here, where PyYAML is installed.
+
+Every task reads the backup again, so that its secrets are never registered.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import time
+import typing as t
+
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import yaml_copy_path
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden, send
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.backup_config import file_names
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.secret_files import sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output import live
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import Source, from_backup, read_home
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+
+if t.TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.backup import Sync
+
+_POLL_INTERVAL_S = 2.0
+
+
+class ActionModule(ActionBase):
+    _requires_connection = True
+    _supports_check_mode = True
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result: dict[str, t.Any] = super().run(tmp, task_vars)
+        self._variables, self._inventory = task_vars or {}, Inventory(task_vars)
+        state = self._task.args["state"]
+        if state == "surveyed":
+            return {**result, **send(self, module_args=self._task.args, task_vars=task_vars)}
+        steps = {"copied": self._copy, "following": self._follow, "synced": self._sync, "producing": self._produce}
+        with secrets_hidden(self._inventory):
+            return {
+                **result,
+                "changed": False,
+                **(self._check() if state == "checked" else steps[state](self._build())),
+            }
+
+    def _check(self) -> dict[str, t.Any]:
+        if self._inventory.variable("ansible_limit") is not None:
+            raise BackupError("--limit is not supported, because a restore checks every host. Run again without it")
+        gate.refuse_other_nodes(self._inventory)
+        plan = (restore := self._build()).plan
+        answer, node = self._call("checked", restore), plan.node
+        origin = f"the backup of height {plan.height}" if plan.backup_id else "the member's home"
+        summary = [
+            f"Restore {node['chain_id']} on {self._inventory.sequencer} from {origin} in {plan.source}.",
+            f"  Unit          {node['unit']}.service runs {node['binary']} as {node['user']}",
+            f"  Home          {node['home']}",
+        ]
+        return {"mode": answer["mode"], "has_binary": answer["has_binary"], "summary": summary}
+
+    def _copy(self, restore: Restore) -> dict[str, t.Any]:
+        return {"changed": self._call("copied", restore)["changed"]}
+
+    def _follow(self, restore: Restore) -> dict[str, t.Any]:
+        node = restore.plan.node
+        arguments = {
+            "files": restore.files,
+            "store": node["db_path"],
+            **{key: node[key] for key in ("user", "group", "unit")},
+        }
+        written = call(self, "secret_files", arguments, self._variables)
+        answer = self._call("following", restore)
+        return {"changed": written["changed"] or answer["changed"]}
+
+    def _sync(self, restore: Restore) -> dict[str, t.Any]:
+        """Wait until the node has caught up, or has stopped making progress. The next task refuses the latter."""
+        inventory = self._inventory
+        started = progress_at = time.monotonic()
+        progress, timeout = None, inventory.setting("evnode_follow_timeout")
+        while True:
+            sync: Sync = self._call("synced", restore)["sync"]
+            # A complete scan moves with the DA head, which is no progress.
+            current = (sync["height"], None if gate.is_scanned(sync["da"]) else sync["da"]["next_height"])
+            now = time.monotonic()
+            if current != progress:
+                progress, progress_at = current, now
+            is_over = now - progress_at > inventory.setting("evnode_health_timeout") or 0 < timeout < now - started
+            if is_over or not (gate.da_problem(sync) or gate.nodes_ahead(sync)):
+                return {"summary": gate.describe_sync(inventory, sync)}
+            if live.on:
+                live.write(Display(), f"height {sync['height']}, DA layer read up to {sync['da']['next_height'] - 1}")
+            time.sleep(_POLL_INTERVAL_S)
+
+    def _produce(self, restore: Restore) -> dict[str, t.Any]:
+        inventory, height = self._inventory, 0
+        if inventory.registered("restore_checked", inventory.sequencer)["mode"] != "single":
+            sync: Sync = self._call("synced", restore)["sync"]
+            gate.require_confirmation(inventory, sync, restore.signer_address)
+            height = sync["height"]
+        answer = self._call("producing", restore, height=height)
+        summary = [
+            f"{inventory.sequencer} was restored as the single sequencer at height {answer['height']}.",
+            f"To create a new cluster, run {typed_command()}",
+        ]
+        return {"changed": answer["changed"], "summary": summary}
+
+    def _call(self, state: str, restore: Restore | None = None, **options: object) -> dict[str, t.Any]:
+        if restore:
+            options["plan"] = base64.b64encode(json.dumps(restore.plan._asdict()).encode()).decode()
+        return call(self, "restore", {"state": state, "unit": self._task.args["unit"], **options}, self._variables)
+
+    def _build(self) -> Restore:
+        inventory, unit = self._inventory, self._task.args["unit"]
+        path = inventory.setting("evnode_restore_from")
+        overrides = {name: str(value) for name, value in inventory.setting("evnode_overrides").items() if value}
+        answer = self._call("read", source=path)
+        if answer["backup_id"]:
+            files = {name: base64.b64decode(content) for name, content in answer["files"].items()}
+            return build_restore(inventory, from_backup(answer["backup_id"], files, unit, overrides))
+        return build_restore(inventory, self._read_home(unit, {**overrides, "home": path.rstrip("/")}))
+
+    def _read_home(self, unit: str, overrides: dict[str, str]) -> Source:
+        raw = call(self, "sequencer_info", {"unit": unit, "overrides": overrides}, self._variables)["raw"]
+        home, account = raw["home"], raw["account"]
+
+        def read(paths: Sequence[str], user: str, group: str) -> dict[str, bytes]:
+            request = {"state": "read", "paths": paths, "user": user, "group": group}
+            files = call(self, "secret_files", request, self._variables)["files"]
+            return {file["path"]: base64.b64decode(file["content"]) for file in files if file["present"]}
+
+        copy = yaml_copy_path(home)
+        if account["uid"] is None or (raw["mode"] == "absent" and "user" not in overrides):
+            raise BackupError(
+                f"{home} has no manifest.json, so it is not a backup. If it is a member's home, create the service "
+                "account that owns it, and set user in evnode_overrides"
+            )
+        yaml = read([copy], account["user"], account["group"]).get(copy)
+        if not yaml:
+            raise BackupError(
+                f"{home} is neither a backup nor a member's home: it has no manifest.json and no {copy}. Correct "
+                "evnode_restore_from"
+            )
+        source = read_home(raw, yaml, overrides)
+        node = source.manifest["node"]
+        names = dict(zip(sources(node), file_names(node).values(), strict=True))
+        files = {names[path]: data for path, data in read(list(names), account["user"], account["group"]).items()}
+        return source._replace(files={**source.files, **files})

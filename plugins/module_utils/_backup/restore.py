@@ -1,0 +1,222 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Turn a host into the single sequencer from a backup: install the data, sync as a full node, then produce blocks.
+
+Every step can be repeated after it was killed. The switch of the mode link to ``single`` is the commit: before it, the
+unit can only start a full node.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import subprocess
+import typing as t
+
+from .._member import incomplete_copy, mode
+from .._member.pause import start_client
+from .._member.store import Store, locate
+from .._node import signer
+from .._node.da_client import DaSettings
+from .._node.da_progress import included_height
+from .._node.rpc import NodeClient, RpcError
+from .._operations import binary_export, states
+from .._store_copy import transfer
+from .._system import systemd
+from .._system.as_account import Account, as_account
+from .._system.process import run
+from .._system.service_account import service_account
+from .._system.trusted_path import TrustedPath, join
+from .._system.wait import wait_until
+from . import full_nodes, published, verify
+from .manifest import DATA, BackupError
+from .restore_plan import COPIED, DONE, STARTED, Plan, locked, write_record
+
+if t.TYPE_CHECKING:
+    from .._store_copy.archive import Directory
+
+_SCAN_S = 20.0
+_STOP_TIMEOUT_S = 600
+_RPC_TIMEOUT_S = 10.0
+
+
+def install_data(plan: Plan) -> bool:
+    """Create the account, and install the binary and the chain data. Return whether anything changed."""
+    member, node = plan.member, plan.node
+    with locked(plan) as record:
+        if plan.mode == "single":
+            return False
+        write_record(plan, record)
+        if record.phase == STARTED:
+            _stop_node(plan)
+        prepared = states.prepare_host(member, False)
+        if not prepared.returned["has_program"]:
+            binary_export.install(node["binary"], service_account(node), node["binary_sha256"], unit=member.unit)
+        if record.phase == STARTED:
+            if plan.backup_id:
+                _copy_data(plan)
+            write_record(plan, record._replace(phase=COPIED))
+    return record.phase == STARTED or bool(prepared.changes) or not prepared.returned["has_program"]
+
+
+def _stop_node(plan: Plan) -> None:
+    """Stop a full node on an earlier backup, or the operator's unit, which may be restarting in a loop."""
+    if systemd.show(plan.member.service, ["LoadState"]).get("LoadState") == "loaded":
+        systemd.disable(plan.member.service)
+
+
+def _copy_data(plan: Plan) -> None:
+    backup, client = verify.open_backup(plan.source), plan.execution_client
+    # From here on, the unit cannot start on incomplete data, even after a reboot.
+    incomplete_copy.mark(plan.member.state, plan.node["db_path"])
+    if client:
+        systemd.stop(client.service, timeout=_STOP_TIMEOUT_S)
+    for store, name in zip(transfer.directories(plan.node, client.unit if client else ""), DATA):
+        _copy_store(join(backup, name), store, plan.copy_timeout)
+        _flush(store.path, store.account, plan.copy_timeout)
+    incomplete_copy.unmark(plan.member.state, plan.node["db_path"])
+
+
+def _copy_store(source: TrustedPath, store: Directory, timeout: float) -> None:
+    """Root reads the backup, and the store's account writes, confined to its directory."""
+    argv = ["tar", "--create", "--format=gnu", "--sparse", "--hard-dereference", "--file=-", "-C", source, "."]
+    with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as tar:
+        try:
+            size = transfer.receive(store, t.cast("t.IO[bytes]", tar.stdout), timeout, 0, False)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                tar.wait(60)
+        finally:
+            tar.kill()
+    if size is None or tar.returncode:
+        raise BackupError(f"Cannot read {source}. Check its disk, and run again")
+
+
+def _flush(path: str, account: Account, timeout: float) -> None:
+    # Not as root: the account can replace the store with a link to a device.
+    argv = ["sync", "--file-system", "--", path]
+    if as_account(account, lambda: run(argv, timeout=timeout).rc, limit=timeout + 60):
+        raise BackupError(f"Cannot flush {path} to disk. Check the disk, and run again")
+
+
+def start_full_node(plan: Plan) -> bool:
+    """Install the unit and start the node without its signer. Return whether anything changed."""
+    member, node = plan.member, plan.node
+    with locked(plan) as record:
+        if plan.mode == "single":
+            return False
+        if record.phase != COPIED:
+            raise BackupError("Another run has started to replace the chain data. Run again")
+        if key_file := node["signer"]["path"]:
+            key = signer.Signer(node["binary"], key_file, node["passphrase_file"], node["user"])
+            signer.verify_passphrase(key._replace(rights=service_account(node)))
+        # The unit first. The mode link revives the links in a restored home, and the operator's unit would sign.
+        changes = [*states.install_unit(member, False).changes]
+        changed = mode.switch(plan.config_dir, member.unit, "follower", state_dir=plan.state_dir).changed
+        _store(plan).relink()
+        if plan.execution_client:
+            start_client(plan.execution_client)
+        if systemd.show(member.service, ["UnitFileState"]).get("UnitFileState") != "enabled":
+            systemd.enable(member.service)
+            changed = True
+        systemd.reset_failed(member.service)
+        changes += states.run_as_follower(member, False).changes
+        _wait_for_height(plan, max(plan.height, 1), "load the restored blocks")
+    return changed or bool(changes)
+
+
+def read_sync(plan: Plan) -> dict[str, t.Any]:
+    """Return the restored node's newest block, and what the DA layer and the full nodes have."""
+    node = _client(plan)
+    with locked(plan) as record:
+        namespace = node.namespaces()["header"] or ""
+        source = hashlib.sha256(f"{plan.da['address']} {namespace}".encode()).hexdigest()
+        next_height, highest_block = record.scan if record.scan_source == source else (0, 0)
+        # Headers are published in order, so none that the node lacks is older than its newest included one.
+        included = included_height(node)
+        first = (node.metadata(f"rhb/{included}/h") if included else None) or plan.node["da_start_height"] or 1
+        start = published.Scan(max(next_height, first), highest_block)
+        scan = published.scan(DaSettings(**plan.da), namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
+        write_record(plan, record._replace(scan=(scan.next_height, scan.highest_block), scan_source=source))
+    compared = [full_nodes.compare(address, node)._asdict() for address in plan.full_nodes]
+    state = node.state()
+    return {
+        "height": state["height"],
+        "hash": node.hash_of(state["height"]),
+        "next_proposer": state["next_proposer"],
+        "da": scan._asdict(),
+        "full_nodes": compared,
+    }
+
+
+def start_sequencer(plan: Plan, height: int) -> tuple[bool, int]:
+    """Produce blocks on top of the confirmed ``height``. Return whether anything changed, and that height."""
+    member = plan.member
+    with locked(plan) as record:
+        if record.phase == DONE:
+            return False, record.confirmed_height
+        if plan.mode != "single":
+            _require_same_store(plan)
+            _stop_at(plan, height)
+            record = record._replace(confirmed_height=height)
+            write_record(plan, record)
+            mode.switch(plan.config_dir, member.unit, "single", state_dir=plan.state_dir, cluster=plan.cluster)
+        if plan.execution_client:
+            start_client(plan.execution_client)
+        systemd.reset_failed(member.service)
+        # A restart too, if something has started the full node again just before the switch.
+        if mode.restart_reason(plan.config_dir, member.unit, "single"):
+            systemd.restart(member.service)
+        _wait_for_height(plan, record.confirmed_height + 1, "produce a block")
+        write_record(plan, record._replace(phase=DONE))
+    return True, record.confirmed_height
+
+
+def _stop_at(plan: Plan, height: int) -> None:
+    """Stop the full node, with its block at ``height`` on disk. A sequencer that lacked it would sign it again."""
+    service = plan.member.service
+    found = _client(plan).state()["height"]
+    if found != height:
+        raise BackupError(f"The node is now at height {found} instead of the confirmed {height}. Run again")
+    systemd.stop(service, timeout=_STOP_TIMEOUT_S)
+    if systemd.active_state(service) != "inactive":
+        raise BackupError(
+            f"The full node did not stop cleanly, and may have lost blocks: {systemd.log_summary(service)}. Run again"
+        )
+    _flush(locate(plan.node["db_path"]), service_account(plan.node), plan.copy_timeout)
+
+
+def _require_same_store(plan: Plan) -> None:
+    """The sequencer opens the store at another path than the full node. On an empty one it would sign from height 1."""
+    store = _store(plan)
+    if store.is_linked():
+        is_same = "single" in store.open_modes()
+    else:
+        is_same = os.path.realpath(store.db_path) == os.path.realpath(store.own)
+    if not is_same:
+        raise BackupError(f"{store.db_path} does not lead to the block store {store.own}. Move it away, and run again")
+
+
+def _store(plan: Plan) -> Store:
+    return Store(plan.node["db_path"], join(plan.config_dir, plan.member.unit), service_account(plan.node))
+
+
+def _client(plan: Plan) -> NodeClient:
+    return NodeClient(plan.node["rpc_address"], timeout=_RPC_TIMEOUT_S)
+
+
+def _wait_for_height(plan: Plan, height: int, action: str) -> None:
+    def has_block() -> bool:
+        with contextlib.suppress(RpcError):
+            state = _client(plan).state()
+            return bool(state["chain_id"] == plan.node["chain_id"] and state["height"] >= height)
+        return False
+
+    if not wait_until(has_block, bool, timeout=plan.timeout, interval=0.25).ok:
+        service = plan.member.service
+        raise BackupError(
+            f"{service} did not {action} within {plan.timeout:g} s: {systemd.last_exit_summary(service)}. Fix this "
+            "or raise evnode_health_timeout, and run the same command again"
+        )

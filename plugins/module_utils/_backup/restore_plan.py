@@ -1,0 +1,143 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore installs on a host, and the record of how far it has got."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import typing as t
+
+from .._member import mode
+from .._member.member import Client, Member
+from .._system.files import make_dirs, read_bytes, write_atomic
+from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.trusted_path import TrustedPath, join
+from .._system.wait import wait_until
+from .manifest import BackupError
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator, Mapping, Sequence
+
+STARTED, COPIED, DONE = "started", "copied", "done"
+_RECORD = "restore.json"
+_LOCK_TIMEOUT_S = 600
+# Only the first run can check these against a blank host, so a later backup must not change them.
+_IDENTITY = ("genesis_sha256", "home", "db_path", "user", "group", "binary")
+
+
+class Plan(t.NamedTuple):
+    """Built on the controller, see ``plugin_utils/_restore``. ``environment`` and ``da`` contain secrets.
+
+    ``backup_id`` is None for a member's home, which is restored in place. ``confirmed`` lists the keys of
+    ``evnode_overrides``. ``cluster`` is the number of the lost cluster, and ``raft_dir`` the next one's directory.
+    """
+
+    source: str
+    backup_id: str | None
+    file_count: int
+    height: int
+    block_hash: str | None
+    node: Mapping[str, t.Any]
+    environment: Sequence[str]
+    confirmed: Sequence[str]
+    cluster: int
+    raft_dir: str
+    old_members: Mapping[str, str]
+    client: Sequence[str] | None
+    client_kind: str | None
+    da: Mapping[str, t.Any]
+    full_nodes: Sequence[str]
+    timeout: float
+    copy_timeout: float
+    config_dir: TrustedPath = CONFIG_DIR
+    state_dir: TrustedPath = STATE_DIR
+
+    @property
+    def member(self) -> Member:
+        """The host gets a joiner's unit, as if a rollback had made a joiner the single sequencer."""
+        member = Member(self.node, {"raft_dir": self.raft_dir}, "", environment=self.environment)
+        return member._replace(config_dir=self.config_dir, state_dir=self.state_dir)
+
+    @property
+    def execution_client(self) -> Client | None:
+        return Client(*self.client) if self.client else None
+
+    @property
+    def mode(self) -> str:
+        return mode.current(self.config_dir, self.member.unit)
+
+
+class Record(t.NamedTuple):
+    """The progress of a restore. ``chain`` identifies the genesis, the account and the paths.
+
+    ``scan`` is the start of a ``Scan``, and ``scan_source`` identifies the DA node and the namespace that it has read.
+    """
+
+    backup_id: str | None
+    chain: str
+    phase: str = STARTED
+    scan: Sequence[int] = (0, 0)
+    scan_source: str | None = None
+    confirmed_height: int = 0
+
+
+def new_record(plan: Plan) -> Record:
+    return Record(plan.backup_id, json.dumps([plan.node.get(key) for key in _IDENTITY]))
+
+
+def read_record(plan: Plan) -> Record | None:
+    """Return the record of the restore that this plan continues, None on a host where none has started.
+
+    Raises BackupError if the host has a node that the plan must not touch.
+    """
+    member, wanted = plan.member, new_record(plan)
+    path = join(member.state, _RECORD)
+    content = read_bytes(path)
+    try:
+        record = None if content is None else Record(**json.loads(content))
+    except (TypeError, ValueError):
+        raise BackupError(f"{path} is damaged. Restore onto a blank host") from None
+    number = mode.cluster_number(member.unit, state_dir=plan.state_dir)
+    if record is None:
+        is_foreign = plan.mode != mode.ABSENT or number != 0
+    elif plan.mode == "single":
+        is_foreign = record[:2] != wanted[:2] or number != plan.cluster
+    else:
+        # Until it produces blocks, another backup of the same chain can replace the first. A home is the only copy.
+        is_replaceable = bool(record.backup_id) == bool(plan.backup_id) and record.chain == wanted.chain
+        is_foreign = plan.mode == "raft" or record.phase == DONE or not is_replaceable or number > plan.cluster
+    if is_foreign:
+        raise BackupError(
+            f"This host already has {member.service} (mode {plan.mode}) from a cluster or from another restore, and "
+            "its data may be newer than the backup. Put a blank host into evnode_sequencer"
+        )
+    return record if record is None or record.backup_id == plan.backup_id else wanted
+
+
+def write_record(plan: Plan, record: Record) -> None:
+    write_atomic(join(plan.member.state, _RECORD), json.dumps(record._asdict()).encode(), mode=0o600)
+
+
+@contextlib.contextmanager
+def locked(plan: Plan) -> Iterator[Record]:
+    """Yield the record. A step of a killed controller keeps running on the host, so wait for it first."""
+    make_dirs(plan.member.state, mode=0o700)
+    descriptor = os.open(plan.member.state, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+
+    def try_lock() -> bool:
+        with contextlib.suppress(BlockingIOError):
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return True
+        return False
+
+    try:
+        if not wait_until(try_lock, bool, timeout=_LOCK_TIMEOUT_S, interval=0.5).ok:
+            raise BackupError("An earlier restore is still copying data on this host. Run again later")
+        yield read_record(plan) or new_record(plan)
+    finally:
+        os.close(descriptor)

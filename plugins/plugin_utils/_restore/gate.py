@@ -1,0 +1,119 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decide whether a restore may start, and whether the restored node may produce blocks."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+
+from .._settings.inventory import reason_of
+
+if t.TYPE_CHECKING:
+    from .._model.backup import DaScan, Sync
+    from .._settings.inventory import Inventory
+
+SURVEY = "restore_survey"
+"""The variable in which the role registers the survey of each host."""
+
+
+def refuse_other_nodes(inventory: Inventory) -> None:
+    """Raise BackupError if a reachable host produces blocks, could start to, or belongs to the cluster."""
+    for name, survey in inventory.results(SURVEY).items():
+        is_target = name == inventory.sequencer
+        if not is_target and (survey or {}).get("unreachable"):
+            continue
+        if reason := reason_of(survey):
+            raise BackupError(f"Cannot tell whether {name} runs a node: {reason}. Fix this, and run again")
+        if survey["mode"] in ("raft", "lost"):
+            raise BackupError(
+                f"{name} still belongs to the cluster, and its blocks may be newer than the backup. Recover from it "
+                "instead (docs/troubleshoot/outage.md#quorum-lost), or wipe that host"
+            )
+        # The host itself decides whether its unit is that of an interrupted restore.
+        has_unit = not is_target and survey["mode"] in ("single", "unmanaged")
+        if producers := [*survey["producers"], *(["the node's unit"] if has_unit else [])]:
+            raise BackupError(
+                f"{name} has a node that can produce blocks: {', '.join(producers)}. A second sequencer would "
+                "double-sign. Stop that node and remove it, or keep it as the sequencer instead of restoring"
+            )
+
+
+def is_scanned(scan: DaScan) -> bool:
+    return scan["error"] is None and scan["head"] is not None and scan["next_height"] > scan["head"]
+
+
+def da_problem(sync: Sync) -> str | None:
+    """Return why the node is not known to have every block that is on the DA layer."""
+    scan = sync["da"]
+    if scan["highest_block"] > sync["height"]:
+        return f"the DA layer has a header of block {scan['highest_block']}, which the node has not reached"
+    if not is_scanned(scan):
+        return f"the DA layer was not read from DA height {scan['next_height']} on: {scan['error'] or 'timeout'}"
+    return None
+
+
+def nodes_ahead(sync: Sync) -> list[str]:
+    return [
+        f"{node['address']} is at height {node['height']}"
+        for node in sync["full_nodes"]
+        if (node["height"] or 0) > sync["height"]
+    ]
+
+
+def describe_sync(inventory: Inventory, sync: Sync) -> list[str]:
+    """Return what the operator needs to confirm the height."""
+    full_nodes = [
+        f"{node['address']} "
+        + (f"agrees, at height {node['height']}" if node["height"] else f"FAILED: {node['error']}")
+        for node in sync["full_nodes"]
+    ]
+    unreachable = [name for name, survey in inventory.results(SURVEY).items() if (survey or {}).get("unreachable")]
+    block_hash = f" (hash {sync['hash']})" if sync["hash"] else ""
+    read = f"read up to its head, DA height {sync['da']['head']}, and has no later block"
+    return [
+        f"{inventory.sequencer} runs as a full node at height {sync['height']}{block_hash}.",
+        f"  DA layer      {da_problem(sync) or read}",
+        *(f"  Full node     {line}" for line in full_nodes or ["none in evnode_restore_full_nodes"]),
+        *([f"  Unreachable   {', '.join(unreachable)}"] if unreachable else []),
+    ]
+
+
+def require_confirmation(inventory: Inventory, sync: Sync, signer_address: str | None) -> None:
+    """Raise BackupError unless block production may start at this height."""
+    height, accepted = sync["height"], inventory.setting("evnode_restore_accept_fork")
+    waiting = f"{inventory.sequencer} keeps running as a full node, and produces no blocks."
+    if ahead := nodes_ahead(sync):
+        raise BackupError(
+            f"The restored node is at height {height}, but the full node {', and '.join(ahead)}. Add that node's P2P "
+            f"address to evnode_extra_peers, and run again. {waiting}"
+        )
+    if signer_address and sync["next_proposer"] not in (None, signer_address):
+        raise BackupError(
+            f"The next block needs the proposer {sync['next_proposer']!r}, but the signing key has the address "
+            f"{signer_address}. Put the current key into evnode_restore_secrets. {waiting}"
+        )
+    risks = {}
+    if problem := da_problem(sync):
+        risks["da"] = f"The node may lack published blocks: {problem}. Check the DA node, and run again."
+    if not any(node["height"] for node in sync["full_nodes"]):
+        risks["full_nodes"] = (
+            "No full node confirmed the height, and full nodes can have blocks that were never published. Set "
+            "evnode_restore_full_nodes to their RPC addresses, and run again."
+        )
+    if unaccepted := [text for name, text in risks.items() if name not in accepted]:
+        raise BackupError(
+            f"{' '.join(unaccepted)} To risk signing heights above {height} a second time, which forks the chain, add "
+            f"-e evnode_restore_accept_fork={','.join(risks)}. {waiting}"
+        )
+    confirmed = inventory.setting("evnode_restore_height")
+    if confirmed != height or not inventory.setting("evnode_restore_old_hosts_destroyed"):
+        mismatch = f"The node is at height {height}, not at {confirmed}. " if confirmed not in (0, height) else ""
+        raise BackupError(
+            f"{mismatch}Confirmation required. Check that {height} is the chain's last block, and that no old member "
+            f"can ever start again. Then run the same command with -e evnode_restore_height={height} "
+            f"-e evnode_restore_old_hosts_destroyed=true. {waiting}"
+        )

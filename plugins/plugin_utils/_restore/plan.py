@@ -1,0 +1,263 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Build the files and the plan of a restore from the lost member and the inventory. Both contain secrets."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restore_plan import Plan
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.secret_files import MAX_FILE_BYTES
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags, signer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.json_text import parse_json
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, MARK
+
+from .._node_config import effective, member_files
+from .._node_config.backup_config import GENESIS, SIGNER, VARIABLES, file_names
+from .._node_config.desired import carried_overrides
+from .._node_config.original import Original, without_generated
+from .._node_config.secret_files import secret_files
+from .._node_config.snapshot import APPLICATION_FLAGS, Snapshot
+from .._node_config.sources import inventory_inputs
+from .._settings.inventory import cluster_suffix
+
+if t.TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from .._model.profile import Profile
+    from .._node_config.secret_files import SecretFile
+    from .._settings.inventory import Inventory
+    from .source import Source
+
+_MAX_COPY_TIMEOUT_S = 10**6
+_MAX_MEMBERS = 16
+
+
+class Restore(t.NamedTuple):
+    """The plan for the host, the files for the module secret_files, and the address of the signing key."""
+
+    plan: Plan
+    files: list[Mapping[str, object]]
+    signer_address: str | None
+
+
+def build_restore(inventory: Inventory, source: Source) -> Restore:
+    """Raises BackupError for a missing or wrong input."""
+    manifest, address = source.manifest, inventory.addresses[inventory.sequencer]
+    contents = {**source.files, **_read_given_secrets(inventory, source)}
+    _require_secrets(source, contents)
+    node = _with_genesis(manifest["node"], contents[GENESIS], manifest.get("chain_id"))
+    signer_address = _check_signer(source, node, contents)
+    node["binary_sha256"] = _binary_checksum(inventory, node.get("binary_sha256") if source.backup_id else None)
+
+    old_settings = Snapshot(source.yaml, source.arguments, {}).settings()
+    old_address = str(old_settings.get("raft.raft_addr")).rpartition(":")[0].strip("[]") or address
+    modes = _build_modes(inventory, source, node, old_address)
+    single = modes["single"]
+    _refuse_masked_values(single)
+    settings = single.settings()
+    rpc_address = effective.on_loopback(str(effective.effective({}, settings)["rpc.address"].value))
+    node["rpc_address"] = inventory.setting("evnode_overrides").get("rpc_address") or rpc_address
+    node["application_flags"] = flags.parse(single.arguments).application
+    variables = unit_file.parse_environment_file(contents.get(VARIABLES, b"").decode("utf-8", "replace"))
+    node["environment"] = list(variables)
+    files = _secret_files(node, contents, is_backup=bool(source.backup_id))
+    files += [file for mode, snapshot in modes.items() for file in _mode_files(node, mode, snapshot)]
+
+    cluster = max(int(manifest["cluster"]), 1)
+    raft_dir = inventory.setting("evnode_config_overrides").get("raft.raft_dir") or f"{node['home']}/raft"
+    plan = Plan(
+        source=inventory.setting("evnode_restore_from"),
+        backup_id=source.backup_id,
+        file_count=manifest.get("file_count", 0),
+        height=int(manifest.get("height", 0)),
+        block_hash=manifest.get("hash"),
+        node=node,
+        environment=list(
+            rewrite_for_host([f"{name}={value}" for name, value in variables.items()], old_address, address)
+        ),
+        confirmed=list(inventory.setting("evnode_overrides")),
+        cluster=cluster,
+        raft_dir=f"{raft_dir}{cluster_suffix(cluster + 1)}",
+        old_members=_raft_members(old_settings),
+        client=_execution_client(inventory, node),
+        client_kind=manifest.get("execution_client"),
+        da=DaSettings.from_node_settings(settings)._asdict(),
+        full_nodes=inventory.setting("evnode_restore_full_nodes"),
+        timeout=inventory.setting("evnode_health_timeout") + node["longest_interval_s"],
+        copy_timeout=min(inventory.setting("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
+    )
+    return Restore(plan, files, signer_address)
+
+
+def _read_given_secrets(inventory: Inventory, source: Source) -> dict[str, bytes]:
+    directory = inventory.setting("evnode_restore_secrets")
+    names = {*file_names(source.manifest["node"]).values(), VARIABLES} - {GENESIS} if directory else set()
+    contents = {}
+    for path in (Path(os.path.expanduser(directory), name) for name in names):
+        try:
+            if path.is_file():
+                if path.stat().st_size > MAX_FILE_BYTES:
+                    raise BackupError(
+                        f"{path} is larger than {MAX_FILE_BYTES >> 20} MiB. Check that it is the right file"
+                    )
+                contents[path.name] = path.read_bytes()
+        except OSError as exc:
+            raise BackupError(f"Cannot read {path} on the controller: {exc.strerror}") from exc
+    return contents
+
+
+def _require_secrets(source: Source, contents: Mapping[str, bytes]) -> None:
+    node = source.manifest["node"]
+    optional = {path[1:] for path in node["member_environment_files"] if path.startswith("-")}
+    required = {name for path, name in file_names(node).items() if path not in optional}
+    if missing := sorted({*required, *source.manifest.get("required_secrets", [])} - contents.keys()):
+        raise BackupError(
+            f"The restore needs files that the backup does not contain: {', '.join(missing)}. Put them into a "
+            "directory on the controller, and set evnode_restore_secrets to it"
+        )
+
+
+def _with_genesis(node: Profile, content: bytes, chain_id: str | None) -> Profile:
+    try:
+        genesis = parse_json(content)
+        return {
+            **node,
+            "chain_id": chain_id or str(genesis["chain_id"]),
+            "genesis_sha256": hashlib.sha256(content).hexdigest(),
+            "proposer_address": str(genesis["proposer_address"]),
+            "da_start_height": int(genesis.get("da_start_height") or 0),
+        }
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise BackupError(f"The backup's {GENESIS} is not a valid genesis. Use another backup") from None
+
+
+def _check_signer(source: Source, node: Profile, contents: Mapping[str, bytes]) -> str | None:
+    """Return the address of the signing key, None for a KMS. The synced node's proposer is checked later."""
+    if not node["signer"]["path"]:
+        return None
+    address = signer.address_of(contents[SIGNER], SIGNER)
+    # A chain can change its proposer. A manifest records that, but in a home only the home's own key shows it.
+    is_own_key = not source.backup_id and contents[SIGNER] == source.files.get(SIGNER)
+    if not is_own_key and address not in (node["proposer_address"], source.manifest.get("next_proposer")):
+        raise BackupError(
+            f"The signing key has the address {address}, but the genesis in the backup has the proposer "
+            f"{node['proposer_address']!r}. The key or the backup is of another chain. Correct evnode_restore_secrets "
+            "or evnode_restore_from"
+        )
+    return address
+
+
+def _binary_checksum(inventory: Inventory, backed_up: str | None) -> str:
+    binary, stated = inventory.setting("evnode_program"), inventory.setting("evnode_program_sha256").lower()
+    found = str(stated)
+    if "://" not in binary:
+        digest = hashlib.sha256()
+        with open(os.path.expanduser(binary), "rb") as file:
+            while chunk := file.read(1 << 20):
+                digest.update(chunk)
+        found = digest.hexdigest()
+    if stated and found != stated:
+        raise BackupError(f"{binary} has the SHA-256 {found}, but evnode_program_sha256 is {stated}. Correct either")
+    if not stated and backed_up not in (None, found):
+        raise BackupError(
+            f"{binary} is not the binary that wrote the backup, whose SHA-256 is {backed_up}. Another version may "
+            f"not read its data. If the chain was upgraded after the backup, set evnode_program_sha256={found}"
+        )
+    return found
+
+
+def _build_modes(inventory: Inventory, source: Source, node: Profile, old_address: str) -> dict[str, Snapshot]:
+    """Return the modes follower and single: the member's configuration without its cluster, plus the inventory's."""
+    name = inventory.sequencer
+    inputs = inventory_inputs(inventory, name)
+    member = Original(name, old_address, f"{MARK}\n".encode() + source.yaml, source.arguments, (), {})
+    original = without_generated(member, (), ())
+    request = member_files.Request(
+        profile=node,
+        base=original.yaml,
+        arguments=original.arguments,
+        member=name,
+        members=[member_files.Member(name, name, inventory.addresses[name], peer_id="", sequencer=True)],
+        raft_port=0,
+        raft_dir="",
+        round_trip_ms=0,
+        extra_peers=inputs.extra_peers,
+        overrides=carried_overrides(inputs.overrides),
+        application_flags=inputs.application_flags or None,
+        vaulted=inputs.vaulted,
+        origin_address=old_address,
+    )
+    built = member_files.build(request, ["follower", "single"])
+    return {mode: Snapshot(files.yaml, files.arguments, inputs.environment) for mode, files in built.items()}
+
+
+def _refuse_masked_values(snapshot: Snapshot) -> None:
+    masked = sorted(key for key, value in snapshot.values().items() if flags.HIDDEN in value)
+    remedies = [
+        f"{key} in {'evnode_application_flags' if key == APPLICATION_FLAGS else 'evnode_config_overrides'}"
+        for key in masked
+    ]
+    if remedies:
+        raise BackupError(f"The backup has secret settings only in masked form. Set {', and '.join(remedies)}")
+
+
+def _secret_files(node: Profile, contents: Mapping[str, bytes], *, is_backup: bool) -> list[Mapping[str, object]]:
+    """Return the files with their contents. A backup's environment files move to the collection's directory."""
+    names = file_names(node)
+    files: list[SecretFile] = secret_files(node)
+    moved = {}
+    if is_backup:
+        directory = f"{CONFIG_DIR}/{node['unit']}/environment"
+        moved = {file["path"]: f"{directory}/{names[file['path']]}" for file in files if file.get("environment_file")}
+        listed = node["member_environment_files"]
+        paths = [("-" if item.startswith("-") else "") + moved[item.removeprefix("-")] for item in listed]
+        node["environment_files"] = paths if node["environment_files"] == listed else node["environment_files"]
+        node["member_environment_files"] = paths
+    return [
+        {**file, "path": moved.get(file["path"], file["path"]), "content": _encode(contents[names[file["path"]]])}
+        for file in files
+        if names[file["path"]] in contents
+    ]
+
+
+def _mode_files(node: Profile, mode: str, snapshot: Snapshot) -> list[Mapping[str, object]]:
+    arguments = unit_writer.arguments_file(snapshot.arguments) + unit_writer.environment_file(snapshot.environment)
+    directory, owner = f"{CONFIG_DIR}/{node['unit']}/{mode}", {"owner": "root", "parents_mode": "0755"}
+    return [
+        {"path": f"{directory}/{name}", "content": _encode(content), "group": group, "mode": permissions, **owner}
+        for name, content, permissions, group in (
+            ("evnode.yaml", snapshot.yaml, "0640", node["group"]),
+            ("args.env", arguments.encode("utf-8", "surrogateescape"), "0600", "root"),
+        )
+    ]
+
+
+def _encode(content: bytes) -> str:
+    return base64.b64encode(content).decode()
+
+
+def _raft_members(settings: Mapping[str, object]) -> dict[str, str]:
+    own = f"{settings.get('raft.node_id', '')}@{settings.get('raft.raft_addr', '')}"
+    members = [peer.strip().partition("@") for peer in (own, *str(settings.get("raft.peers", "")).split(","))]
+    return {node_id: address for node_id, _at, address in members[:_MAX_MEMBERS] if node_id and address}
+
+
+def _execution_client(inventory: Inventory, node: Profile) -> tuple[str, str] | None:
+    url, unit = flags.execution_url(node["application_flags"]), inventory.setting("evnode_execution_service")
+    if url and not unit:
+        raise BackupError(
+            "This is an EVM chain. Install its execution client on this host, and set evnode_execution_service to the "
+            "client's unit"
+        )
+    return (unit, url) if url else None

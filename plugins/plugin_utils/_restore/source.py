@@ -1,0 +1,207 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Describe the lost node from a backup's manifest, or from a member's home.
+
+Root creates an account and writes files at the paths in a manifest, which anyone with access to the backup storage
+could have changed. So every value is validated, and paths outside a dedicated home need the operator's confirmation.
+"""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import posixpath
+import re
+import typing as t
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import (
+    CONFIG,
+    FORMAT,
+    MANIFEST,
+    SECRETS,
+    BackupError,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import is_system_dir
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.json_text import parse_json
+
+from .._node_config import node_yaml
+from .._node_config.backup_config import GENESIS, VARIABLES, unit_profile
+from .._node_config.profile import Reading
+
+if t.TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from .._model.backup import Manifest
+    from .._model.profile import Profile
+    from .._model.readings import Raw
+
+_PATH = r"(/(?!\.\.?(/|$))[^/\x00-\x1f\x7f]{1,255}){1,32}"
+_ACCOUNT = r"[A-Za-z_][A-Za-z0-9_.-]{0,31}"
+_TEXT = r"[^\x00-\x1f\x7f]{0,4096}"
+_SHA256 = r"[0-9a-f]{64}"
+_MAX_ITEMS = 1000
+
+
+class _Field(t.NamedTuple):
+    """A text that matches ``pattern``, or a list of them. Without a pattern, a number that is not negative."""
+
+    pattern: str | None = None
+    is_list: bool = False
+    is_optional: bool = False
+
+    def accepts(self, value: object) -> bool:
+        if value is None:
+            return self.is_optional
+        if self.pattern is None:
+            return isinstance(value, (int, float)) and 0 <= value < 2**63
+        items = value if isinstance(value, list) else [value]
+        is_valid = all(isinstance(item, str) and re.fullmatch(self.pattern, item) for item in items)
+        return isinstance(value, list) == self.is_list and len(items) <= _MAX_ITEMS and is_valid
+
+
+_FIELDS = {
+    "chain_id": _Field(_TEXT),
+    "height": _Field(),
+    "hash": _Field(_SHA256),
+    "next_proposer": _Field(_TEXT, is_optional=True),
+    "cluster": _Field(),
+    "unit": _Field(_TEXT),
+    "command_line": _Field(_TEXT, is_list=True),
+    "execution_client": _Field(_TEXT, is_optional=True),
+    "required_secrets": _Field(r"[^/\x00-\x1f\x7f]{1,255}", is_list=True),
+    "file_count": _Field(),
+    "node.user": _Field(_ACCOUNT),
+    "node.group": _Field(_ACCOUNT),
+    "node.binary": _Field(_PATH),
+    "node.binary_sha256": _Field(_SHA256),
+    "node.home": _Field(_PATH),
+    "node.db_path": _Field(_PATH),
+    "node.signer.type": _Field(_TEXT),
+    "node.signer.path": _Field(rf"{_PATH}(?<=/signer\.json)", is_optional=True),
+    "node.passphrase_file": _Field(_PATH, is_optional=True),
+    "node.jwt_file": _Field(_PATH, is_optional=True),
+    "node.working_directory": _Field(f"/{_TEXT}"),
+    "node.environment": _Field(_TEXT, is_list=True),
+    "node.environment_files": _Field(f"-?{_PATH}", is_list=True),
+    "node.member_environment_files": _Field(f"-?{_PATH}", is_list=True),
+    "node.limit_nofile": _Field(r"infinity|[0-9]{1,20}"),
+    "node.timeout_stop_s": _Field(is_optional=True),
+    "node.after": _Field(_TEXT, is_list=True),
+    "node.longest_interval_s": _Field(),
+}
+
+
+class Source(t.NamedTuple):
+    """A lost member. ``files`` are named as in a backup's ``secrets``. A home has no ``backup_id`` and no height."""
+
+    backup_id: str | None
+    manifest: Manifest
+    yaml: bytes
+    arguments: Sequence[str]
+    files: Mapping[str, bytes]
+
+
+def from_backup(backup_id: str, files: Mapping[str, bytes], unit: str, overrides: Mapping[str, str]) -> Source:
+    """Return the member in a backup, whose small ``files`` have been verified. Raises BackupError."""
+    manifest = _parse_manifest(files[MANIFEST])
+    if manifest["unit"] != unit:
+        raise BackupError(f"The backup is of the unit {manifest['unit']!r}, not of {unit}. Correct evnode_service")
+    for name in (GENESIS, "evnode.yaml"):
+        if f"{CONFIG}/{name}" not in files:
+            raise BackupError(f"The backup is incomplete: {CONFIG}/{name} is missing. Use another backup")
+    node, genesis = manifest["node"], files[f"{CONFIG}/{GENESIS}"]
+    if hashlib.sha256(genesis).hexdigest() != node.get("genesis_sha256"):
+        raise BackupError(f"{CONFIG}/{GENESIS} in the backup is not the genesis of its blocks. Use another backup")
+    _require_confirmed_paths(node, overrides)
+    config = f"{node['home']}/config"
+    node.update({"unit": unit, "yaml_path": f"{config}/evnode.yaml", "genesis_path": f"{config}/{GENESIS}"})
+    secrets = {name.partition("/")[2]: content for name, content in files.items() if name.startswith(f"{SECRETS}/")}
+    arguments = manifest["command_line"][1:]
+    if "args.env" in secrets:
+        arguments = unit_file.read_arguments_file(secrets["args.env"].decode("utf-8", "replace"))
+    yaml = secrets.get("evnode.yaml", files[f"{CONFIG}/evnode.yaml"])
+    return Source(backup_id, manifest, yaml, arguments, {**secrets, GENESIS: genesis})
+
+
+def _parse_manifest(content: bytes) -> Manifest:
+    try:
+        manifest = parse_json(content)
+    except ValueError:
+        manifest = None
+    if not isinstance(manifest, dict) or manifest.get("format") != FORMAT:
+        raise BackupError(
+            f"The backup's {MANIFEST} is damaged, or from a later version of the collection. Upgrade the collection, "
+            "or use another backup"
+        )
+    for name, field in _FIELDS.items():
+        *sections, key = name.split(".")
+        section: object = manifest
+        for part in sections:
+            section = section.get(part) if isinstance(section, dict) else None
+        if not isinstance(section, dict) or key not in section or not field.accepts(section[key]):
+            raise BackupError(f"{name} in the backup's {MANIFEST} is missing or invalid. Use another backup")
+    return t.cast("Manifest", {**manifest, "node": unit_profile(manifest["node"])})
+
+
+def _require_confirmed_paths(node: Profile, overrides: Mapping[str, str]) -> None:
+    home, key_file = node["home"], node["signer"]["path"]
+    if key_file and not node["passphrase_file"]:
+        raise BackupError(f"The backup's {MANIFEST} has a signing key without a passphrase file. Use another backup")
+    paths = {
+        "db_path": node["db_path"],
+        "signer_path": posixpath.dirname(key_file) if key_file else None,
+        "passphrase_file": node["passphrase_file"],
+        "jwt_file": node["jwt_file"],
+    }
+    unusual = {name: path for name, path in paths.items() if path and not f"{path}/".startswith(f"{home}/")}
+    # A hidden directory in the home of another account could hold that account's startup files or SSH keys.
+    is_foreign = re.match(rf"/(root|var/lib/evnode-ha)(/|$)|/home/(?!{re.escape(node['user'])}(/|$))", home)
+    if is_system_dir(home) or is_foreign:
+        unusual["home"] = home
+    if not re.match(rf"/usr/(local/)?bin/|/usr/local/lib/evnode|/opt/|{re.escape(home)}/", node["binary"]):
+        unusual["binary"] = node["binary"]
+    values = {**paths, "home": home, "binary": node["binary"], "user": node["user"], "group": node["group"]}
+    for name, value in values.items():
+        if name in overrides and posixpath.normpath(overrides[name]).removesuffix("/signer.json") != value:
+            raise BackupError(
+                f"evnode_overrides sets {name} to {overrides[name]}, but the backup has {value}. A restore keeps the "
+                "accounts and paths of the backup. Correct evnode_overrides"
+            )
+    if unconfirmed := [f"{name}: {path}" for name, path in unusual.items() if name not in overrides]:
+        raise BackupError(
+            "The backup's manifest has paths outside the usual locations, at which the restore would write as root. "
+            f"If they are correct, add them to evnode_overrides: {', '.join(unconfirmed)}"
+        )
+
+
+def read_home(raw: Raw, yaml: bytes, overrides: Mapping[str, str]) -> Source:
+    """Return the member whose home has this copy of its evnode.yaml, without its other files. Raises BackupError.
+
+    The rest comes from the unit on this host, if there is one, and from ``evnode_overrides``.
+    """
+    content = base64.b64encode(yaml).decode()
+    path = raw["yaml"]["path"]
+    reading = Reading(
+        {**raw, "yaml": {"path": path, "content_path": path, "present": True, "content": content}}, overrides
+    )
+    for finding, remedy in reading.refused_paths():
+        raise BackupError(f"{finding}; {remedy}")
+    node = unit_profile(reading.profile(None))
+    unknown = {"binary": not node["binary"], "passphrase_file": node["signer"]["path"] and not node["passphrase_file"]}
+    if missing := [name for name, is_unknown in unknown.items() if is_unknown]:
+        raise BackupError(
+            f"A node home does not record its command line. Set {' and '.join(missing)} in evnode_overrides, and the "
+            "application's flags in evnode_application_flags. Or restore the sequencer's original unit, disabled"
+        )
+    settings = node_yaml.flatten(node_yaml.load(yaml))
+    suffix = re.search(r"-([0-9]{1,6})$", str(settings.get("raft.raft_dir")))
+    number = int(suffix[1]) if suffix and str(settings.get("raft.node_id")).endswith(suffix[0]) else 1
+    variables = unit_writer.environment_file(unit_writer.variables_from(raw["unit_settings"]["environment"]))
+    manifest: Manifest = {"node": node, "cluster": number}
+    # The copy of evnode.yaml has every setting, and is newer than the flags of the original unit.
+    arguments = ["start", *flags.parse(raw["arguments"]).application]
+    return Source(None, manifest, yaml, arguments, {VARIABLES: variables.encode()})

@@ -1,0 +1,213 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore refuses on the host: a damaged backup, a fork, and a node that is not its own."""
+
+from __future__ import annotations
+
+import base64
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import (
+    full_nodes,
+    manifest,
+    published,
+    restore_plan,
+    verify,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restore_plan import (
+    COPIED,
+    DONE,
+    STARTED,
+    Plan,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+
+
+@pytest.fixture
+def backup(tmp_path: Path) -> t.Any:
+    for name in ("store/db/1.sst", "config/genesis.json"):
+        (tmp_path / name).parent.mkdir(parents=True)
+        (tmp_path / name).write_text(name)
+    manifest.write_manifest(t.cast("t.Any", str(tmp_path)), {})
+    return tmp_path
+
+
+def verified(path: t.Any) -> set[str]:
+    contents = verify.read_contents(verify.open_backup(str(path)))
+    verify.verify_data(str(path), 3)
+    return set(contents.files)
+
+
+def append(path: Path, text: str) -> None:
+    path.write_text(path.read_text() + text)
+
+
+def test_only_the_small_files_of_a_backup_are_returned(backup: Path) -> None:
+    assert verified(backup) == {"manifest.json", "config/genesis.json"}
+
+
+@pytest.mark.parametrize(
+    ("damage", "message"),
+    [
+        (lambda path: append(path / "store/db/1.sst", "x"), "1.sst' has the wrong checksum"),
+        (lambda path: append(path / "manifest.json", " "), "manifest.json' has the wrong checksum"),
+        (lambda path: (path / "store/db/1.sst").unlink(), "1.sst' is missing"),
+        (lambda path: (path / "SHA256SUMS").unlink(), "SHA256SUMS is missing"),
+        (lambda path: (path / "store/2.sst").touch(), "2.sst' is not listed"),
+        (lambda path: append(path / "SHA256SUMS", "abc"), "invalid line"),
+        (lambda path: append(path / "SHA256SUMS", f"{'0' * 64}  ../outside\n"), "outside' is missing"),
+        (lambda path: (path / "store/link").symlink_to("db"), "only contain regular files"),
+        (lambda path: path.chmod(0o755), "chmod 700"),
+    ],
+)
+def test_a_damaged_backup_is_refused(backup: Path, damage: t.Callable[[Path], object], message: str) -> None:
+    damage(backup)
+    with pytest.raises(BackupError, match=message):
+        verified(backup)
+
+
+def header_blob(height: int, chain_id: str = "test") -> bytes:
+    """An envelope with a header that has a version, a two-byte height and a chain ID, and with a signature."""
+    header = bytes([0x0A, 2, 8, 11, 0x10, height & 0x7F | 0x80, height >> 7, 0x62, len(chain_id)]) + chain_id.encode()
+    return bytes([0x0A, len(header)]) + header + b"\x12\x03sig"
+
+
+@pytest.mark.parametrize("blob", [b"", b"\xff" * 64, b"\x0a\x05\x10", b"\x08\x01", b"text", header_blob(9, "other")])
+def test_other_blobs_in_the_namespace_are_ignored(blob: bytes) -> None:
+    assert published.block_height(blob, "test") == 0
+
+
+def test_a_scan_finds_the_highest_header_and_resumes_after_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    # A new leader has published old headers again.
+    blobs, failing = {3: [header_blob(299), header_blob(300)], 20: [header_blob(5)], 30: [header_blob(301)]}, {25}
+
+    def call(_settings: object, method: str, *params: t.Any) -> object:
+        if method == "header.NetworkHead":
+            return {"header": {"height": "30"}}
+        if params[0] in failing or params[0] not in blobs:
+            raise da_client.DaError("syncing" if params[0] in failing else "blob: not found")
+        return [{"data": base64.b64encode(blob).decode()} for blob in blobs[params[0]]]
+
+    monkeypatch.setattr(da_client, "call", call)
+    settings = da_client.DaSettings("")
+    first = published.scan(settings, "00", "test", published.Scan(1), seconds=600)
+    assert first == (25, 300, 30, "syncing")
+    assert published.scan(settings, "00", "test", first, seconds=0) == (25, 300, 30, None)
+    failing.clear()
+    assert published.scan(settings, "00", "test", first, seconds=600) == (31, 301, 30, None)
+    assert "on another network" in str(published.scan(settings, "00", "test", published.Scan(90), seconds=600).error)
+
+
+class Node(t.NamedTuple):
+    height: int | None = 10
+    chain_id: str = "test"
+    peer_id: str = "full"
+    fork_from: int = 1000
+    headers: int = 0
+    raft: object = None
+    address: str = "full:7331"
+
+    def state(self) -> dict[str, object]:
+        if self.height is None:
+            raise RpcError("refused", "connection refused")
+        return {"height": self.height, "chain_id": self.chain_id}
+
+    def net_info(self) -> dict[str, str]:
+        return {"id": self.peer_id}
+
+    def raft_node(self) -> object:
+        return self.raft
+
+    def p2p_head(self) -> dict[str, int]:
+        return {"height": self.headers}
+
+    def hash_of(self, height: int) -> str:
+        return f"{height} {height >= self.fork_from}"
+
+    def block(self, height: int) -> dict[str, object]:
+        return {"header": {"header": self.hash_of(height)}}
+
+
+@pytest.mark.parametrize(
+    ("node", "expected"),
+    [
+        (Node(), 10),
+        (Node(7), 7),
+        (Node(headers=11), 11),
+        (Node(None), None),
+        (Node(0), None),
+        (Node(12, fork_from=10), "another block at height 10"),
+        (Node(7, fork_from=7), "another block at height 7"),
+        (Node(chain_id="other"), "follows the chain other"),
+        (Node(peer_id="restored"), "the restored node itself"),
+        (Node(raft={"is_leader": False}), "a running cluster member"),
+    ],
+)
+def test_a_full_node_is_compared(monkeypatch: pytest.MonkeyPatch, node: Node, expected: object) -> None:
+    monkeypatch.setattr(full_nodes, "_client", lambda _address: node)
+    restored: t.Any = Node(peer_id="restored")
+    if isinstance(expected, str):
+        with pytest.raises(BackupError, match=expected):
+            full_nodes.compare(node.address, restored)
+    else:
+        assert full_nodes.compare(node.address, restored).height == expected
+
+
+def test_a_backup_of_another_chain_with_the_same_id_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(full_nodes, "_client", lambda _address: Node(fork_from=5))
+    full_nodes.check_backup("full:7331", "test", 4, Node().hash_of(4))
+    with pytest.raises(BackupError, match="another block at height 5"):
+        full_nodes.check_backup("full:7331", "test", 5, Node().hash_of(5))
+
+
+@pytest.mark.parametrize(
+    ("earlier", "mode", "cluster", "expected"),
+    [
+        (None, None, 0, "blank"),
+        (None, "follower", 0, "refused"),
+        (None, "single", 0, "refused"),
+        (None, None, 1, "refused"),
+        (("this", COPIED), "follower", 0, COPIED),
+        (("other", COPIED), "follower", 0, STARTED),
+        ((None, COPIED), "follower", 0, "refused"),
+        (("this", DONE), "single", 2, DONE),
+        (("other", DONE), "single", 2, "refused"),
+        (("this", DONE), "follower", 2, "refused"),
+        (("this", COPIED), "follower", 3, "refused"),
+        (("this", DONE), "single", 3, "refused"),
+        (("this", COPIED), "raft", 2, "refused"),
+    ],
+)
+def test_only_the_data_of_an_unconfirmed_restore_is_replaced(
+    tmp_path: Path, earlier: t.Any, mode: str | None, cluster: int, expected: str
+) -> None:
+    node = {"unit": "chain", "genesis_sha256": "abc", "home": "/home/chain"}
+    values = {"backup_id": "this", "node": node, "cluster": 2, "config_dir": str(tmp_path), "state_dir": str(tmp_path)}
+    plan = Plan(**{**dict.fromkeys(Plan._fields), **values})
+    (tmp_path / "chain").mkdir()
+    (tmp_path / "chain/cluster").write_text(str(cluster))
+    if mode:
+        (tmp_path / "chain/current").symlink_to(mode)
+    if earlier:
+        restore_plan.write_record(plan, restore_plan.new_record(plan)._replace(backup_id=earlier[0], phase=earlier[1]))
+    if expected == "refused":
+        with pytest.raises(BackupError, match="from a cluster or from another restore"):
+            restore_plan.read_record(plan)
+    else:
+        assert getattr(restore_plan.read_record(plan), "phase", "blank") == expected
+
+
+def test_a_second_backup_cannot_change_the_account(tmp_path: Path) -> None:
+    values = {"backup_id": "first", "cluster": 1, "config_dir": str(tmp_path), "state_dir": str(tmp_path)}
+    plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "node": {"unit": "chain", "group": "chain"}})
+    (tmp_path / "chain").mkdir()
+    restore_plan.write_record(plan, restore_plan.new_record(plan))
+    with pytest.raises(BackupError, match="from another restore"):
+        restore_plan.read_record(plan._replace(backup_id="second", node={"unit": "chain", "group": "disk"}))

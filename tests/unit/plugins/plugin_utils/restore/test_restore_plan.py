@@ -1,0 +1,242 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A restore takes nothing unchecked from a manifest, and produces blocks only at a confirmed height."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import from_backup
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import RequestError, request
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
+
+HOME = "/home/chain/.node"
+ADDRESS = base64.b64encode(hashlib.sha256(bytes(32)).digest()).decode()
+GENESIS = json.dumps({"chain_id": "test", "proposer_address": ADDRESS}).encode()
+YAML = b"""\
+db_path: /home/chain/.node/data.store
+da: {address: "http://127.0.0.1:7980", namespace: test, auth_token: "<hidden>"}
+p2p: {peers: "/ip4/127.0.0.12/tcp/7676/p2p/member,/ip4/127.0.0.20/tcp/7676/p2p/full"}
+raft: {enable: true, node_id: c-2, raft_addr: "127.0.0.13:5002", peers: "b-2@127.0.0.12:5002"}
+rpc: {address: "127.0.0.13:7331"}
+"""
+NODE = {
+    "user": "chain", "group": "chain", "home": HOME, "db_path": f"{HOME}/data", "binary": "/usr/local/bin/node",
+    "binary_sha256": hashlib.sha256(b"binary").hexdigest(), "genesis_sha256": hashlib.sha256(GENESIS).hexdigest(),
+    "signer": {"type": "file", "path": f"{HOME}/config/signer.json"}, "passphrase_file": f"{HOME}/passphrase",
+    "jwt_file": None, "working_directory": "/", "environment": [], "environment_files": [], "after": [],
+    "member_environment_files": [], "limit_nofile": "65536", "timeout_stop_s": 90.0, "longest_interval_s": 1.0,
+}  # fmt: skip
+MANIFEST = {
+    "format": 1, "chain_id": "test", "height": 8, "hash": "ab" * 32, "next_proposer": None, "cluster": 2,
+    "unit": "ev-node", "execution_client": None, "required_secrets": ["passphrase", "signer.json"], "file_count": 4,
+    "command_line": ["/usr/local/bin/node", "start", "--evnode.raft.enable=true", "--listen", "127.0.0.13:9090"],
+}  # fmt: skip
+
+
+def inventory_of(surveys: t.Any = None, **settings: object) -> Inventory:
+    hosts = {
+        name: {"evnode_address": "127.0.0.11", "restore_survey": survey, **settings}
+        for name, survey in (surveys or {"a": {}}).items()
+    }
+    return Inventory({"groups": {"evnode_members": list(hosts), "evnode_sequencer": ["a"]}, "hostvars": hosts})
+
+
+def signer_file(public_key: bytes) -> str:
+    return json.dumps({"pub_key": base64.b64encode(public_key).decode()})
+
+
+@pytest.fixture
+def build(tmp_path: Path) -> t.Callable[..., Restore]:
+    for name, text in {"node": "binary", "passphrase": "secret", "signer.json": signer_file(bytes(32))}.items():
+        (tmp_path / name).write_text(text)
+
+    def run(node: t.Any = None, manifest: t.Any = None, **settings: t.Any) -> Restore:
+        content = json.dumps({**MANIFEST, "node": {**NODE, **(node or {})}, **(manifest or {})}).encode()
+        files = {"manifest.json": content, "config/genesis.json": GENESIS, "config/evnode.yaml": YAML}
+        defaults = {
+            "evnode_program": str(tmp_path / "node"),
+            "evnode_restore_secrets": str(tmp_path),
+            "evnode_config_overrides": {"da.auth_token": "token", "raft.trailing_logs": 5},
+        }
+        source = from_backup("id", files, "ev-node", settings.get("evnode_overrides", {}))
+        return build_restore(inventory_of(**{**defaults, **settings}), source)
+
+    return run
+
+
+def contents(restore: Restore) -> dict[str, str]:
+    return {str(file["path"]): base64.b64decode(str(file["content"])).decode() for file in restore.files}
+
+
+def test_the_configuration_is_the_members_without_its_cluster(build: t.Callable[..., Restore]) -> None:
+    restore = build()
+    files = contents(restore)
+    follower, single = (files[f"/etc/evnode-ha/ev-node/{mode}/args.env"] for mode in ("follower", "single"))
+    assert "aggregator=false" in follower and "passphrase" not in follower
+    assert "aggregator=true" in single and "raft.enable=false" in single and "--listen 127.0.0.11:9090" in single
+    yaml = files["/etc/evnode-ha/ev-node/single/evnode.yaml"]
+    assert "auth_token: token" in yaml and "p2p/full" in yaml
+    assert "127.0.0.12" not in yaml and "127.0.0.13" not in yaml and "trailing_logs" not in yaml
+    assert restore.plan.raft_dir == f"{HOME}/raft-3"
+    assert restore.plan.old_members == {"c-2": "127.0.0.13:5002", "b-2": "127.0.0.12:5002"}
+
+
+def test_environment_files_are_written_only_to_the_collections_directory(
+    build: t.Callable[..., Restore], tmp_path: Path
+) -> None:
+    (tmp_path / "etc-cron.d-job").write_text("A=1")
+    restore = build(dict.fromkeys(("environment_files", "member_environment_files"), ("-/etc/cron.d/job",)))
+    moved = "/etc/evnode-ha/ev-node/environment/etc-cron.d-job"
+    assert contents(restore)[moved] == "A=1" and "/etc/cron.d/job" not in contents(restore)
+    assert restore.plan.node["member_environment_files"] == [f"-{moved}"]
+
+
+@pytest.mark.parametrize(
+    ("case", "message"),
+    [
+        ({"manifest": {"format": 2}}, "later version"),
+        ({"manifest": {"node": []}}, "node.user .* invalid"),
+        ({"manifest": {"height": "8"}}, "height .* invalid"),
+        ({"manifest": {"unit": "other"}}, "Correct evnode_service"),
+        ({"manifest": {"required_secrets": ["../key"]}}, "required_secrets .* invalid"),
+        (
+            {"manifest": {"command_line": ["node", "start", "--evm.eth-url=http://127.0.0.1:1"]}},
+            "evnode_execution_service",
+        ),
+        ({"manifest": {"command_line": ["node", "start", "--api-key=<hidden>"]}}, "evnode_application_flags"),
+        ({"node": {"user": "-o"}}, "node.user .* invalid"),
+        ({"node": {"db_path": f"{HOME}/../../other"}}, "node.db_path .* invalid"),
+        ({"node": {"home": "relative"}}, "node.home .* invalid"),
+        ({"node": {"genesis_sha256": "0" * 64}}, "not the genesis of its blocks"),
+        ({"node": {"passphrase_file": "/etc/profile.d/a.sh"}}, "evnode_overrides: passphrase_file: /etc/profile.d"),
+        ({"node": {"binary": "/etc/cron.daily/node"}}, "evnode_overrides: binary: "),
+        ({"node": {"user": "other"}}, "evnode_overrides: home: "),
+        ({"node": {"binary_sha256": "0" * 64}}, "not the binary that wrote the backup"),
+        ({"evnode_program_sha256": "0" * 64}, "but evnode_program_sha256 is"),
+        ({"evnode_overrides": {"home": "/srv/node"}}, "keeps the accounts and paths"),
+        ({"evnode_restore_secrets": ""}, "does not contain: passphrase, signer.json"),
+        ({"evnode_config_overrides": {}}, "da.auth_token in evnode_config_overrides"),
+    ],
+)
+def test_bad_input_is_refused(build: t.Callable[..., Restore], case: dict[str, t.Any], message: str) -> None:
+    with pytest.raises(BackupError, match=message):
+        build(**case)
+
+
+def test_the_operator_can_confirm_a_path_and_another_binary(build: t.Callable[..., Restore]) -> None:
+    path = {"passphrase_file": "/etc/node/passphrase"}
+    restore = build(
+        {**path, "binary_sha256": "0" * 64}, evnode_overrides=path, evnode_program_sha256=NODE["binary_sha256"]
+    )
+    assert contents(restore)["/etc/node/passphrase"] == "secret"
+    assert restore.plan.node["binary_sha256"] == NODE["binary_sha256"]
+
+
+def test_the_key_of_another_chain_is_refused(build: t.Callable[..., Restore], tmp_path: Path) -> None:
+    (tmp_path / "signer.json").write_text(signer_file(b"k" * 32))
+    with pytest.raises(BackupError, match="of another chain"):
+        build()
+    rotated = base64.b64encode(hashlib.sha256(b"k" * 32).digest()).decode()
+    assert build(manifest={"next_proposer": rotated}).signer_address == rotated
+
+
+BLANK = {"mode": "absent", "producers": []}
+
+
+@pytest.mark.parametrize(
+    ("survey", "message"),
+    [
+        (BLANK, None),
+        ({"unreachable": True}, None),
+        ({**BLANK, "mode": "follower"}, None),
+        ({**BLANK, "mode": "raft"}, "b still belongs to the cluster"),
+        ({**BLANK, "mode": "lost"}, "b still belongs to the cluster"),
+        ({**BLANK, "mode": "single"}, "b has a node that can produce blocks"),
+        ({**BLANK, "mode": "unmanaged"}, "b has a node that can produce blocks"),
+        ({**BLANK, "producers": ["process 7"]}, "process 7"),
+        ({"failed": True, "msg": "no sudo"}, "Cannot tell whether b runs a node"),
+    ],
+)
+def test_another_node_prevents_a_restore(survey: t.Any, message: str | None) -> None:
+    inventory = inventory_of({"a": BLANK, "b": survey})
+    if message is None:
+        gate.refuse_other_nodes(inventory)
+    else:
+        with pytest.raises(BackupError, match=message):
+            gate.refuse_other_nodes(inventory)
+
+
+SCAN = {"next_height": 51, "highest_block": 20, "head": 50, "error": None}
+BOTH = {"evnode_restore_accept_fork": ["da", "full_nodes"]}
+
+
+def full_nodes(*heights: int | None) -> dict[str, object]:
+    return {"full_nodes": [{"address": "full:7331", "height": height, "error": None} for height in heights]}
+
+
+@pytest.mark.parametrize(
+    ("found", "settings", "message"),
+    [
+        ({}, {}, None),
+        (full_nodes(None, 19), {}, None),
+        ({}, {"evnode_restore_height": 0}, "^Confirmation required.* -e evnode_restore_height=20 "),
+        ({}, {"evnode_restore_height": 19}, "at height 20, not at 19"),
+        ({}, {"evnode_restore_old_hosts_destroyed": False}, "Confirmation required"),
+        (full_nodes(20, 21), BOTH, "full:7331 is at height 21"),
+        ({"next_proposer": "other"}, BOTH, "needs the proposer"),
+        (full_nodes(None), {"evnode_restore_accept_fork": ["da"]}, "accept_fork=full_nodes"),
+        ({"da": {**SCAN, "highest_block": 21}}, {"evnode_restore_accept_fork": ["full_nodes"]}, "block 21.*fork=da"),
+        ({"da": {**SCAN, "next_height": 50}}, {}, "accept_fork=da"),
+        ({"da": {**SCAN, "head": None, "error": "refused"}, **full_nodes()}, {}, "accept_fork=da,full_nodes"),
+        ({"da": {**SCAN, "head": None, "error": "refused"}, **full_nodes()}, BOTH, None),
+        (full_nodes(), {**BOTH, "evnode_restore_height": 0}, "Confirmation required"),
+    ],
+)
+def test_block_production_needs_evidence_and_confirmation(found: t.Any, settings: t.Any, message: str | None) -> None:
+    sync: t.Any = {"height": 20, "hash": None, "next_proposer": ADDRESS, "da": SCAN, **full_nodes(20), **found}
+    inventory = inventory_of(**{"evnode_restore_height": 20, "evnode_restore_old_hosts_destroyed": True, **settings})
+    if message is None:
+        gate.require_confirmation(inventory, sync, ADDRESS)
+    else:
+        with pytest.raises(BackupError, match=message):
+            gate.require_confirmation(inventory, sync, ADDRESS)
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        ({"evnode_restore_from": "backup"}, "the absolute path of the backup"),
+        ({"evnode_program": ""}, "the node binary"),
+        ({"evnode_program": "http://127.0.0.1/node"}, "a URL with evnode_program_sha256"),
+        ({"evnode_restore_secrets": __file__}, "a directory on the controller"),
+        ({"evnode_restore_full_nodes": ["http://127.0.0.1:7331"]}, "RPC addresses such as"),
+    ],
+)
+def test_an_incomplete_request_contacts_no_host(settings: dict[str, object], message: str) -> None:
+    host = {"evnode_restore_from": "/backup", "evnode_program": __file__, **settings}
+    groups = {"evnode_members": ["a"], "evnode_sequencer": ["a"]}
+    with pytest.raises(RequestError, match=message):
+        request(Inventory({"groups": groups, "hostvars": {"a": host}, "ansible_run_tags": ["restore"]}))
+
+
+def test_a_vaulted_setting_stays_off_the_command_line(
+    build: t.Callable[..., Restore], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Inventory, "hide", Hider(["canary"]))
+    manifest = {"command_line": ["node", "start", "--evnode.da.address=<hidden>"]}
+    overrides = {"da.auth_token": "token", "da.address": "http://127.0.0.1:7980/canary"}
+    files = contents(build(manifest=manifest, evnode_config_overrides=overrides))
+    assert {Path(path).name for path, text in files.items() if "canary" in text} == {"evnode.yaml"}
