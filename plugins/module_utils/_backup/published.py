@@ -54,7 +54,9 @@ def scan(
     read = functools.partial(_highest_block_at, settings, base64.b64encode(bytes.fromhex(namespace)).decode(), chain_id)
     try:
         # Not the local head: a DA node that is still syncing lacks the newest blobs.
-        head = int(da_client.call(settings, "header.NetworkHead")["header"]["height"])
+        reply = da_client.call(settings, "header.NetworkHead")
+        # ev-node's local-da has the height at the top level only.
+        head = int(reply["header"]["height"]) or int(reply["height"])
         if head < next_height - 1:
             return Scan(
                 next_height, highest, head, f"the DA node's head is {head}: it is behind, or on another network"

@@ -84,13 +84,16 @@ def test_other_blobs_in_the_namespace_are_ignored(blob: bytes) -> None:
     assert published.block_height(blob, "test") == 0
 
 
-def test_a_scan_finds_the_highest_header_and_resumes_after_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("head", [{"header": {"height": "30"}}, {"header": {"height": 0}, "height": "30"}])
+def test_a_scan_finds_the_highest_header_and_resumes_after_an_error(
+    monkeypatch: pytest.MonkeyPatch, head: object
+) -> None:
     # A new leader has published old headers again.
     blobs, failing = {3: [header_blob(299), header_blob(300)], 20: [header_blob(5)], 30: [header_blob(301)]}, {25}
 
     def call(_settings: object, method: str, *params: t.Any) -> object:
         if method == "header.NetworkHead":
-            return {"header": {"height": "30"}}
+            return head
         if params[0] in failing or params[0] not in blobs:
             raise da_client.DaError("syncing" if params[0] in failing else "blob: not found")
         return [{"data": base64.b64encode(blob).decode()} for blob in blobs[params[0]]]
