@@ -17,6 +17,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import become_loader, connection_loader, init_plugin_loader
 
+from ansible_collections.evnode import sequencer_ha
 from ansible_collections.evnode.sequencer_ha.plugins.action import handover, host_info, secret_files, sequencer_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action import remote as _remote
 from tests.unit import playbook
@@ -30,6 +31,8 @@ class HostContacted(Exception):
 def action_of(action_class: t.Any, variables: dict[str, t.Any], become: str | None) -> t.Any:
     """Return the action of a task on a host that ssh reaches with these variables."""
     init_plugin_loader([])
+    # Ansible's importer now handles the imports of all later tests, and needs metadata that only it would have loaded.
+    vars(sequencer_ha).setdefault("_collection_meta", {})
     connection = connection_loader.get("ansible.builtin.ssh", PlayContext(), "/dev/null")
     connection.set_options(var_options={"ansible_host": "node-1", **variables})
     connection.set_become_plugin(become_loader.get(become) if become else None)
