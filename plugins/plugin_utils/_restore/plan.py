@@ -19,6 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import f
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.json_text import parse_json
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, MARK
 
@@ -61,7 +62,7 @@ def build_restore(inventory: Inventory, source: Source) -> Restore:
     node["binary_sha256"] = _binary_checksum(inventory, node.get("binary_sha256") if source.backup_id else None)
 
     old_settings = Snapshot(source.yaml, source.arguments, {}).settings()
-    old_address = str(old_settings.get("raft.raft_addr")).rpartition(":")[0].strip("[]") or address
+    old_address = host_of(str(old_settings.get("raft.raft_addr"))) or address
     modes = _build_modes(inventory, source, node, old_address)
     single = modes["single"]
     _refuse_masked_values(single)
