@@ -14,4 +14,4 @@ bugfixes:
     members, and fired permanently if those were frozen.
   - A ``ws://`` or ``wss://`` DA address without a port was left out of all checks.
 known_issues:
-  - The DA checks and metrics are tested only against a stand-in, not against a real Celestia node.
+  - ev-node can freeze a member's DA-included height at a restart or a failover. ``status`` reports it and prints the repair.

@@ -143,8 +143,9 @@ def _included_behind(name: str, status: Status, da: DaStatus) -> CheckResult:
     else:
         # Only a follower reads the DA layer, and the leader restarts as one.
         start = da["included_da_height"]
-        pin = f" If that does not help, set da.start_height: {start} {_APPLY}." if start else ""
-        remedy = f"if that height is not advancing, run --tags restart -e evnode_restart={name}.{pin} {see}"
+        # Without a start height, the node may resume after the DA height that it has missed.
+        repair = f"set da.start_height: {start} {_APPLY}" if start else f"run --tags restart -e evnode_restart={name}"
+        remedy = f"if that height is not advancing, {repair}. {see}"
     expected = f"a DA-included height near {da['submitted']}"
     return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)
 

@@ -181,7 +181,7 @@ def test_a_node_that_is_configured_to_wait_is_not_stalled(settings: dict[str, ob
 def test_a_frozen_included_height_is_reported_for_that_member(lag_s: float | None) -> None:
     (finding,) = health({"node-2": {"included": 90, "include_lag_s": lag_s}})
     assert (finding.id, finding.member) == ("da-included-behind", "node-2")
-    assert "evnode_restart=node-2" in finding.remedy and "da.start_height: 700" in finding.remedy
+    assert finding.remedy.startswith("if that height is not advancing, set da.start_height: 700")
 
 
 @pytest.mark.parametrize(("is_producer", "expected"), [(True, ["da-not-publishing"]), (False, [])])
