@@ -105,6 +105,7 @@ class LeaderCheck:
         self._began_at = self._seen_at = self._polled_at = clock.monotonic()
         # When the log last grew: at all, and before the newest term.
         self._grown_at = self._followed_at = -math.inf
+        self._refused_at = -math.inf  # when the RPC port was last found closed
 
     def poll(self) -> None:
         """Read the Raft log, and intervene if this node is a new leader that lacks a block."""
@@ -185,10 +186,12 @@ class LeaderCheck:
             is_proven = bool(interventions) and self._is_readable and self._is_proven(height)
         except HaError as exc:
             self._wait_reason = exc.message
+            if isinstance(exc, RpcError) and exc.kind == "refused":
+                self._refused_at = now
             # ev-node drops requests when it becomes the leader, but a node that is down is not polled forever.
             return now - self._seen_at > _GIVE_UP_BLOCK_TIMES * block_time_s
         missing = self._newest.height - height
-        if self._is_readable and missing > 1 and self._process.age_s() > now - self._followed_at:
+        if self._is_readable and missing > 1 and self._is_running_as_follower():
             return False  # a former follower fetches that many blocks before it leads, or transfers leadership
         lacks_block = missing > 0 if self._is_readable else None
         if lacks_block is False:
@@ -219,6 +222,14 @@ class LeaderCheck:
             self._alert_unguarded(reason, height + 1)
             return True
         return self._intervene(step, reason, height + 1, max(holders, key=lambda address: holders[address]))
+
+    def _is_running_as_follower(self) -> bool:
+        """Return whether this process was a follower before its election, and still has that role.
+
+        A growing log does not prove it, because Raft runs before ev-node takes a role. A follower keeps its RPC port
+        open until it has caught up. So if the port was closed since, the node starts as a producer, however far behind.
+        """
+        return self._refused_at < self._followed_at and self._process.age_s() > self._polled_at - self._followed_at
 
     def _alert_unguarded(self, reason: str, height: int) -> None:
         """Report, in the journal and for an alert, that the leader may sign ``height`` again."""

@@ -168,6 +168,25 @@ def test_a_node_that_lags_is_left_to_ev_node_if_it_has_followed(
     assert bool(member.elect()) is is_killed
 
 
+@pytest.mark.parametrize(("kind", "is_killed"), [("refused", True), ("timeout", False)])
+def test_a_node_that_received_raft_entries_before_it_had_a_role_has_not_followed(
+    member: FakeMember, kind: str, is_killed: bool
+) -> None:
+    """Raft runs before ev-node takes a role and opens its RPC port. If it is elected by then, it fetches nothing."""
+    member.height, member.age = 150, 5.0
+    member.guard.poll()
+    member.clock.sleep(0.5)
+    respond, opens_at = member.raft_node, member.clock.now + 0.2
+
+    def raft_node() -> dict[str, t.Any]:
+        if member.clock.now < opens_at:
+            raise RpcError(kind, "no answer")
+        return respond()
+
+    member.raft_node = raft_node  # type: ignore[method-assign]
+    assert bool(member.elect()) is is_killed
+
+
 def test_the_guard_waits_until_another_member_has_the_first_entry(member: FakeMember) -> None:
     """Only that entry commits the missing block. An unresponsive peer is no reason to stop a leader."""
     member.others = {"node-2:1": 3, "node-3:1": 0}
