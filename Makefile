@@ -197,7 +197,8 @@ IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*/*_in_systemd.py)
 
 .PHONY: unit
 unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## run the unit tests with every available Python and ansible-core, and the model check
-	$(NICE) $(MAKE) $(TOGETHER) $(UNITS)
+	# Lower the priority once only, or the tests that boot containers starve.
+	$(NICE) $(MAKE) NICE= $(TOGETHER) $(UNITS)
 
 # Tests that depend on ansible-core run with the oldest and the newest version. The scenarios use the one in between.
 ANSIBLE_TESTS := $(addprefix tests/unit/,plugins/action plugins/modules plugins/plugin_utils roles)
