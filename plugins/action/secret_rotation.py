@@ -69,7 +69,7 @@ class ActionModule(ActionBase):
 
 
 def _key_and_passphrase(inventory: Inventory, new_passphrase: bytes) -> tuple[bytes, bytes]:
-    """Return the contents of both files for all members. They are the sequencer's once it has the new passphrase."""
+    """Return the re-encrypted signer.json and the passphrase file. A sequencer that is already rotated keeps both."""
     profile = inventory.sequencer_profile
     read = inventory.registered("secrets_read", inventory.sequencer)
     files = {file["path"]: base64.b64decode(file["content"]) for file in read["files"]}

@@ -39,7 +39,7 @@ class ActionModule(ActionBase):
                 "material": {"type": "bool", "default": False},
             }
         )
-        # ``call`` refuses that as well. Here it ends the run for all hosts.
+        # ``call`` also refuses to run without pipelining, but only this result stops the run on all hosts.
         problem = pipelining_problem(self)
         if problem:
             return {**result, "failed": True, "msg": problem, "unsafe": True}

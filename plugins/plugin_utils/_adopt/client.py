@@ -60,7 +60,7 @@ class Helper(t.NamedTuple):
 
 
 class Client(t.NamedTuple):
-    """The unit that an execution client gets. ``ports`` has the addresses of its ports, by those in the container."""
+    """The planned unit of an execution client. ``ports`` maps each container port to its address on the host."""
 
     unit: str
     name: str

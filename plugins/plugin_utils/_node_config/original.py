@@ -85,7 +85,7 @@ def of_cluster(
             damaged.append(name)
     if exact := [record for record in records if not record.derived]:
         return exact[0]
-    # If there is a record, the files of each mode have the inventory's values.
+    # Only hosts without a record can stand in: on the others, every mode's files include the inventory's overrides.
     unrecorded = [name for name in names if readings[name]["original"] is None]
 
     def read(name: str, mode: t.Literal["single", "raft"]) -> Original | None:

@@ -45,8 +45,8 @@ Registered = t.Mapping[str, t.Any]
 class Inventory:
     """The variables of all hosts. Contacts no host.
 
-    ``needs`` and ``uses`` are results of tasks by the name under which a decision uses them, with the variables that
-    these tasks have registered; those in ``uses`` may be missing. ``values`` are further arguments of the task.
+    ``needs`` (required) and ``uses`` (optional) map an alias, which a decision uses, to a variable that a task has
+    registered. ``values`` are further arguments of the task.
     """
 
     def __init__(
