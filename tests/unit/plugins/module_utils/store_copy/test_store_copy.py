@@ -236,13 +236,13 @@ def test_copy_is_incomplete_until_the_checkpoint_has_arrived(pair: Pair) -> None
 
 def test_copy_stays_incomplete_if_a_node_ran_on_it(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
     pair.copy()
-    receive = transfer._receive
+    receive = transfer.receive
 
     def receive_and_start(*arguments: t.Any) -> int | None:
         pair.stopped(False)
         return receive(*arguments)
 
-    monkeypatch.setattr(transfer, "_receive", receive_and_start)
+    monkeypatch.setattr(transfer, "receive", receive_and_start)
     with pytest.raises(StoreError, match=r"Cannot write the chain data while chain\.service is running"):
         pair.copy_checkpoint()
     assert incomplete_copy.list_directories(pair.state) == [str(pair.here)]
