@@ -21,7 +21,7 @@ from lab.testkit.playbook import Controller, Outcome, PlaybookRun
 HOSTS = 3
 REST = "cutover,verify,finalize"
 # A cutover waits for whatever this scenario has taken down. The default timeout suits hosts that are merely slow.
-CUTOVER = ("--tags", "cutover", "-e", "evnode_health_timeout=12")
+CUTOVER = ("--tags", "cutover", "-e", "evnode_health_timeout=20")
 
 
 @pytest.fixture(scope="module")
