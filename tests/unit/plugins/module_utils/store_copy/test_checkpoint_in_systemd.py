@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import hashlib
 import os
+import shutil
+from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
@@ -67,7 +69,8 @@ class Sequencer:
                 f"{STORE}/000001.sst": "blocks" * 100_000,
             }
         )
-        (machine.root / "collection").write_bytes(packed.pack("_store_copy.transfer"))
+        # The whole package, because the checkpoint packs itself and no zipapp has all that this test imports.
+        shutil.copytree(Path(packed.__file__).parents[1], machine.root / "collection/evnode_ha")
         (machine.root / "etc/systemd/system/only.target.wants").mkdir()
         (machine.root / "etc/systemd/system/only.target.wants/chain.service").symlink_to("../chain.service")
         for path in (self.store, *self.store.iterdir()):
