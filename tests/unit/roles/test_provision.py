@@ -63,7 +63,9 @@ def test_binary_is_copied_and_no_temporary_file_is_left(
     stage = {"block": [copy], "any_errors_fatal": True}
     shown = play(tmp_path, [stage], {"node-1": variables, "node-2": variables}, code=2 if failing else 0)
     if failing:
-        assert {"export": "was replaced during this run", "install": "cannot be written"}[failing] in shown
+        assert {"export": "was replaced during this run", "install": "cannot be written"}[failing] in " ".join(
+            shown.split()
+        )
         assert not dest.exists()
     else:
         assert (dest.read_bytes(), dest.stat().st_mode & 0o777) == (source.read_bytes(), 0o755)
