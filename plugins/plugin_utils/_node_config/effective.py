@@ -184,3 +184,10 @@ def on_loopback(address: str) -> str:
     if host == "::":
         return f"[::1]:{port}"
     return address
+
+
+def raft_members(settings: Mapping[str, object], max_members: int | None = None) -> dict[str, str]:
+    """Return the Raft address of each member by node id, beginning with the node that has these settings."""
+    own = f"{settings.get('raft.node_id', '')}@{settings.get('raft.raft_addr', '')}"
+    members = [peer.strip().partition("@") for peer in (own, *str(settings.get("raft.peers", "")).split(","))]
+    return {node_id: address for node_id, _at, address in members[:max_members] if node_id and address}

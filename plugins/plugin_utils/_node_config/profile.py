@@ -274,10 +274,7 @@ class Reading:
 
         The rest of the profile comes from the files used before the cutover, which list no members.
         """
-        settings = self._member_settings
-        this_member = f"{settings.get('raft.node_id', '')}@{settings.get('raft.raft_addr', '')}"
-        members = [peer.strip().partition("@") for peer in (this_member, *settings.get("raft.peers", "").split(","))]
-        return {node_id: address for node_id, _at, address in members if node_id and address}
+        return _effective.raft_members(self._member_settings)
 
     def environment_files(self) -> list[tuple[bool, str]]:
         """Return for each EnvironmentFile= whether it may be missing, and its path."""

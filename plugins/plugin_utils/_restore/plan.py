@@ -90,7 +90,7 @@ def build_restore(inventory: Inventory, source: Source) -> Restore:
         confirmed=list(inventory.setting("evnode_overrides")),
         cluster=cluster,
         raft_dir=f"{raft_dir}{cluster_suffix(cluster + 1)}",
-        old_members=_raft_members(old_settings),
+        old_members=effective.raft_members(old_settings, _MAX_MEMBERS),
         client=_execution_client(inventory, node),
         client_kind=manifest.get("execution_client"),
         da=DaSettings.from_node_settings(settings)._asdict(),
@@ -246,12 +246,6 @@ def _mode_files(node: Profile, mode: str, snapshot: Snapshot) -> list[Mapping[st
 
 def _encode(content: bytes) -> str:
     return base64.b64encode(content).decode()
-
-
-def _raft_members(settings: Mapping[str, object]) -> dict[str, str]:
-    own = f"{settings.get('raft.node_id', '')}@{settings.get('raft.raft_addr', '')}"
-    members = [peer.strip().partition("@") for peer in (own, *str(settings.get("raft.peers", "")).split(","))]
-    return {node_id: address for node_id, _at, address in members[:_MAX_MEMBERS] if node_id and address}
 
 
 def _execution_client(inventory: Inventory, node: Profile) -> tuple[str, str] | None:
