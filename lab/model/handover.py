@@ -380,7 +380,7 @@ class Handover:
             for index, own in _distinct(members):
                 knows = _put(members, index, self._know(own))
                 yield self._after_events(
-                    "the cluster makes block N, and soon N+1 on a member", number, knows, (Head(N),)
+                    "the cluster produces block N, and soon N+1 on a member", number, knows, (Head(N),)
                 )
         for index, own in _distinct(members):
             event, left = self._sent_by(own)
@@ -416,8 +416,10 @@ class Handover:
             # The cluster produces another block only while members are leaving it, until a quorum has left. A host that
             # knows of that block is modelled as knowing it from the start, because no other host can tell the
             # difference.
-            steps.append(("the cluster makes block N", idle, (Head(N),)))
-            steps.append(("the cluster makes block N, and soon N+1 on node-1", idle._replace(ahead=True), (Head(N),)))
+            steps.append(("the cluster produces block N", idle, (Head(N),)))
+            steps.append(
+                ("the cluster produces block N, and soon N+1 on node-1", idle._replace(ahead=True), (Head(N),))
+            )
         if leader.doing == "Freeze":
             stopped = idle._replace(mode=self.before, node="")
             if leader.mode == self.before:
@@ -476,7 +478,7 @@ class Handover:
             member = self.members[own]
             went_back = member.node == "raft" and "arm" not in member.timers and not member.doing
             if went_back and not member.ahead and self.leaders[number].machine.phase in UNDECIDED:
-                label = "the cluster makes block N+1 with a member that went back"
+                label = "the cluster produces block N+1 with a member that went back"
                 yield label, number, _put(members, index, self._know(own))
             if self.trusting and member.machine.phase == participant.HOLDING and not member.machine.connected:
                 joined = self.members.of(_without_process(member._replace(mode="raft", node="raft"), "over"))

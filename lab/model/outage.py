@@ -152,7 +152,7 @@ def _blocks(state: State) -> Iterator[Step]:
     for index, host in enumerate(hosts):
         if host.runs and host.mode in ALONE:
             after = state.put(index, host._replace(height=host.height + 1))
-            label = f"{NAMES[index]} makes block {host.height + 1} alone"
+            label = f"{NAMES[index]} produces block {host.height + 1} alone"
             yield label, after._replace(newest=host.height + 1, blocks=state.blocks - 1)
 
 

@@ -17,7 +17,7 @@
   register: restore_checked
   when: evnode_is_sequencer or ansible_limit is defined
 
-- name: Show what is restored
+- name: Show the restore plan
   ansible.builtin.debug:
     msg: "{{ restore_checked.summary + (['A real run starts a full node, and asks you to confirm its height.'] if ansible_check_mode else []) }}"
   when: evnode_is_sequencer

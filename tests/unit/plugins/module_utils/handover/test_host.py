@@ -243,7 +243,7 @@ def test_last_block_is_read_from_the_store_if_the_log_lacks_it(scene, inject):
     inject(env.node)
     n, digest = env.freeze()
     assert (n, digest) == (env.node.height, f"h{env.node.height}")
-    assert [mode for mode, _height in env.node.starts] == ["single", "follower"], "a plain full node makes no block"
+    assert [mode for mode, _height in env.node.starts] == ["single", "follower"], "a plain full node produces no blocks"
     assert (env.node.runs_as, mode_of(env.settings), os.path.exists(env.settings.fence)) == ("", "single", True)
     assert env.host.commit(n, digest) == Committed()
     assert env.chain.violations == []

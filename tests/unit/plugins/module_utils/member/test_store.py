@@ -176,7 +176,7 @@ def test_a_store_that_the_operator_keeps_on_another_disk_stays_there(host: Host,
     assert os.readlink(host.data) == str(disk)
 
 
-def test_a_mount_point_is_reported_as_an_obstacle(tmp_path: Path) -> None:
+def test_a_mount_point_is_reported_as_a_problem(tmp_path: Path) -> None:
     assert "is a mount point" in Store("/proc", str(tmp_path), ME).obstacle()
     assert Store(str(tmp_path), str(tmp_path), ME).obstacle() == ""
 
