@@ -20,7 +20,7 @@ from .._system.wait import SYSTEM_CLOCK
 from . import early_start, hung_shutdown, raft_log_check
 from .config import GuardConfig
 from .kill_check import KillCheck
-from .leader_check import LeaderCheck
+from .leader_check import ROLE_POLL_INTERVAL_S, LeaderCheck
 from .node_process import NodeProcess
 
 _HANG_TIMEOUT_S = 60.0  # the slowest poll makes three requests of up to 3 s to each other member
@@ -49,6 +49,7 @@ def main(arguments: t.Sequence[str]) -> int:
     # These wait for the network, which must not delay the leader check.
     poll_in_background("early start", lambda: early_start.poll(config), early_start.POLL_INTERVAL_S)
     poll_in_background("Raft log check", log_check.poll, raft_log_check.POLL_INTERVAL_S)
+    poll_in_background("role check", leader_check.poll_role, ROLE_POLL_INTERVAL_S)
     leader_check.poll()
     watchdog.start()
     heartbeat_at = -math.inf

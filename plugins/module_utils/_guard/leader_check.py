@@ -31,6 +31,7 @@ from .rule import MAX_INTERVENTIONS, Leadership, Step, next_step
 if t.TYPE_CHECKING:
     from .config import GuardConfig
 
+ROLE_POLL_INTERVAL_S = 1.0
 _MAX_POLL_INTERVAL_S = 0.05
 _MIN_POLLS_PER_BLOCK = 20
 _NODE_CHECK_DONE, _LAST_MOMENT = 0.45, 0.85
@@ -103,8 +104,8 @@ class LeaderCheck:
         self._indexes: dict[str, int] = {}
         # The last poll before the term, and the first one that saw it: the term began between them.
         self._began_at = self._seen_at = self._polled_at = clock.monotonic()
-        # When the log last grew: at all, and before the newest term.
-        self._grown_at = self._followed_at = -math.inf
+        self._followed_at = -math.inf  # when the node last responded as a follower
+        self._role_index = 0  # the last Raft index when the node last reported its role
         self._refused_at = -math.inf  # when the RPC port was last found closed
 
     def poll(self) -> None:
@@ -128,6 +129,17 @@ class LeaderCheck:
         self._indexes.update(self._peers.poll_last_indexes())
         self._is_done = self._check_term()
 
+    def poll_role(self) -> None:
+        """Record whether the node runs as a follower. Call this every ``ROLE_POLL_INTERVAL_S``, in another thread."""
+        asked_at, last_index = self._clock.monotonic(), self._newest.last_index
+        if last_index == self._role_index:
+            return  # Raft may be off, and ev-node then logs a stack trace for each request
+        with contextlib.suppress(HaError):
+            role = self._node.raft_node()
+            self._role_index = last_index
+            if role and not role["is_leader"]:
+                self._followed_at = asked_at
+
     def _read_log(self) -> None:
         """Read the end of the Raft log if it has changed."""
         before, self._last_write = self._last_write, last_write(self._config.raft_log)
@@ -137,10 +149,6 @@ class LeaderCheck:
             number = last_transaction(self._config.raft_log)
             if number != self._changes:
                 newest = read_tail(self._config.raft_log)
-                if newest.term != self._newest.term:
-                    self._followed_at = self._grown_at
-                if newest.last_index != self._newest.last_index:
-                    self._grown_at = self._polled_at
                 if newest.height != self._newest.height:
                     self._publish_height(LOGGED_HEIGHT, newest.height)
                 self._newest, self._changes = newest, number
@@ -226,8 +234,9 @@ class LeaderCheck:
     def _is_running_as_follower(self) -> bool:
         """Return whether this process was a follower before its election, and still has that role.
 
-        A growing log does not prove it, because Raft runs before ev-node takes a role. A follower keeps its RPC port
-        open until it has caught up. So if the port was closed since, the node starts as a producer, however far behind.
+        Only a response on the RPC port proves it. A growing log does not, because Raft runs before ev-node takes a
+        role. A follower keeps that port open until it has caught up. So if the port was closed since, the node starts
+        as a producer, however far behind.
         """
         return self._refused_at < self._followed_at and self._process.age_s() > self._polled_at - self._followed_at
 

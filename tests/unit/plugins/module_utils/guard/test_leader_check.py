@@ -12,6 +12,7 @@ import subprocess
 import sys
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -74,6 +75,14 @@ class FakeMember:
         entries += [entry(1, term=term)] * is_elected + [entry(0, block(self.newest + 1), term=term)] * has_block
         self.transaction += 1
         self.log.write_bytes(log_of(entries, transaction=self.transaction))
+
+    def follow(self) -> None:
+        """Let the guard see this member as a follower for a moment."""
+        self.leads = False
+        self.guard.poll()
+        self.guard.poll_role()
+        self.clock.sleep(0.5)
+        self.leads = True
 
     def elect(self, *, term: int = 3, seconds: float = 3) -> list[tuple[float, str]]:
         """Elect this member in ``term``, and return the guard's actions with their times since the election."""
@@ -158,24 +167,30 @@ def test_a_guard_that_was_delayed_gives_ev_node_the_time_for_its_own_check(membe
 
 
 @pytest.mark.parametrize(("age", "is_killed"), [(1000.0, False), (0.4, True)])
-def test_a_node_that_lags_is_left_to_ev_node_if_it_has_followed(
+def test_a_node_that_lags_is_left_to_ev_node_if_this_process_has_followed(
     member: FakeMember, age: float, is_killed: bool
 ) -> None:
     """A node that was elected right after its start continues from its store, however old that is."""
     member.height, member.age = 150, age
-    member.guard.poll()
-    member.clock.sleep(0.5)
+    member.follow()
     assert bool(member.elect()) is is_killed
 
 
-@pytest.mark.parametrize(("kind", "is_killed"), [("refused", True), ("timeout", False)])
-def test_a_node_that_received_raft_entries_before_it_had_a_role_has_not_followed(
-    member: FakeMember, kind: str, is_killed: bool
-) -> None:
+@pytest.mark.parametrize("response", [{"is_leader": True}, None, RpcError("refused", "closed")])
+def test_a_node_that_received_raft_entries_before_it_had_a_role_has_not_followed(member: FakeMember, response) -> None:
     """Raft runs before ev-node takes a role and opens its RPC port. If it is elected by then, it fetches nothing."""
     member.height, member.age = 150, 5.0
     member.guard.poll()
+    with mock.patch.object(member, "raft_node", side_effect=[response]):
+        member.guard.poll_role()
     member.clock.sleep(0.5)
+    assert member.elect() == [(0.9, "node killed"), (0.9, "node-2:1 asked")]
+
+
+@pytest.mark.parametrize(("kind", "is_killed"), [("refused", True), ("timeout", False)])
+def test_a_node_that_has_closed_its_rpc_port_no_longer_follows(member: FakeMember, kind: str, is_killed: bool) -> None:
+    member.height, member.age = 150, 5.0
+    member.follow()
     respond, opens_at = member.raft_node, member.clock.now + 0.2
 
     def raft_node() -> dict[str, t.Any]:
@@ -185,6 +200,20 @@ def test_a_node_that_received_raft_entries_before_it_had_a_role_has_not_followed
 
     member.raft_node = raft_node  # type: ignore[method-assign]
     assert bool(member.elect()) is is_killed
+
+
+def test_the_role_is_queried_until_the_node_responds_and_again_when_the_log_grows(member: FakeMember) -> None:
+    """A node without Raft logs a stack trace for each such request."""
+    member.guard.poll()
+    with mock.patch.object(member, "raft_node", side_effect=[RpcError("refused", "closed"), None, None]) as query:
+        for _poll in range(4):
+            member.guard.poll_role()
+        assert query.call_count == 2
+        member.logged += 1
+        member.write(term=2)
+        member.guard.poll()
+        member.guard.poll_role()
+        assert query.call_count == 3
 
 
 def test_the_guard_waits_until_another_member_has_the_first_entry(member: FakeMember) -> None:
