@@ -20,6 +20,12 @@ options:
       - V(jwt_rotation_order) and V(passphrase_rotation_hosts) are the hosts that still need the new secret.
       - V(max_rtt_ms) is the maximum RTT between members. If the run has not measured it, it is the recorded one, or 0.
       - V(peer_ids) is the peer ID of each member, or an empty string if it is not known yet.
+      - V(preflight_ports), V(copy_endpoints) and V(listening_members) are what this host opens and probes in order to
+        test the firewalls.
+      - V(joiners_without_data) are the members that need a copy of the block store, and V(unlinked_heights) the heights
+        at which their blocks have to be compared with the sequencer's.
+      - V(restarted_controllers) are the members of a rolling restart on which Ansible is running, and
+        V(height_before_restart) is the height at its start.
       - V(secret_warnings) has a warning for each secret that differs between members.
     type: list
     elements: str

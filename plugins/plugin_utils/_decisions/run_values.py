@@ -10,9 +10,10 @@ import typing as t
 
 from .._model.rtt import max_rtt_ms
 from .._settings.request import ACTIONS
-from . import rotation
+from . import probed_ports, rotation
 
 if t.TYPE_CHECKING:
+    from .._model.chain import MemberFacts
     from .._settings.inventory import Inventory
 
 
@@ -51,11 +52,51 @@ def has_config_inputs(inventory: Inventory) -> bool:
     )
 
 
+def joiners_without_data(inventory: Inventory) -> list[MemberFacts]:
+    """Return the joiners that need a copy of the block store.
+
+    A joiner becomes a full node only once its copy is complete, so a running one needs none. The operator stops a full
+    node to have its block store replaced.
+    """
+    following = [
+        name
+        for name, profile in inventory.profiles.items()
+        if profile["mode"] == "follower" and profile["active_state"] not in ("inactive", "failed")
+    ]
+    wanted = [name for name in inventory.chain["joining"] if name not in following]
+    return [member for member in inventory.chain["cluster"]["members"] if member["name"] in wanted]
+
+
+def unlinked_heights(inventory: Inventory) -> list[int]:
+    """Return the heights at which a joiner's blocks have to be compared with the sequencer's."""
+    blocks = inventory.parts("data_sync_progress", "unlinked_blocks")
+    return sorted({int(height) for name in inventory.chain["joining"] for height in blocks[name]})
+
+
+def restarted_controllers(inventory: Inventory) -> list[str]:
+    """Return the members of a rolling restart on which Ansible itself is running."""
+    runs_controller = inventory.parts("lock_taken", "runs_controller")
+    return [name for name in inventory.variable("restart_scope")["selected"] if runs_controller[name]]
+
+
+def height_before_restart(inventory: Inventory) -> int:
+    """Return the highest block that a member of a rolling restart had before it, 0 if none has responded."""
+    statuses, selected = inventory.statuses("restart_before"), inventory.variable("restart_scope")["selected"]
+    return max((statuses[name]["height"] or 0 for name in selected if name in statuses), default=0)
+
+
 VALUES: t.Mapping[str, t.Callable[[Inventory], object]] = {
     "action": requested_action,
     "has_config_inputs": has_config_inputs,
     "max_rtt_ms": cluster_rtt_ms,
     "peer_ids": peer_ids,
+    "preflight_ports": probed_ports.preflight_ports,
+    "copy_endpoints": probed_ports.copy_endpoints,
+    "listening_members": probed_ports.listening_members,
+    "joiners_without_data": joiners_without_data,
+    "unlinked_heights": unlinked_heights,
+    "restarted_controllers": restarted_controllers,
+    "height_before_restart": height_before_restart,
     "jwt_rotation_order": rotation.jwt_rotation_order,
     "passphrase_rotation_hosts": rotation.passphrase_rotation_hosts,
     "secret_warnings": rotation.secret_warnings,

@@ -71,6 +71,11 @@ class Inventory:
         return [str(name) for name in self._groups.get("evnode_members") or []]
 
     @property
+    def host(self) -> str:
+        """The host for which the task runs."""
+        return str(self._variables["inventory_hostname"])
+
+    @property
     def sequencers(self) -> list[str]:
         """The hosts in the group evnode_sequencer. A valid inventory has one."""
         return [str(name) for name in self._groups.get("evnode_sequencer") or []]

@@ -14,13 +14,9 @@
     role: "{{ 'joiner' if evnode_joins else 'sequencer' if evnode_is_sequencer and discovery_chain.state == 'single' else omit }}"
     run_key: "{{ discovery_run_key }}"
     arguments: "{{ evnode_live.arguments if preflight_client_has_password else omit }}"
-    ports: "{{ preflight_raft_ports + preflight_node_ports }}"
-    # Never a port that a live node needs: the node might be restarting right now.
-    open_ports: >-
-      {{ [] if discovery_chain.state != 'single' else
-         preflight_raft_ports | reject('in', (evnode_node.ports | default({})).values() | list) | list
-         if evnode_is_sequencer else preflight_raft_ports + preflight_node_ports }}
-    copy_ports: "{{ preflight_copy_ports }}"
+    ports: "{{ preflight_ports.probed }}"
+    open_ports: "{{ preflight_ports.opened }}"
+    copy_ports: "{{ preflight_ports.for_copy }}"
     client_unit: "{{ evnode_client_unit if evnode_copies and evnode_execution_rpc | length > 0 else '' }}"
     signer: "{{ evnode_is_sequencer and (evnode_node.signer | default({})).type | default('') == 'file' and evnode_node.passphrase_file is not none }}"
   timeout: 300
@@ -33,12 +29,12 @@
     count: 20
     interval: 0.015
     port: "{{ evnode_cluster.port }}"
-    ports: "{{ preflight_raft_ports + preflight_node_ports }}"
+    ports: "{{ preflight_ports.probed }}"
     endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) + preflight_copy_endpoints }}"
     from_controller:
       name: "{{ inventory_hostname }}"
       address: "{{ evnode_me.address }}"
-      ports: "{{ preflight_raft_ports }}"
+      ports: "{{ preflight_ports.raft }}"
   timeout: 300
   register: preflight_rtt
   ignore_errors: true # so are connections that were not measured

@@ -12,7 +12,7 @@
     node_config_modes: [raft]
     node_config_stage: final
     node_config_after_restart: true
-  when: inventory_hostname not in restart_leader
+  when: not restart_is_leader
 
 - name: Restart the followers with the new timeouts
   evnode.sequencer_ha.member:
@@ -21,7 +21,7 @@
     timeout: "{{ evnode_block_timeout }}"
   throttle: 1 # never two members down at the same time
   register: restart_shortened
-  when: inventory_hostname not in restart_leader
+  when: not restart_is_leader
 
 # The leader comes last. If its node exited while the others still had long timeouts, it could restart before the election.
 - name: Write the leader's Raft timeouts (no restart)
@@ -32,4 +32,4 @@
     node_config_stage: final
     node_config_after_restart: true
     node_config_keep_time: true
-  when: inventory_hostname in restart_leader
+  when: restart_is_leader

@@ -1,13 +1,7 @@
 ---
-restart_leader: >-
-  {{ groups['evnode_members'] | zip(groups['evnode_members'] | map('extract', hostvars, ['restart_asked', 'status', 'leader']))
-     | selectattr('1', 'true') | map('first') }}
-restart_controllers: >-
-  {{ restart_scope.selected | zip(restart_scope.selected | map('extract', hostvars, ['lock_taken', 'runs_controller']))
-     | selectattr('1', 'true') | map('first') }}
-restart_first_height: >-
-  {{ (restart_scope.selected | map('extract', hostvars, ['restart_before', 'status', 'height']) | select('number') | list
-      or [0]) | max }}
+restart_is_leader: "{{ restart_asked.status.leader | default(none) is true }}"
+restart_controllers: "{{ lookup('evnode.sequencer_ha.run_value', 'restarted_controllers') }}"
+restart_first_height: "{{ lookup('evnode.sequencer_ha.run_value', 'height_before_restart') }}"
 
 # Why this member is restarted even if its files are unchanged. Another role can pass its own restart_reason.
 restart_forced: >-

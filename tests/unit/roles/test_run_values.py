@@ -43,3 +43,29 @@ def test_values_combine_the_results_of_all_members(
         {"ansible.builtin.assert": {"that": conditions, "success_msg": "as expected"}},
     ]
     assert "as expected" in play(tmp_path, tasks, hosts, "-v")
+
+
+def test_a_rolling_restart_considers_only_the_selected_members(tmp_path: Path) -> None:
+    results = {
+        "node-1": {
+            "lock_taken": {"runs_controller": True},
+            "restart_before": {"status": {"height": 9, "leader": True}},
+        },
+        "node-2": {
+            "lock_taken": {"runs_controller": True},
+            "restart_before": {"status": {"height": 7, "leader": False}},
+        },
+        "node-3": {"lock_taken": {"runs_controller": False}, "restart_before": {"status": {"height": None}}},
+    }
+    common = {"restart_scope": {"selected": ["node-2", "node-3"]}}
+    hosts = {name: {**common, **own, "restart_asked": own["restart_before"]} for name, own in results.items()}
+    conditions = [
+        "restart_controllers == ['node-2']",
+        "restart_first_height | int == 7",
+        "restart_is_leader is sameas (inventory_hostname == 'node-1')",
+    ]
+    tasks = [
+        {"ansible.builtin.include_vars": str(CHECKOUT / "roles/restart/vars/main.yml")},
+        {"ansible.builtin.assert": {"that": conditions, "success_msg": "as expected"}},
+    ]
+    assert play(tmp_path, tasks, hosts, "-v").count("as expected") == len(hosts)
