@@ -115,7 +115,7 @@ def violated(state: State) -> str:
 
 def end(state: State) -> tuple[str, str]:
     """Return the name of a terminal state."""
-    return ("the chain goes on" if state.seen else "too many elections"), ""
+    return ("block production continues" if state.seen else "too many elections"), ""
 
 
 def _votes(state: State, candidate: Member) -> int:

@@ -628,7 +628,7 @@ class Handover:
         acting = self._acting(leader, members)
         if (leader.node == "single" or leader.old) and acting >= self.quorum:
             old = "an old" if leader.old else "the single"
-            return f"one writer: {old} sequencer runs beside {acting} members in Raft mode, and they can make blocks"
+            return f"one writer: {old} sequencer runs beside {acting} members in Raft mode, and they can produce blocks"
         if self.trusting:
             return ""  # the other invariants are violated on the way to a split brain
         joined = any("raft" in (member.mode, member.node) for member in members)

@@ -116,7 +116,7 @@ def _lead(guard: Guard, state: State, index: int) -> Iterator[Transition]:
         yield f"{name} leads with its store as it is", state.put(index, leader._replace(role="leads"))
     elif leader.has_block:
         if holders:
-            yield f"{name} makes block N+2", state._replace(outcome="the chain goes on")
+            yield f"{name} produces block N+2", state._replace(outcome="block production continues")
     elif holders:
         yield from _apply_guard(guard, state, index, holders)
 
@@ -140,7 +140,7 @@ def _apply_guard(guard: Guard, state: State, index: int, holders: list[int]) -> 
             )
         )
         if step is Step.LEAD:
-            yield f"{name} makes block N+1 again", state._replace(outcome="there are two blocks N+1")
+            yield f"{name} produces block N+1 again", state._replace(outcome="there are two blocks N+1")
         elif step is Step.TRANSFER:
             for successor in holders:
                 given_up = stored.put(index, _ended(leader)._replace(ended=leader.ended + 1))
@@ -152,7 +152,7 @@ def _apply_guard(guard: Guard, state: State, index: int, holders: list[int]) -> 
 
 def violated(state: State) -> str:
     """Return the violated invariant, or an empty string."""
-    return state.outcome if state.outcome != "the chain goes on" else ""
+    return state.outcome if state.outcome != "block production continues" else ""
 
 
 def end(state: State) -> tuple[str, str]:

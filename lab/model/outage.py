@@ -43,7 +43,7 @@ class Host(NamedTuple):
     """The newest block in its store."""
     runs: bool = True
     on: bool = True
-    obstacle: str = ""
+    blocker: str = ""
     """A promise to stay out of the cluster, or an incomplete copy."""
     recorded: tuple[int, ...] = (0, 0, 0)
     """The length of each member's log when this host last recorded it."""
@@ -58,7 +58,7 @@ class Host(NamedTuple):
     @property
     def state(self) -> tuple[int, bool, int]:
         """What ``past`` is compared with."""
-        return self.cluster, self.mode != "raft" or bool(self.obstacle), self.log
+        return self.cluster, self.mode != "raft" or bool(self.blocker), self.log
 
 
 class State(NamedTuple):
@@ -203,7 +203,7 @@ def _started(reading: Reading, hosts: tuple[Host, ...]) -> tuple[str, ...]:
             host.cluster,
             host.log,
             dict(zip(NAMES, host.recorded, strict=True)),
-            [host.obstacle] if host.obstacle else [],
+            [host.blocker] if host.blocker else [],
         )
         for name, host in zip(NAMES, hosts, strict=True)
         if host.on
@@ -237,17 +237,17 @@ def _changes(state: State) -> Iterator[Step]:
         # They then have the latest block, since one member of any quorum has it.
         after = state.put(0, first._replace(mode="single", height=state.newest))
         for index in acting[1:]:
-            promised = state.hosts[index]._replace(runs=False, obstacle="promise", height=state.newest)
+            promised = state.hosts[index]._replace(runs=False, blocker="promise", height=state.newest)
             after = after.put(index, promised)
         yield (
             "all that run promise to stay out of the cluster, and node-1 produces alone",
             after._replace(changes=state.changes - 1),
         )
     for index, host in enumerate(others, 1):
-        if host.obstacle == "promise" and host.on and first.on and first.mode == "single":
-            heard = host._replace(mode="follower", obstacle="", runs=True)
+        if host.blocker == "promise" and host.on and first.on and first.mode == "single":
+            heard = host._replace(mode="follower", blocker="", runs=True)
             yield f"{NAMES[index]} hears of the commit", state.put(index, heard)
-    joining = [index for index, host in enumerate(state.hosts) if host.on and not host.obstacle]
+    joining = [index for index, host in enumerate(state.hosts) if host.on and not host.blocker]
     if first.mode == "single" and first.runs and len(joining) >= QUORUM:
         after = state
         for index in joining:
@@ -266,8 +266,8 @@ def _faults(state: State) -> Iterator[Step]:
     first, *_others, last = state.hosts
     if first.mode == "raft" and first.on:
         yield "node-1 loses its mode link", state.put(0, first._replace(runs=False, mode="unmanaged"))
-    if last.mode == "raft" and last.on and not last.obstacle:
-        half = last._replace(runs=False, height=0, obstacle="half copy")
+    if last.mode == "raft" and last.on and not last.blocker:
+        half = last._replace(runs=False, height=0, blocker="half copy")
         yield "a copy of the store to node-3 is broken off", state.put(2, half)
         yield "node-3 loses its Raft log", state.put(2, last._replace(runs=False, term=0, log=0))
     if not state.saved or state.saved.mode != "raft":
@@ -280,7 +280,7 @@ def _faults(state: State) -> Iterator[Step]:
     for label, older in restored.items():
         if older.state < last.past:
             yield label, state.put(2, older)
-            if not older.obstacle and not any(host.acts for host in state.hosts[:2]):
+            if not older.blocker and not any(host.acts for host in state.hosts[:2]):
                 # If other members are running, such a boot can fork the chain without any command.
                 yield f"{label}, and its node starts", state.put(2, older._replace(runs=True))
 

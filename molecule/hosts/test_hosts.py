@@ -21,7 +21,7 @@ from lab.testkit.drift import Change
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
-# For how long a node that found another way to its store would make blocks beside the others.
+# For how long a node that found another way to its store would produce blocks beside the others.
 WATCHED_S = 6.0
 
 
@@ -39,7 +39,7 @@ def heights(lab: Settings) -> dict[str, int | None]:
 
 
 def is_healthy(lab: Settings) -> str | None:
-    """None when all members are in one cluster that makes blocks, else what is missing, in words."""
+    """None when all members are in one cluster that produces blocks, else what is missing, in words."""
     leading, found = history.leaders(lab), heights(lab)
     known = [height for height in found.values() if height is not None]
     return (
@@ -139,7 +139,7 @@ def test_a_stopped_member_starts_although_another_host_is_off(cluster: Settings,
     mended(cluster, controller, "mend-after-outage")
 
 
-# Last: node-1 makes blocks of its own afterwards, as it did before the cluster.
+# Last: node-1 produces blocks of its own afterwards, as it did before the cluster.
 def test_node_1_from_before_the_cluster_is_named_and_harms_nobody(cluster: Settings, controller: Controller) -> None:
     host = cluster.hosts[0]
     machine.power_cut(host)

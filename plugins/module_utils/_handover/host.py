@@ -121,7 +121,7 @@ class Machine:
             if unfinished_copies
             else []
         )
-        problems += [problem] if (problem := self.unit.fence_trouble()) else []
+        problems += [problem] if (problem := self.unit.fence_problem()) else []
         if settings.to == CLUSTER:
             seal = sealed_state(settings.state_dir, settings.unit, settings.raft_dir)
             problems += [] if seal.ok else [seal.reason]
@@ -398,7 +398,7 @@ class Machine:
             expected_mode = "single" if settings.to == CLUSTER else "follower"
             if not problem and mode != expected_mode:
                 problem = f"{settings.current} points at {mode} instead of {expected_mode}"
-            if problem := problem or self.unit.stopped_trouble():
+            if problem := problem or self.unit.stop_problem():
                 return Failed(problem)
             record.write(settings, record.COMMITTED, n, digest)
             self._switch()

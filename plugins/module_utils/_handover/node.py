@@ -64,7 +64,7 @@ class NodeUnit:
             return None
         return time.time() - (time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6)
 
-    def fence_trouble(self) -> str:
+    def fence_problem(self) -> str:
         """Return why the node could not be kept stopped, or started in its new mode; empty if nothing prevents it."""
         return self._unit_problem() or self._port_problem()
 
@@ -153,11 +153,11 @@ class NodeUnit:
                 f"{facts.get('ExecMainStatus')}, and did not log '{HALTED}': its last writes may be missing from the "
                 "block store"
             )
-        problem = self.stopped_trouble(facts)
+        problem = self.stop_problem(facts)
         self.marks["proven"] = boot_clock()
         return problem
 
-    def stopped_trouble(self, facts: dict[str, str] | None = None) -> str:
+    def stop_problem(self, facts: dict[str, str] | None = None) -> str:
         """Return what is still running, the unit or a process that has the store open, or an empty string."""
         facts = facts or self.facts()
         if facts.get("ActiveState") not in STOPPED or facts.get("MainPID", "0") != "0":

@@ -133,7 +133,7 @@ class Store(t.NamedTuple):
         """Return whether the store link is fully installed."""
         return read_link(self.db_path) == self._target and not os.path.lexists(self._spare)
 
-    def obstacle(self) -> str:
+    def link_problem(self) -> str:
         """Return a known reason why the store and the link cannot be swapped on this host, or an empty string."""
         if os.path.ismount(self.db_path):
             return f"{self.db_path} is a mount point, which cannot be renamed"

@@ -70,8 +70,8 @@ def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem 
         if (has_to_close or problem) and not check:
             store.close(open_in)
         return [f"block old configurations from opening {path}"] if has_to_close else [], problem
-    if not problem and store.obstacle():
-        problem = Problem(store.obstacle(), f"mount the volume at {os.path.dirname(path)} instead, then {RERUN}")
+    if not problem and store.link_problem():
+        problem = Problem(store.link_problem(), f"mount the volume at {os.path.dirname(path)} instead, then {RERUN}")
     problem = problem or (None if check else _application_problem(member))
     if problem:
         return [], problem

@@ -8,7 +8,7 @@
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
-    tasks_from: level.yml
+    tasks_from: in_sync.yml
 
 - name: Check that a quorum remains while the follower is stopped
   evnode.sequencer_ha.decide:

@@ -2,7 +2,7 @@
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
-    tasks_from: level.yml
+    tasks_from: in_sync.yml
 
 - name: Choose a follower that can stop without a loss of quorum
   evnode.sequencer_ha.decide:

@@ -17,7 +17,7 @@
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
-    tasks_from: level.yml
+    tasks_from: in_sync.yml
 
 - name: Check that the new leader can produce blocks
   evnode.sequencer_ha.decide:

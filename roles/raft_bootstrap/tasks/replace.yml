@@ -7,7 +7,7 @@
 - name: Read the other members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
-    tasks_from: level.yml
+    tasks_from: in_sync.yml
   when: not evnode_joins
 
 - name: Check that enough members have all committed Raft entries

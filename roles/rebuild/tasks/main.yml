@@ -26,7 +26,7 @@
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
-    tasks_from: level.yml
+    tasks_from: in_sync.yml
 - name: Check that a quorum of the other members has the whole Raft log
   evnode.sequencer_ha.decide:
     about: rebuild

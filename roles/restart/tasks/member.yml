@@ -2,7 +2,7 @@
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
-    tasks_from: level.yml
+    tasks_from: in_sync.yml
 - name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
     about: others

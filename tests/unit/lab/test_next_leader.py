@@ -21,13 +21,13 @@ def search_failover(guard: next_leader.Guard, faults: int = 0) -> SearchResult[A
 def test_without_guards_the_next_leader_double_signs() -> None:
     found = search_failover(next_leader.unguarded)
     assert found.broken == "there are two blocks N+1"
-    assert found.trace[-1] == "node-2 makes block N+1 again"
+    assert found.trace[-1] == "node-2 produces block N+1 again"
 
 
 def test_with_guards_the_chain_continues_from_every_state() -> None:
     """This holds even if two more processes crash within the same seconds."""
     found = search_failover(next_leader.guarded, faults=2)
-    assert found.complete and set(found.ends) == {"the chain goes on"}
+    assert found.complete and set(found.ends) == {"block production continues"}
 
 
 def test_guard_without_proof_tolerates_only_one_failure() -> None:

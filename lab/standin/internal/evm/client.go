@@ -14,7 +14,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-const patience = 10 * time.Second
+const requestTimeout = 10 * time.Second
 
 // client calls one JSON-RPC endpoint. If there is a secret, each request gets a fresh token.
 type client struct {
@@ -24,7 +24,7 @@ type client struct {
 }
 
 func newClient(url string, secret []byte) *client {
-	return &client{url: url, secret: secret, http: http.Client{Timeout: patience}}
+	return &client{url: url, secret: secret, http: http.Client{Timeout: requestTimeout}}
 }
 
 func (c *client) call(method string, into any, params ...any) error {

@@ -86,7 +86,7 @@ func New(cmd *cobra.Command) *Config {
 	f.BoolVar(&n.Light, "evnode.node.light", false, "follow headers only")
 	f.DurationVar(&n.BlockTime, "evnode.node.block_time", time.Second, "time between two blocks")
 	f.Uint64Var(&n.MaxPending, "evnode.node.max_pending_headers_and_data", 0, "blocks that may wait for the DA layer")
-	f.BoolVar(&n.LazyMode, "evnode.node.lazy_mode", false, "make blocks where there are transactions only")
+	f.BoolVar(&n.LazyMode, "evnode.node.lazy_mode", false, "produce blocks where there are transactions only")
 	f.DurationVar(&n.LazyBlockInterval, "evnode.node.lazy_block_interval", time.Minute, "limit without a block in lazy mode")
 	f.DurationVar(&n.ScrapeInterval, "evnode.node.scrape_interval", time.Second, "time between two looks for transactions")
 	f.DurationVar(&n.CatchupTimeout, "evnode.node.catchup_timeout", 0, "accepted, and not waited for")

@@ -317,7 +317,7 @@ class Sequencer:
     def produces(self) -> None:
         """There is one block store, new blocks are produced, and no height was signed twice."""
         before = len(self.blocks())
-        self.machine.wait(lambda: len(self.blocks()) > before + 2, "the node makes blocks")
+        self.machine.wait(lambda: len(self.blocks()) > before + 2, "the node produces blocks")
         heights = [int(line.split()[0]) for line in self.blocks()]
         assert heights == list(range(1, len(heights) + 1))
         if self.has_client:

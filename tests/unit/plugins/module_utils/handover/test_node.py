@@ -158,7 +158,7 @@ def test_a_stop_is_proven_by_its_result_or_by_the_last_line_of_the_log(tmp_path,
 @pytest.mark.parametrize("facts", [{"ActiveState": "inactive", "MainPID": "7"}, {"ActiveState": "deactivating"}])
 def test_a_unit_has_stopped_once_its_process_is_gone_too(tmp_path, facts):
     settings = member(tmp_path)
-    assert "should be stopped" in machine(settings, Node(Chain(), settings)).unit.stopped_trouble(facts)
+    assert "should be stopped" in machine(settings, Node(Chain(), settings)).unit.stop_problem(facts)
 
 
 def test_only_listeners_at_the_address_are_found():

@@ -177,8 +177,8 @@ def test_a_store_that_the_operator_keeps_on_another_disk_stays_there(host: Host,
 
 
 def test_a_mount_point_is_reported_as_a_problem(tmp_path: Path) -> None:
-    assert "is a mount point" in Store("/proc", str(tmp_path), ME).obstacle()
-    assert Store(str(tmp_path), str(tmp_path), ME).obstacle() == ""
+    assert "is a mount point" in Store("/proc", str(tmp_path), ME).link_problem()
+    assert Store(str(tmp_path), str(tmp_path), ME).link_problem() == ""
 
 
 def test_a_file_system_without_exchange_is_reported_and_nothing_is_lost(

@@ -86,7 +86,7 @@ class Sequencer:
 
     def assert_produces_again(self) -> None:
         before = len(self._blocks())
-        self.machine.wait(lambda: len(self._blocks()) > before + 2, "the node makes blocks again")
+        self.machine.wait(lambda: len(self._blocks()) > before + 2, "the node produces blocks again")
         blocks = self._blocks()
         assert blocks == [str(number) for number in range(1, len(blocks) + 1)]
         assert self._table() == self.table
