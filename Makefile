@@ -324,7 +324,7 @@ stalls: standin ## freeze one node briefly during cutovers [EVNODE_BINARY=… DA
 
 .PHONY: leaders
 leaders: standin ## kill the leader while it replicates a block, N times for each RTT; N=20 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),leaders,$(LAB_NAME)) LAB_HOSTS=$(or $(LAB_HOSTS),3) $(BIN)/python -m lab.chaos.leaders $(if $(filter file,$(origin N)),,--kills $(N))
+	LAB_NAME=$(if $(filter file,$(origin LAB_NAME)),leaders,$(LAB_NAME)) LAB_HOSTS=$(or $(LAB_HOSTS),3) PYTHONPATH=collections $(BIN)/python -m lab.chaos.leaders $(if $(filter file,$(origin N)),,--kills $(N))
 
 .PHONY: changes
 changes: standin ## change a cluster's membership N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]

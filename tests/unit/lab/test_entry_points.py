@@ -1,0 +1,30 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The Makefile's lab commands start. Most of them are too slow for CI, so nothing else would show an import error."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+from lab.settings import CHECKOUT
+
+MAKEFILE = (CHECKOUT / "Makefile").read_text(encoding="utf-8")
+COMMANDS = sorted(set(re.findall(r"(?:PYTHONPATH=(\S+) )?\$\(BIN\)/python -m (lab[\w.]*)", MAKEFILE)))
+
+
+def test_the_commands_are_found() -> None:
+    assert {"lab", "lab.chaos.leaders", "lab.model"} <= {module for _path, module in COMMANDS}
+
+
+@pytest.mark.parametrize(("path", "module"), COMMANDS)
+def test_a_command_can_be_imported_with_the_path_that_the_makefile_sets(path: str, module: str) -> None:
+    is_package = (CHECKOUT / module.replace(".", "/")).is_dir()
+    code = f"import {module}{'.__main__' * is_package}"
+    subprocess.run([sys.executable, "-c", code], cwd=CHECKOUT, env={**os.environ, "PYTHONPATH": path}, check=True)
