@@ -1,12 +1,11 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which small defects do the unit tests notice? `python -m lab.defects --defects 200 --seed 0 [WORD ...]`.
+"""Mutation testing: `python -m lab.defects --defects 200 --seed 0 [WORD ...]`.
 
-Defects are derived from the code that keeps a chain from having two writers: a comparison that is off by one or turned
-round, a condition that is negated, a constant that is another one, a call that is left out. Each is tried in a copy of
-the checkout, with the tests that concern its file. `lab/defects.yml` names those that have no effect, with the reason;
-`*` stands for anything there.
+A defect is one mutation of the code that prevents double-signing: a changed comparison, a negated condition, another
+constant, or a removed call. Each is applied to a copy of the checkout, in which the tests of its file then run.
+`lab/defects.yml` lists the mutations that have no effect, with the reason.
 """
 
 from __future__ import annotations
@@ -36,11 +35,11 @@ from lab.shell import exit_on_sigterm
 
 WITHOUT_EFFECT = Path(__file__).with_suffix(".yml")
 _HANDOVER, _UNIT = "plugins/module_utils/_handover", "tests/unit/plugins"
-_MACHINES = [f"{_UNIT}/module_utils/handover/test_{name}.py" for name in ("coordinator", "participant")]
+_STATE_MACHINES = [f"{_UNIT}/module_utils/handover/test_{name}.py" for name in ("coordinator", "participant")]
 _MODEL = ["tests/unit/lab/test_model.py::test_three_members_with_one_fault_keep_every_invariant"]
-CONCERNED: dict[str, list[str]] = {
-    f"{_HANDOVER}/coordinator.py": _MACHINES + _MODEL,
-    f"{_HANDOVER}/participant.py": _MACHINES + _MODEL,
+TESTS_BY_FILE: dict[str, list[str]] = {
+    f"{_HANDOVER}/coordinator.py": _STATE_MACHINES + _MODEL,
+    f"{_HANDOVER}/participant.py": _STATE_MACHINES + _MODEL,
     **{
         f"{_HANDOVER}/{name}.py": [f"{_UNIT}/module_utils/handover/test_{test}.py" for test in tests.split()]
         for name, tests in {
@@ -61,6 +60,8 @@ CONCERNED: dict[str, list[str]] = {
     **{
         f"plugins/module_utils/{name}.py": [f"{_UNIT}/module_utils/{test}.py" for test in tests.split()]
         for name, tests in {
+            "_guard/leader_check": "guard/test_leader_check",
+            "_guard/rule": "guard/test_leader_check",
             "_member/isolated_node": "member/test_seal",
             "_member/seal": "member/test_raft_dir member/test_seal",
             "_member/fence": "member/test_fence",
@@ -89,20 +90,20 @@ CONCERNED: dict[str, list[str]] = {
     ],
     "plugins/plugin_utils/_decisions/revival.py": [f"{_UNIT}/plugin_utils/decisions/test_revival.py"],
 }
-"""The files from which defects are derived, and the tests that have to notice them."""
-_TURNED: dict[type[ast.cmpop], type[ast.cmpop]] = {
+"""The files that are mutated, and the tests that have to detect it."""
+_MUTATED_OPERATORS: dict[type[ast.cmpop], type[ast.cmpop]] = {
     ast.Eq: ast.NotEq, ast.NotEq: ast.Eq, ast.Lt: ast.LtE, ast.LtE: ast.Lt, ast.Gt: ast.GtE, ast.GtE: ast.Gt,
     ast.In: ast.NotIn, ast.NotIn: ast.In, ast.Is: ast.IsNot, ast.IsNot: ast.Is,
 }  # fmt: skip
 
 
-# Some of this code ends processes. With a defect it may end any, so it sees none but those of its tests.
-_ALONE = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"] if os.geteuid() == 0 else []
+# Some of this code kills processes, and a mutation could make it kill any. A PID namespace confines it to its tests.
+_PID_NAMESPACE = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"] if os.geteuid() == 0 else []
 _OPPOSITES = (ast.Eq, ast.NotEq, ast.In, ast.NotIn, ast.Is, ast.IsNot)
 
 
 class Defect(NamedTuple):
-    """A small change: the bytes from ``begin`` to ``end`` of a file give way to others."""
+    """A mutation, which replaces the bytes from ``begin`` to ``end`` of a file with ``after``."""
 
     path: str
     function: str
@@ -114,21 +115,21 @@ class Defect(NamedTuple):
 
     @property
     def name(self) -> str:
-        """What stays the same when the lines around it move."""
+        """An identifier that does not depend on the line number."""
         shorter = [" ".join(text.split())[:80] for text in (self.before, self.after)]
         return f"{Path(self.path).stem}.{self.function}: {shorter[0]} -> {shorter[1]}"
 
 
 class Result(NamedTuple):
-    """Whether the tests noticed a defect, and after how many seconds."""
+    """Whether the tests detected a defect, and how long they ran."""
 
     defect: Defect
-    is_noticed: bool
+    is_detected: bool
     seconds: float
 
 
 def derive(path: str, source: bytes) -> list[Defect]:
-    """Every defect that can be made in this source, in the order of its lines."""
+    """Return all mutations of a source file, in the order of its lines."""
     starts = [0]
     for line in source.splitlines(keepends=True):
         starts.append(starts[-1] + len(line))
@@ -140,18 +141,18 @@ def derive(path: str, source: bytes) -> list[Defect]:
         before = source[begin:end].decode()
         found.setdefault((begin, end, after), Defect(path, function, node.lineno, before, after, begin, end))
 
-    def look(node: ast.AST, function: str) -> None:
+    def visit(node: ast.AST, function: str) -> None:
         for child in ast.iter_child_nodes(node):
             if isinstance(child, ast.expr | ast.stmt):
                 for changed, after in _changes(child):
                     add(changed, after, function)
             if isinstance(child, (ast.FunctionDef, ast.AsyncFunctionDef)):
                 for statement in child.body:
-                    look(ast.Module([statement], []), child.name)
+                    visit(ast.Module([statement], []), child.name)
             elif not isinstance(child, ast.AnnAssign | ast.JoinedStr | ast.Raise) and not _is_for_types(child):
-                look(child, function)
+                visit(child, function)
 
-    look(ast.parse(source), "")
+    visit(ast.parse(source), "")
     return [found[place] for place in sorted(found)]
 
 
@@ -159,19 +160,21 @@ def _is_for_types(node: ast.AST) -> bool:
     return isinstance(node, ast.If) and "TYPE_CHECKING" in ast.unparse(node.test)
 
 
-def _is_changed_itself(test: ast.expr) -> bool:
-    """Tell whether the negation of a condition is another defect already."""
-    is_turned = isinstance(test, ast.Compare) and len(test.ops) == 1 and type(test.ops[0]) in _OPPOSITES
+def _is_negated_elsewhere(test: ast.expr) -> bool:
+    """Return whether another mutation already negates this condition."""
+    is_inverted = isinstance(test, ast.Compare) and len(test.ops) == 1 and type(test.ops[0]) in _OPPOSITES
     return (
-        is_turned or isinstance(test, ast.Constant) or (isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not))
+        is_inverted
+        or isinstance(test, ast.Constant)
+        or (isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not))
     )
 
 
 def _changes(node: ast.expr | ast.stmt) -> Iterator[tuple[ast.expr | ast.stmt, str]]:
-    """Yield what of a node is replaced, and by what."""
-    if isinstance(node, ast.Compare) and len(node.ops) == 1 and type(node.ops[0]) in _TURNED:
-        turned = ast.Compare(node.left, [_TURNED[type(node.ops[0])]()], node.comparators)
-        yield node, f"({ast.unparse(turned)})"
+    """Yield each part of a node that is mutated, with its replacement."""
+    if isinstance(node, ast.Compare) and len(node.ops) == 1 and type(node.ops[0]) in _MUTATED_OPERATORS:
+        mutated = ast.Compare(node.left, [_MUTATED_OPERATORS[type(node.ops[0])]()], node.comparators)
+        yield node, f"({ast.unparse(mutated)})"
     elif isinstance(node, ast.BoolOp):
         other = ast.Or() if isinstance(node.op, ast.And) else ast.And()
         yield node, f"({ast.unparse(ast.BoolOp(other, node.values))})"
@@ -183,18 +186,18 @@ def _changes(node: ast.expr | ast.stmt) -> Iterator[tuple[ast.expr | ast.stmt, s
         yield node, repr(node.value + 1)
     elif isinstance(node, ast.IfExp):
         yield node, f"({ast.unparse(ast.IfExp(node.test, node.orelse, node.body))})"
-    elif isinstance(node, ast.If | ast.While) and not _is_for_types(node) and not _is_changed_itself(node.test):
+    elif isinstance(node, ast.If | ast.While) and not _is_for_types(node) and not _is_negated_elsewhere(node.test):
         yield node.test, f"(not ({ast.unparse(node.test)}))"
     elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call | ast.Await):
         yield node, "pass"
 
 
 def choose(number: int, seed: int, words: Sequence[str] = ()) -> list[Defect]:
-    """Choose defects, from every file about as many as it has its share of."""
+    """Return a uniform sample of the defects in all files, without those that are known to have no effect."""
     known = [str(entry["defect"]) for entry in yaml.safe_load(WITHOUT_EFFECT.read_text(encoding="utf-8"))]
     every = [
         defect
-        for path in CONCERNED
+        for path in TESTS_BY_FILE
         for defect in derive(path, (CHECKOUT / path).read_bytes())
         if not any(fnmatch.fnmatchcase(defect.name, pattern) for pattern in known)
         and (not words or any(word in f"{path} {defect.name}".partition(":")[0] for word in words))
@@ -204,93 +207,93 @@ def choose(number: int, seed: int, words: Sequence[str] = ()) -> list[Defect]:
 
 
 class Copy:
-    """A copy of the checkout in which one defect after the other is made."""
+    """A copy of the checkout to which one defect at a time is applied."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
         self._process: subprocess.Popen[bytes] | None = None
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
+        shutil.rmtree(directory, ignore_errors=True)
+        directory.mkdir(parents=True)
         listed = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
         files = subprocess.run(listed, cwd=CHECKOUT, stdout=subprocess.PIPE, check=True).stdout
-        copying = ["rsync", "--archive", "--ignore-missing-args", "--from0", "--files-from=-", "./", f"{folder}/"]
+        copying = ["rsync", "--archive", "--ignore-missing-args", "--from0", "--files-from=-", "./", f"{directory}/"]
         subprocess.run(copying, cwd=CHECKOUT, input=files, check=True)
 
-    def passes(self, tests: Sequence[str], limit: float) -> bool:
-        """Run tests until one fails; one that does not end has noticed something too."""
-        argv = [*_ALONE, sys.executable, "-B", "-m", "pytest", "-qx", "-p", "no:cacheprovider", *tests]
+    def passes(self, tests: Sequence[str], timeout_s: float) -> bool:
+        """Return whether all tests pass. A test that hangs counts as a failure."""
+        argv = [*_PID_NAMESPACE, sys.executable, "-B", "-m", "pytest", "-qx", "-p", "no:cacheprovider", *tests]
         self._process = subprocess.Popen(
-            argv, cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True
+            argv, cwd=self.directory, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True
         )
         try:
-            output, _errors = self._process.communicate(timeout=limit)
-            # A defect can end pytest itself, and with success.
+            output, _errors = self._process.communicate(timeout=timeout_s)
+            # A defect can make pytest itself exit with status 0.
             return self._process.returncode == 0 and b" passed" in output.splitlines()[-1]
         except subprocess.TimeoutExpired:
             return False
         finally:
-            self.end()
+            self.kill()
 
-    def end(self) -> None:
-        """End the tests that run here."""
+    def kill(self) -> None:
+        """Kill the tests that are running in this copy."""
         if self._process and self._process.poll() is None:
             os.killpg(self._process.pid, signal.SIGKILL)
             self._process.wait()
 
-    def tries(self, defect: Defect, limit: float) -> Result:
-        """Make a defect, run the tests that concern its file, and put the file back."""
-        begin, path = time.monotonic(), self.folder / defect.path
+    def test(self, defect: Defect, timeout_s: float) -> Result:
+        """Apply a defect, run the tests of its file, and restore the file."""
+        begin, path = time.monotonic(), self.directory / defect.path
         source = path.read_bytes()
         path.write_bytes(source[: defect.begin] + defect.after.encode() + source[defect.end :])
         try:
-            return Result(defect, not self.passes(CONCERNED[defect.path], limit), time.monotonic() - begin)
+            return Result(defect, not self.passes(TESTS_BY_FILE[defect.path], timeout_s), time.monotonic() - begin)
         finally:
             path.write_bytes(source)
 
 
 def time_tests(paths: Sequence[str]) -> dict[str, float]:
-    """Return for how long the tests of each file run without any defect; LabError if some fail."""
+    """Return the duration of each file's tests without a defect. Raises LabError if any fail."""
     copy, seconds = Copy(CHECKOUT / "build" / "defects" / "0"), {}
     for path in paths:
         begin = time.monotonic()
-        if not copy.passes(CONCERNED[path], 3600):
-            raise LabError(f"These tests fail without a defect: {' '.join(CONCERNED[path])}")
+        if not copy.passes(TESTS_BY_FILE[path], 3600):
+            raise LabError(f"These tests fail without a defect: {' '.join(TESTS_BY_FILE[path])}")
         seconds[path] = time.monotonic() - begin
     return seconds
 
 
-def run(defects: Sequence[Defect], jobs: int, limits: Mapping[str, float]) -> Iterator[Result]:
-    """Try the defects, so many at a time."""
+def run(defects: Sequence[Defect], jobs: int, timeouts_s: Mapping[str, float]) -> Iterator[Result]:
+    """Test the defects, ``jobs`` at a time."""
     copies = [Copy(CHECKOUT / "build" / "defects" / str(number)) for number in range(jobs)]
     free: queue.SimpleQueue[Copy] = queue.SimpleQueue()
     for copy in copies:
         free.put(copy)
 
-    def one(defect: Defect) -> Result:
+    def test_in_free_copy(defect: Defect) -> Result:
         copy = free.get()
         try:
-            return copy.tries(defect, limits[defect.path])
+            return copy.test(defect, timeouts_s[defect.path])
         finally:
             free.put(copy)
 
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         try:
-            yield from pool.map(one, defects)
+            yield from pool.map(test_in_free_copy, defects)
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
             for copy in copies:
-                copy.end()
+                copy.kill()
 
 
 def main(argv: Sequence[str] | None = None) -> int:
-    """Try defects; 0 when the tests notice at least 90 in 100."""
+    """Test a sample of defects. Return 0 if at least 90 % are detected."""
     parser = argparse.ArgumentParser(prog="python -m lab.defects", description=__doc__)
-    parser.add_argument("--defects", type=int, default=200, help="how many")
-    parser.add_argument("--seed", type=int, default=0, help="chooses them; the same seed gives the same defects")
-    # Most tests wait for clocks and processes, and leave the CPU to others meanwhile.
+    parser.add_argument("--defects", type=int, default=200, help="number of defects")
+    parser.add_argument("--seed", type=int, default=0, help="the same seed selects the same defects")
+    # Most tests wait for clocks and processes, so more jobs than cores pay off.
     jobs = 3 * (os.cpu_count() or 1)
-    parser.add_argument("--jobs", type=int, default=jobs, help="how many at a time")
-    parser.add_argument("--list", action="store_true", help="only say which ones")
+    parser.add_argument("--jobs", type=int, default=jobs, help="number of parallel jobs")
+    parser.add_argument("--list", action="store_true", help="only list the defects")
     parser.add_argument(
         "words", nargs="*", help="only defects in files or functions with one of these words in their name"
     )
@@ -305,18 +308,18 @@ def main(argv: Sequence[str] | None = None) -> int:
     except LabError as error:
         print(error, file=sys.stderr)
         return 2
-    # Others run at the same time, and a test that hangs has noticed something.
-    limits = {path: 30 + 5 * taken for path, taken in seconds.items()}
+    # Generous, because the jobs share the CPU and a timeout counts as a detection.
+    timeouts_s = {path: 30 + 5 * taken for path, taken in seconds.items()}
     results = []
-    for result in run(defects, chosen.jobs, limits):
+    for result in run(defects, chosen.jobs, timeouts_s):
         results.append(result)
-        state = "noticed" if result.is_noticed else "NOT NOTICED"
+        state = "detected" if result.is_detected else "UNDETECTED"
         print(f"{state:<11} {result.seconds:5.1f} s  {result.defect.line:>4}  {result.defect.name}", flush=True)
-    unnoticed = [result.defect for result in results if not result.is_noticed]
+    undetected = [result.defect for result in results if not result.is_detected]
     report = CHECKOUT / "build" / "defects" / "result.json"
-    report.write_text(json.dumps([defect._asdict() for defect in unnoticed], indent=1) + "\n", encoding="utf-8")
-    print(f"\n{len(results) - len(unnoticed)} of {len(results)} were noticed; {report} has the others")
-    return 0 if len(unnoticed) * 10 <= len(results) else 1
+    report.write_text(json.dumps([defect._asdict() for defect in undetected], indent=1) + "\n", encoding="utf-8")
+    print(f"\n{len(results) - len(undetected)} of {len(results)} were detected. {report} lists the others")
+    return 0 if len(undetected) * 10 <= len(results) else 1
 
 
 if __name__ == "__main__":

@@ -1,13 +1,13 @@
 ---
-# Defects of `make defects` that change nothing which anybody could notice, each with the reason. `*` stands for anything.
+# Mutations that have no observable effect, and that `make defects` therefore skips. `*` is a wildcard.
 - defect: "*: time.sleep(*) -> pass"
-  reason: It only looks more often.
+  reason: The loop only polls more often.
 - defect: "*: await asyncio.sleep(*) -> pass"
-  reason: It only looks more often.
+  reason: The loop only polls more often.
 - defect: "*.: [0-9]* -> [0-9]*"
-  reason: A limit or an interval at the top of a file, which is one larger.
+  reason: A limit or an interval at the top of a file grows by one.
 - defect: "*: *journal*(*) -> pass"
-  reason: An entry for people is missing in the journal of a host. Nothing decides by it.
+  reason: A host's journal lacks an informational entry, on which no code depends.
 - defect: "coordinator._on_timer: timer == \"freeze\" and state.phase == FREEZING -> *or*"
   reason: This timer runs in that phase only, and no other one does.
 - defect: "coordinator.step: isinstance(event, p.Started) and state.phase == COMMITTED -> *or*"
@@ -19,11 +19,11 @@
 - defect: "as_account._read_result: 20 -> 21"
   reason: The size of a buffer.
 - defect: "as_account._run_child: 0 -> 1"
-  reason: Nobody reads the exit code of this process.
+  reason: The exit code of this process is never read.
 - defect: "trust.exposure: 1 -> 2"
   reason: Half as many links are followed, which are still more than any path has.
 - defect: "messages.channel: Channel(to_participant, to_coordinator) if coordinator *"
-  reason: Both sides exchange their two keys, and go on understanding each other.
+  reason: Both sides exchange their two keys, so they remain compatible.
 - defect: "messages.read_hello: 1024 -> 1025"
   reason: A limit that is one byte larger.
 - defect: "*() < deadline -> (*() <= deadline)"
@@ -33,7 +33,7 @@
 - defect: "runtime.__init__: 2 -> 3"
   reason: One more thread than there are readers.
 - defect: "protocol.: True -> False"
-  reason: Data classes are frozen so that nobody changes them by mistake, and nobody does.
+  reason: Data classes are frozen to prevent accidental changes, and no code changes them.
 - defect: "runtime._spawn: self._tasks.add(task) -> pass"
   reason: The event loop cancels the tasks that are left when it ends.
 - defect: "raft_store._walk_leaves: 1 -> 2"
@@ -45,7 +45,7 @@
 - defect: "open_files.id_of: 4096 -> 4097"
   reason: The size of a buffer.
 - defect: "*: 0o600 -> 385"
-  reason: Other accounts could execute a file that is no program, and still not read it.
+  reason: Other accounts could execute a file that is not executable code, and still not read it.
 - defect: "*() >= deadline -> (*() > deadline)"
   reason: No two readings of a clock are that close.
 - defect: "node.*start: 30 -> 31"

@@ -22,7 +22,7 @@ _TRUSTED_PATH = f"{_HOST_CODE}_system.trusted_path.TrustedPath"
 
 
 def _contains(type_: Type, matches: t.Callable[[Type], bool]) -> bool:
-    """Tell whether a type matches, or one of its alternatives or element types."""
+    """Return whether a type matches, or one of its alternatives or element types."""
     proper = get_proper_type(type_)
     inner = proper.items if isinstance(proper, UnionType) else proper.args if isinstance(proper, Instance) else ()
     return matches(proper) or any(_contains(item, matches) for item in inner)

@@ -299,7 +299,7 @@ class ChaosRunner:
         try:
             self._wait_until("a block", no_progress, PRODUCE_TIMEOUT_S)
         except LabError as error:
-            problems.append(f"nobody produces: {error}")
+            problems.append(f"no node produces blocks: {error}")
         problems += history.find_double_signing(self.lab) + history.find_blocked_intake(self.lab)
         problems += self._changed_blocks(before)
         members = [name for name, mode in self._modes().items() if mode == "raft"]

@@ -59,7 +59,7 @@
     systemctl start geth
     timeout 20 bash -c 'until : < /dev/tcp/127.0.0.1/8545; do sleep 0.1; done' 2> /dev/null
   finds: {jwt-differs: node-4}
-- fault: a port of the client that another program has on a new machine
+- fault: a client port that another process uses on a joiner
   'on': node-3
   does: |
     systemctl disable --now geth

@@ -140,7 +140,7 @@
   'on': node-4
   does: mount --bind /etc/systemd/system /etc/systemd/system && mount -o remount,bind,ro /etc/systemd/system
   finds: {read-only: node-4}
-- fault: programs on a file system without exec
+- fault: binaries on a noexec file system
   'on': node-4
   does: mount -t tmpfs -o noexec,mode=755 tmpfs /usr/local/bin
   finds: {no-exec: node-4}
@@ -297,7 +297,7 @@
 - fault: a unit that was not read again
   does: echo '# later' >> /etc/systemd/system/@unit@.service
   finds: {unit-not-loaded: node-1}
-- fault: a unit whose node runs another program
+- fault: a unit whose node runs another binary
   does: |
     cp @binary@ /usr/local/bin/other && echo >> /usr/local/bin/other
     cp /etc/systemd/system/@unit@.service /run/unit
@@ -432,10 +432,10 @@
     echo '/usr/local/bin/node (enforce)' > /run/profile
     mount --bind /run/profile /proc/$(systemctl show --value --property=MainPID @unit@)/attr/current
   finds: {confined: node-1}
-- fault: a program that the node's account may not run
+- fault: a binary that the service account may not execute
   does: chown root:root @binary@ && chmod 700 @binary@
   finds: {binary-not-executable: node-1}
-- fault: a program that was replaced
+- fault: a binary that was replaced
   does: cp @binary@ /root/new && echo >> /root/new && mv /root/new @binary@
   finds: {binary-replaced: node-1}
 
@@ -619,7 +619,7 @@
   'on': node-3
   does: mkdir -p @home@/config && echo '{"chain_id":"another"}' > @home@/config/genesis.json
   finds: {other-chain: node-3}
-- fault: a joiner with blocks of nobody knows which chain
+- fault: a joiner with blocks of an unknown chain
   'on': node-3
   does: mkdir -p @home@/data && head -c 4096 /dev/urandom > @home@/data/000001.vlog
   finds: {unknown-chain: node-3}
@@ -629,11 +629,11 @@
     id @user@ || useradd --system --home-dir @user_home@ @user@
     mkdir -p @home@/config @home@/data && touch @home@/config/evnode.yaml && chown 4711 @home@/data && chown @user@ @home@
   finds: {directory-refused: node-3}
-- fault: a joiner where others than root could replace the program
+- fault: a joiner on which an account other than root could replace the binary
   'on': node-4
   does: chmod 777 $(dirname @binary@)
   finds: {file-refused: node-4}
-- fault: a joiner with another program
+- fault: a joiner with another binary
   'on': node-2
   does: printf '#!/bin/sh\n' > @binary@
   finds: {binary-differs: node-2}

@@ -643,7 +643,7 @@ class Handover:
         if joined and not self.to_cluster:
             return "a promise is kept: node-1 produces alone, and a member acts in the old cluster"
         if not leader.ahead and any(member.ahead for member in members):
-            return "nothing lost: the single sequencer goes on without a block that the cluster has made"
+            return "nothing lost: the single sequencer continues without a block that the cluster has produced"
         if leader.disk not in ("", leader.mode) and leader.machine.phase == coordinator.COMMITTED:
             return "on disk: others hear of a commit that a power cut may undo"
         return ""
@@ -660,14 +660,14 @@ class Handover:
                 return f"node-1 is lost for good, {cluster}", ""
             free = not self.to_cluster and leader.mode != self.after and any(one.record == "open" for one in out)
             violation = "two end states: a member has promised nothing, and stays out of its cluster" if free else ""
-            return "node-1 is lost for good, and a person has to decide", violation
+            return "node-1 is lost for good, and the operator has to decide", violation
         if self.trusting:
             return "some end", ""
         mode = self.member_after if leader.mode == self.after else self.member_before
         others = sum(1 for member in live if member.node != mode)
         if others or leader.node != leader.mode or leader.mode == "follower":
             runs = f"{leader.node or 'not at all'}, {others} members not as {mode}"
-            return "nobody knows", f"two end states: node-1's disk says {leader.mode}, and it runs as {runs}"
+            return "ambiguous", f"two end states: node-1's disk says {leader.mode}, and it runs as {runs}"
         return "the single sequencer produces" if leader.mode == "single" else cluster, ""
 
 

@@ -151,7 +151,7 @@ def successors(reading: Reading, state: State) -> Iterator[Step]:
     leases = tuple(reading(node) for node in state.nodes)
     followers = [member for member in members if member != state.leader]
     plain: Work = (*map(Write, followers), *map(Restart, followers), Write(state.leader))
-    yield "the plain command begins", state._replace(work=plain, leases=leases)
+    yield "a run without tags begins", state._replace(work=plain, leases=leases)
     restarts = (Restart(member, leader_too=True) for member in (*followers, state.leader))
     yield "--tags restart begins", state._replace(work=(*map(Write, members), *restarts, Shorten()), leases=leases)
 

@@ -68,7 +68,7 @@ THOROUGH_ROLE = Change(
 BACKUP = Change("/etc from a backup of before the cluster", f"rm -rf /etc/evnode-ha $FILE.d\n{_UNIT}{_RESTART}", False)
 LOST_DIRECTORY = Change("/etc/evnode-ha deleted", f"rm -rf /etc/evnode-ha\n{_RESTART}", False)
 PACKAGE = Change(
-    "a package upgrade writes unit and program anew",
+    "a package upgrade reinstalls the unit and the binary",
     f"{_UNIT}cp --preserve $BINARY /root/program\ncp --preserve --remove-destination /root/program $BINARY\n{_RESTART}",
     True,
 )

@@ -156,7 +156,7 @@ def find_duplicate_heights(heights_by_host: Mapping[str, Sequence[int]]) -> list
     if not producers:
         return ["no host's log names a block that it made, so a second writer would not be seen"]
     duplicates = {number: names for number, names in sorted(producers.items()) if len(names) > 1}
-    return [f"block {number} was made by {' and '.join(names)}" for number, names in duplicates.items()]
+    return [f"block {number} was produced by {' and '.join(names)}" for number, names in duplicates.items()]
 
 
 def find_double_signing(lab: Settings) -> list[str]:

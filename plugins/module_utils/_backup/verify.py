@@ -34,7 +34,7 @@ class Contents(t.NamedTuple):
 
 
 def is_backup(path: str) -> bool:
-    """Tell whether a directory is a backup, or a part of one."""
+    """Return whether a directory is a backup, or a part of one."""
     return any(os.path.lexists(os.path.join(path, name)) for name in (MANIFEST, CHECKSUMS, DATA[0]))
 
 

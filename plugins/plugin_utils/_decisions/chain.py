@@ -218,7 +218,7 @@ def cluster(inventory: Inventory, number: int) -> Cluster:
     suffix = cluster_suffix(number)
     profile = inventory.profiles.get(inventory.sequencer)
     home = profile["home"] if profile else ""
-    folder = (inventory.setting("evnode_config_overrides") or {}).get("raft.raft_dir") or posixpath.join(home, "raft")
+    raft_dir = (inventory.setting("evnode_config_overrides") or {}).get("raft.raft_dir") or posixpath.join(home, "raft")
     first = inventory.setting("evnode_raft_port")
     port = first + (number - 1) % 2
     addresses, ids = inventory.addresses, inventory.ids
@@ -226,7 +226,7 @@ def cluster(inventory: Inventory, number: int) -> Cluster:
         "number": number,
         "port": port,
         "handover_port": first + number % 2,
-        "raft_dir": f"{folder}{suffix}",
+        "raft_dir": f"{raft_dir}{suffix}",
         "quorum": _members.quorum(len(inventory.names)),
         "members": [
             {

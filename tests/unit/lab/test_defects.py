@@ -37,7 +37,7 @@ def test_every_kind_of_defect_is_derived_once() -> None:
     ]
 
 
-@pytest.mark.parametrize("path", defects.CONCERNED)
+@pytest.mark.parametrize("path", defects.TESTS_BY_FILE)
 def test_every_defect_of_the_product_can_be_compiled_and_its_tests_exist(path: str) -> None:
     source = (CHECKOUT / path).read_bytes()
     derived = defects.derive(path, source)
@@ -45,13 +45,13 @@ def test_every_defect_of_the_product_can_be_compiled_and_its_tests_exist(path: s
     for defect in derived[::10]:
         changed = source[: defect.begin] + defect.after.encode() + source[defect.end :]
         assert ast.dump(ast.parse(changed)) != ast.dump(ast.parse(source)), defect
-    for test in defects.CONCERNED[path]:
+    for test in defects.TESTS_BY_FILE[path]:
         assert (CHECKOUT / test.partition("::")[0]).is_file()
 
 
 def test_no_file_of_the_handover_is_left_out() -> None:
     files = (CHECKOUT / "plugins/module_utils/_handover").glob("[!_]*.py")
-    assert {str(path.relative_to(CHECKOUT)) for path in files} - defects.CONCERNED.keys() == set()
+    assert {str(path.relative_to(CHECKOUT)) for path in files} - defects.TESTS_BY_FILE.keys() == set()
 
 
 def test_a_seed_gives_the_same_defects_again() -> None:

@@ -99,8 +99,8 @@ def test_produced_heights_include_repeats():
     ("heights", "expected"),
     [
         pytest.param({"a": [1, 2], "b": [3]}, [], id="one-writer"),
-        pytest.param({"a": [1, 2], "b": [2]}, ["block 2 was made by a and b"], id="two-hosts"),
-        pytest.param({"a": [1, 2, 2], "b": []}, ["block 2 was made by a and a"], id="one-host-twice"),
+        pytest.param({"a": [1, 2], "b": [2]}, ["block 2 was produced by a and b"], id="two-hosts"),
+        pytest.param({"a": [1, 2, 2], "b": []}, ["block 2 was produced by a and a"], id="one-host-twice"),
     ],
 )
 def test_duplicate_height_is_reported(heights, expected):
