@@ -38,6 +38,8 @@ from .restore_plan import COPIED, DONE, STARTED, Plan, locked, write_record
 if t.TYPE_CHECKING:
     from .._store_copy.archive import Directory
 
+T = t.TypeVar("T")
+
 _SCAN_S = 20.0
 _STOP_TIMEOUT_S = 600
 _RPC_TIMEOUT_S = 10.0
@@ -128,7 +130,20 @@ def start_full_node(plan: Plan) -> bool:
 
 
 def read_sync(plan: Plan) -> dict[str, t.Any]:
-    """Return the restored node's newest block, and what the DA layer and the full nodes have."""
+    """Return the restored node's newest block, and what the DA layer and the full nodes have.
+
+    ev-node can exit while it catches up, for example after a race with its execution client. systemd restarts it.
+    """
+
+    def read() -> dict[str, t.Any] | None:
+        with contextlib.suppress(RpcError):
+            return _read_sync(plan)
+        return None
+
+    return _wait_for(plan, read, "respond")
+
+
+def _read_sync(plan: Plan) -> dict[str, t.Any]:
     node = _client(plan)
     with locked(plan) as record:
         namespace = node.namespaces()["header"] or ""
@@ -214,9 +229,16 @@ def _wait_for_height(plan: Plan, height: int, action: str) -> None:
             return bool(state["chain_id"] == plan.node["chain_id"] and state["height"] >= height)
         return False
 
-    if not wait_until(has_block, bool, timeout=plan.timeout, interval=0.25).ok:
+    _wait_for(plan, has_block, action)
+
+
+def _wait_for(plan: Plan, probe: t.Callable[[], T | None], action: str) -> T:
+    """Return the first true result of ``probe``. Raises BackupError with the node's last exit after the timeout."""
+    result = wait_until(probe, bool, timeout=plan.timeout, interval=0.25)
+    if not result.ok:
         service = plan.member.service
         raise BackupError(
             f"{service} did not {action} within {plan.timeout:g} s: {systemd.last_exit_summary(service)}. Fix this "
             "or raise evnode_health_timeout, and run the same command again"
         )
+    return t.cast("T", result.last)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -16,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import
     full_nodes,
     manifest,
     published,
+    restore,
     restore_plan,
     verify,
 )
@@ -214,3 +216,33 @@ def test_a_second_backup_cannot_change_the_account(tmp_path: Path) -> None:
     restore_plan.write_record(plan, restore_plan.new_record(plan))
     with pytest.raises(BackupError, match="from another restore"):
         restore_plan.read_record(plan._replace(backup_id="second", node={"unit": "chain", "group": "disk"}))
+
+
+@pytest.fixture
+def restarting(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> tuple[Plan, mock.Mock]:
+    """A restore whose node is at height 7, and the node's client."""
+    node = mock.Mock(**{"metadata.return_value": None, "hash_of.return_value": "h7"})
+    node.namespaces.return_value = {"header": "00"}
+    node.state.return_value = {"height": 7, "next_proposer": None, "chain_id": "test"}
+    monkeypatch.setattr(restore, "_client", lambda _plan: node)
+    monkeypatch.setattr(published, "scan", lambda *_args, **_options: published.Scan(9, 7, 8))
+    monkeypatch.setattr(restore.systemd, "last_exit_summary", lambda _service: "exit status 1")
+    profile = {"unit": "chain", "chain_id": "test", "da_start_height": 1}
+    values = {"node": profile, "da": {"address": ""}, "full_nodes": [], "cluster": 1, "backup_id": "this"}
+    plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "config_dir": str(tmp_path), "state_dir": str(tmp_path)})
+    (tmp_path / "chain").mkdir()
+    return plan, node
+
+
+def test_the_node_may_restart_while_it_catches_up(restarting: tuple[Plan, mock.Mock]) -> None:
+    plan, node = restarting
+    node.namespaces.side_effect = [RpcError("refused", "connection refused"), mock.DEFAULT, mock.DEFAULT]
+    node.hash_of.side_effect = [RpcError("empty", "connection closed"), mock.DEFAULT]
+    assert restore.read_sync(plan._replace(timeout=600))["hash"] == "h7"
+
+
+def test_a_node_that_stays_down_is_reported_with_its_last_exit(restarting: tuple[Plan, mock.Mock]) -> None:
+    plan, node = restarting
+    node.namespaces.side_effect = RpcError("refused", "connection refused")
+    with pytest.raises(BackupError, match=r"chain.service did not respond within 0 s: exit status 1"):
+        restore.read_sync(plan._replace(timeout=0))
