@@ -23,7 +23,7 @@ from lab import chain, execution, fleet, full_node, machine, traffic
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import history, leaks
+from lab.testkit import archive, history, leaks
 from lab.testkit.playbook import Controller, Outcome
 
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
@@ -37,13 +37,13 @@ def shell(host: Host, script: str) -> str:
     return machine.execute(host, ["sh", "-ec", script], timeout=600).stdout
 
 
-def pack(host: Host, archive: Path, *arguments: str) -> None:
-    with archive.open("wb") as file:
+def pack(host: Host, path: Path, *arguments: str) -> None:
+    with path.open("wb") as file:
         subprocess.run(machine.enter_argv(host, ["tar", "cSf", "-", *arguments]), stdout=file, check=True, timeout=300)
 
 
-def unpack(host: Host, archive: Path, directory: str) -> None:
-    with archive.open("rb") as file:
+def unpack(host: Host, path: Path, directory: str) -> None:
+    with path.open("rb") as file:
         subprocess.run(
             machine.enter_argv(host, ["tar", "xf", "-", "-C", directory]), stdin=file, check=True, timeout=300
         )
@@ -165,9 +165,7 @@ def recovery(lab: Settings, cluster: Settings, controller: Controller, directory
 
 def test_an_archive_of_each_home_has_the_blocks_and_the_configuration(cluster: Settings) -> None:
     for host in cluster.hosts:
-        listing = shell(host, f"tar cSf - -C {cluster.layout.home} . | tar tvf -")
-        assert re.search(r"^-.* \./data\.store/\S+$", listing, re.MULTILINE)
-        assert re.search(r"^-rw------- .* \./config/evnode\.yaml\.backup$", listing, re.MULTILINE)
+        assert archive.missing_from_home(cluster, host) == []
 
 
 @pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="the stand-in node has no command unsafe-clean")

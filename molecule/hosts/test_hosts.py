@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A running cluster whose hosts change: no height is ever made twice, and the plain command puts everything right."""
+"""Configuration drift on a running cluster: no height is signed twice, and a run without tags repairs the members."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from lab.testkit.drift import Change
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
-# For how long a node that found another way to its store would produce blocks beside the others.
-WATCHED_S = 6.0
+# Long enough for a second sequencer to produce blocks, if the drift had let one start.
+OBSERVATION_S = 6.0
 
 
 @pytest.fixture(scope="module")
@@ -38,8 +38,8 @@ def heights(lab: Settings) -> dict[str, int | None]:
     return {host.name: history.height(lab, host) for host in lab.hosts}
 
 
-def is_healthy(lab: Settings) -> str | None:
-    """None when all members are in one cluster that produces blocks, else what is missing, in words."""
+def find_health_problem(lab: Settings) -> str | None:
+    """Return None if there is one leader and all members are in sync, else the leaders and the heights."""
     leading, found = history.leaders(lab), heights(lab)
     known = [height for height in found.values() if height is not None]
     return (
@@ -47,11 +47,11 @@ def is_healthy(lab: Settings) -> str | None:
     )
 
 
-def mended(lab: Settings, controller: Controller, name: str, *arguments: str) -> None:
-    """Run the plain command once, and see that it has made a whole cluster of one history."""
+def repair(lab: Settings, controller: Controller, name: str, *arguments: str) -> None:
+    """Run without tags once, and assert that the cluster is healthy and has no fork."""
     outcome = controller.run(name.replace(" ", "-").replace("/", ""), *arguments)
     assert outcome.code == 0, outcome.errors()
-    wait_for("a whole cluster", lambda: is_healthy(lab), timeout=60)
+    wait_for("a healthy cluster", lambda: find_health_problem(lab), timeout=60)
     tip = min(height for height in heights(lab).values() if height)
     history.wait_for_height(lab, tip + 2)
     assert history.find_double_signing(lab) == []
@@ -63,8 +63,8 @@ def leader(lab: Settings) -> Host:
     return lab.host(history.leaders(lab)[0])
 
 
-def grows(lab: Settings, hosts: Sequence[Host]) -> None:
-    """See that these hosts get new blocks."""
+def wait_for_new_blocks(lab: Settings, hosts: Sequence[Host]) -> None:
+    """Wait until these hosts have three new blocks."""
     tip = max(history.height(lab, host) or 0 for host in hosts)
     history.wait_for_height(lab, tip + 3, hosts)
 
@@ -72,8 +72,8 @@ def grows(lab: Settings, hosts: Sequence[Host]) -> None:
 VICTIMS = ("node-1", "a follower", "the leader")
 
 
-def changed(lab: Settings, change: Change, victim: str) -> Host:
-    """Change one member, and see that the others go on and that it makes no block of its own."""
+def apply_drift(lab: Settings, change: Change, victim: str) -> Host:
+    """Apply drift to one member, and assert that the others continue and that no height is signed twice."""
     leads = leader(lab)
     host = lab.hosts[0]
     if victim == "the leader":
@@ -81,8 +81,8 @@ def changed(lab: Settings, change: Change, victim: str) -> Host:
     elif victim == "a follower":
         host = next(other for other in lab.hosts[1:] if other != leads)
     drift.apply(lab, [host], change)
-    time.sleep(WATCHED_S)
-    grows(lab, [other for other in lab.hosts if other != host])
+    time.sleep(OBSERVATION_S)
+    wait_for_new_blocks(lab, [other for other in lab.hosts if other != host])
     assert history.find_double_signing(lab) == []
     return host
 
@@ -92,19 +92,19 @@ def test_each_member_is_changed_in_turn_and_stays_a_member(
     cluster: Settings, controller: Controller, change: Change
 ) -> None:
     for victim in VICTIMS:
-        host = changed(cluster, change, victim)
-        wait_for(f"{host.name} is a member", lambda: is_healthy(cluster), timeout=60)
-    mended(cluster, controller, f"mend {change}")
+        host = apply_drift(cluster, change, victim)
+        wait_for(f"{host.name} is a member", lambda: find_health_problem(cluster), timeout=60)
+    repair(cluster, controller, f"repair {change}")
 
 
 @pytest.mark.parametrize("change", [change for change in drift.ALL if not change.keeps_running], ids=str)
 @pytest.mark.parametrize("victim", VICTIMS)
-def test_one_member_is_stopped_by_a_change_and_the_others_go_on(
+def test_one_member_is_stopped_by_a_change_and_the_others_continue(
     cluster: Settings, controller: Controller, change: Change, victim: str
 ) -> None:
-    assert history.height(cluster, changed(cluster, change, victim)) is None
-    # The test below has the whole command.
-    mended(cluster, controller, f"mend {change} {victim}", "--skip-tags", "preflight,plan")
+    assert history.height(cluster, apply_drift(cluster, change, victim)) is None
+    # The next test runs all stages.
+    repair(cluster, controller, f"repair {change} {victim}", "--skip-tags", "preflight,plan")
 
 
 @pytest.mark.parametrize("change", [drift.THOROUGH_ROLE, drift.BACKUP], ids=str)
@@ -112,10 +112,10 @@ def test_all_members_are_changed_at_once_and_one_command_brings_the_chain_back(
     cluster: Settings, controller: Controller, change: Change
 ) -> None:
     drift.apply(cluster, cluster.hosts, change)
-    time.sleep(WATCHED_S)
+    time.sleep(OBSERVATION_S)
     assert set(heights(cluster).values()) == {None}
     assert history.find_double_signing(cluster) == []
-    mended(cluster, controller, f"mend all {change}")
+    repair(cluster, controller, f"repair all {change}")
 
 
 def test_a_rollback_is_refused_while_node_1_lacks_its_configuration(cluster: Settings, controller: Controller) -> None:
@@ -123,8 +123,8 @@ def test_a_rollback_is_refused_while_node_1_lacks_its_configuration(cluster: Set
     outcome = controller.run("rollback-refused", "--tags", "rollback")
     assert outcome.code != 0
     assert "configuration is missing on node-1" in outcome.text and "Nothing was changed" in outcome.text
-    grows(cluster, cluster.hosts[1:])
-    mended(cluster, controller, "mend-after-refused-rollback")
+    wait_for_new_blocks(cluster, cluster.hosts[1:])
+    repair(cluster, controller, "repair-after-refused-rollback")
 
 
 def test_a_stopped_member_starts_although_another_host_is_off(cluster: Settings, controller: Controller) -> None:
@@ -134,13 +134,15 @@ def test_a_stopped_member_starts_although_another_host_is_off(cluster: Settings,
     outcome = controller.run("outage")
     assert outcome.code != 0 and "Started node-1, because another host is unreachable." in outcome.text, outcome.tail()
     assert "Health: degraded. Block production has resumed." in outcome.text, outcome.tail()
-    grows(cluster, cluster.hosts[:2])
+    wait_for_new_blocks(cluster, cluster.hosts[:2])
     fleet.power_on(cluster, [off])
-    mended(cluster, controller, "mend-after-outage")
+    repair(cluster, controller, "repair-after-outage")
 
 
 # Last: node-1 produces blocks of its own afterwards, as it did before the cluster.
-def test_node_1_from_before_the_cluster_is_named_and_harms_nobody(cluster: Settings, controller: Controller) -> None:
+def test_node_1_from_before_the_cluster_is_reported_and_leaves_the_cluster_intact(
+    cluster: Settings, controller: Controller
+) -> None:
     host = cluster.hosts[0]
     machine.power_cut(host)
     shutil.rmtree(host.upper)
@@ -149,7 +151,7 @@ def test_node_1_from_before_the_cluster_is_named_and_harms_nobody(cluster: Setti
     fleet.power_on(cluster, [host])
     for name, arguments in {
         "preflight": ("--tags", "preflight"),
-        "plain": (),
+        "no-tags": (),
         "rollback": ("--tags", "rollback"),
     }.items():
         outcome = controller.run(f"old-{name}", *arguments)
@@ -158,6 +160,6 @@ def test_node_1_from_before_the_cluster_is_named_and_harms_nobody(cluster: Setti
         assert "Stop its unit immediately" in outcome.text or "stop its unit immediately" in outcome.text
     for other in cluster.hosts[1:]:
         assert history.mode(cluster, other) == "raft"
-    grows(cluster, cluster.hosts[1:])
+    wait_for_new_blocks(cluster, cluster.hosts[1:])
     with pytest.raises(RpcError):
         history.blocks(cluster, cluster.hosts[1], 10**6, 10**6)

@@ -19,7 +19,7 @@ import yaml
 from lab import chain, fleet, machine
 from lab.bench import export_tree
 from lab.settings import CHECKOUT, Host, Settings
-from lab.testkit import history
+from lab.testkit import archive, history
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
@@ -32,7 +32,7 @@ REGENERATED = re.compile(r"db_path|raft\.(\w+_timeout|snap_count|snapshot_thresh
 
 
 class Cluster(NamedTuple):
-    """A cluster that a released commit has made."""
+    """A cluster that a released commit has created."""
 
     release: str
     today: Controller
@@ -42,12 +42,12 @@ class Cluster(NamedTuple):
 
 
 def units(lab: Settings) -> dict[str, str]:
-    """Files and links of all hosts in which systemd finds its units, and on joiners the collection's own too."""
+    """Return the unit files and links of all hosts, and on joiners also the collection's configuration."""
     found = {}
     for host in lab.hosts:
         root = machine.root(host)
-        folders = ["etc/systemd/system"] if host == lab.hosts[0] else ["etc/systemd/system", "etc/evnode-ha"]
-        for path in (path for directory in folders for path in (root / directory).rglob("*")):
+        directories = ["etc/systemd/system"] if host == lab.hosts[0] else ["etc/systemd/system", "etc/evnode-ha"]
+        for path in (path for directory in directories for path in (root / directory).rglob("*")):
             if path.is_symlink():
                 found[f"{host.name}: {path.relative_to(root)}"] = str(path.readlink())
             elif path.is_file():
@@ -78,8 +78,8 @@ def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: 
     source = export_tree(release)
     old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
     for name in ("migrate", "migrate-again", "migrate-once-more"):
-        # Without what changes nothing, because this takes minutes on a busy machine. There the old code may also take a
-        # member for a lagging one, and then asks for the same command again.
+        # The read-only stages are skipped, because they take minutes on a busy machine. There, the old code may also
+        # report a member as lagging, and ask for another run.
         outcome = old.run(name, "--skip-tags", "preflight,plan,verify")
         if outcome.code == 0:
             break
@@ -88,7 +88,7 @@ def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: 
 
 
 def problems(lab: Settings) -> list[str]:
-    """What keeps the members from being one healthy cluster with one history from block 1 on."""
+    """Return why the members are not one healthy cluster with the same blocks from height 1 on."""
     tip = max(history.height(lab, host) or 0 for host in lab.hosts)
     history.wait_for_height(lab, tip + history.PROGRESS_BLOCKS)
     (second,) = history.blocks(lab, lab.hosts[0], 2, 2)
@@ -127,11 +127,11 @@ def node_pids(lab: Settings) -> dict[str, set[int]]:
     return {host.name: machine.pids(host, f"{lab.layout.unit}.service") for host in lab.hosts}
 
 
-def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
+def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
     """Run without tags. Only a member whose generated settings are outdated may be restarted."""
     settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
     pids = node_pids(lab)
-    outcome = cluster.today.run("plain")
+    outcome = cluster.today.run("no-tags")
     assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
     changed = {host.name: changed_keys(settings[host.name], effective_settings(lab, host)) for host in lab.hosts}
@@ -140,25 +140,32 @@ def plain(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
     assert all(changed[name] for name in restarted), (restarted, changed)
     assert cluster.release != NEWEST or restarted == []
     assert "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
+    for host in lab.hosts:
+        assert archive.missing_from_home(lab, host) == []
     return outcome
 
 
 def restart(lab: Settings, cluster: Cluster, directory: Path) -> Outcome:
-    """Restart the members with another program."""
-    program = directory / "newer"
-    program.write_bytes(chain.binary(lab).read_bytes() + b"newer")
-    return cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={program}")
+    """Restart the members with another binary."""
+    binary = directory / "newer"
+    binary.write_bytes(chain.binary(lab).read_bytes() + b"newer")
+    return cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={binary}")
 
 
-def replace(lab: Settings, cluster: Cluster, _folder: Path) -> Outcome:
-    """Lose a machine, and give the plain command for a new one."""
+def replace(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
+    """Replace a lost host with a run without tags."""
     lost = next(host for host in lab.hosts[1:] if host.name not in history.leaders(lab))
     fleet.replace(lab, lost)
     return cluster.today.run("replace", "-e", f"evnode_wiped={lost.name}")
 
 
-# The first of them makes members of today's collection out of those of a release.
-COMMANDS = {"cc0d223": (plain, restart), "a86c42b": (plain, replace), "79788e7": (plain,), "0b49b61": (plain, restart)}
+# The first command upgrades the members to the current collection.
+COMMANDS = {
+    "cc0d223": (run_without_tags, restart),
+    "a86c42b": (run_without_tags, replace),
+    "79788e7": (run_without_tags,),
+    "0b49b61": (run_without_tags, restart),
+}
 
 
 def test_commands_of_today_run_the_cluster(
@@ -169,8 +176,8 @@ def test_commands_of_today_run_the_cluster(
         outcome = command(lab, cluster, directory)
         assert outcome.code == 0, outcome.errors()
         assert problems(lab) == []
-        pause = history.max_block_gap_s(lab, lab.hosts[0], before)
-        note(f"{cluster.release}, {command.__name__}: {pause:.2f} s between two blocks at most")
+        gap = history.max_block_gap_s(lab, lab.hosts[0], before)
+        note(f"{cluster.release}, {command.__name__}: {gap:.2f} s longest block interval")
 
 
 def test_every_member_has_the_original_configuration(lab: Settings, cluster: Cluster) -> None:
@@ -190,13 +197,13 @@ def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> N
     assert problems(lab) == []
 
 
-def test_the_way_back_keeps_every_block_and_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
+def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
     tip = history.height(lab, lab.hosts[0]) or 0
     history.wait_for_height(lab, tip)
-    made = history.blocks(lab, lab.hosts[0], 1, tip)
+    produced = history.blocks(lab, lab.hosts[0], 1, tip)
     outcome = cluster.today.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
-    assert history.single_problems(lab, made, cluster=True) == []
+    assert history.single_problems(lab, produced, cluster=True) == []
     outcome = cluster.today.run("remove", "--tags", "remove")
     assert outcome.code == 0, outcome.errors()
     assert units(lab) == cluster.units
