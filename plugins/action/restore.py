@@ -87,15 +87,21 @@ class ActionModule(ActionBase):
         """Wait until the node has caught up, or has stopped making progress. The next task refuses the latter."""
         inventory = self._inventory
         started = progress_at = time.monotonic()
-        progress, timeout = None, inventory.setting("evnode_follow_timeout")
+        progress, restarts, timeout = None, 0, inventory.setting("evnode_follow_timeout")
         while True:
             sync: Sync = self._call("synced", restore)["sync"]
             # A complete scan moves with the DA head, which is no progress.
             current = (sync["height"], None if gate.is_scanned(sync["da"]) else sync["da"]["next_height"])
             now = time.monotonic()
             if current != progress:
-                progress, progress_at = current, now
-            is_over = now - progress_at > inventory.setting("evnode_health_timeout") or 0 < timeout < now - started
+                progress, progress_at, restarts = current, now, sync["restarts"]
+            is_stalled = now - progress_at > inventory.setting("evnode_health_timeout")
+            if is_stalled and sync["restarts"] > restarts:
+                raise BackupError(
+                    f"The node keeps crashing at height {sync['height']}: {sync['last_exit']}. Check its journal, fix "
+                    "the cause, and run again"
+                )
+            is_over = is_stalled or 0 < timeout < now - started
             if is_over or not (gate.da_problem(sync) or gate.nodes_ahead(sync)):
                 return {"summary": gate.describe_sync(inventory, sync)}
             if live.on:

@@ -28,12 +28,13 @@ from .._store_copy import transfer
 from .._system import systemd
 from .._system.as_account import Account, as_account
 from .._system.process import run
+from .._system.procfs import boot_id
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import wait_until
 from . import full_nodes, published, verify
 from .manifest import DATA, BackupError
-from .restore_plan import COPIED, DONE, STARTED, Plan, locked, write_record
+from .restore_plan import COPIED, DONE, REBOOTED, STARTED, Plan, locked, write_record
 
 if t.TYPE_CHECKING:
     from .._store_copy.archive import Directory
@@ -52,16 +53,17 @@ def install_data(plan: Plan) -> bool:
         if plan.mode == "single":
             return False
         write_record(plan, record)
-        if record.phase == STARTED:
+        needs_data = record.phase in (STARTED, REBOOTED)
+        if needs_data:
             _stop_node(plan)
         prepared = states.prepare_host(member, False)
         if not prepared.returned["has_program"]:
             binary_export.install(node["binary"], service_account(node), node["binary_sha256"], unit=member.unit)
-        if record.phase == STARTED:
+        if needs_data:
             if plan.backup_id:
-                _copy_data(plan)
-            write_record(plan, record._replace(phase=COPIED))
-    return record.phase == STARTED or bool(prepared.changes) or not prepared.returned["has_program"]
+                _copy_data(plan, only_client=record.phase == REBOOTED)
+            write_record(plan, record._replace(phase=COPIED, boot_id=boot_id()))
+    return needs_data or bool(prepared.changes) or not prepared.returned["has_program"]
 
 
 def _stop_node(plan: Plan) -> None:
@@ -70,13 +72,15 @@ def _stop_node(plan: Plan) -> None:
         systemd.disable(plan.member.service)
 
 
-def _copy_data(plan: Plan) -> None:
+def _copy_data(plan: Plan, *, only_client: bool) -> None:
+    """With ``only_client``, the node keeps the blocks that it has synced, and replays them to the client."""
     backup, client = verify.open_backup(plan.source), plan.execution_client
     # From here on, the unit cannot start on incomplete data, even after a reboot.
     incomplete_copy.mark(plan.member.state, plan.node["db_path"])
     if client:
         systemd.stop(client.service, timeout=_STOP_TIMEOUT_S)
-    for store, name in zip(transfer.directories(plan.node, client.unit if client else ""), DATA):
+    stores = list(zip(transfer.directories(plan.node, client.unit if client else ""), DATA))
+    for store, name in stores[1:] if only_client else stores:
         _copy_store(join(backup, name), store, plan.copy_timeout)
         _flush(store.path, store.account, plan.copy_timeout)
     incomplete_copy.unmark(plan.member.state, plan.node["db_path"])
@@ -156,8 +160,11 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
         scan = published.scan(DaSettings(**plan.da), namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
         write_record(plan, record._replace(scan=(scan.next_height, scan.highest_block), scan_source=source))
     compared = [full_nodes.compare(address, node)._asdict() for address in plan.full_nodes]
-    state = node.state()
+    state, service = node.state(), plan.member.service
+    restarts = int(systemd.show(service, ["NRestarts"]).get("NRestarts") or 0)
     return {
+        "restarts": restarts,
+        "last_exit": systemd.last_exit_summary(service) if restarts else None,
         "height": state["height"],
         "hash": node.hash_of(state["height"]),
         "next_proposer": state["next_proposer"],

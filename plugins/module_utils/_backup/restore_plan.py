@@ -16,6 +16,7 @@ from .._member import mode
 from .._member.member import Client, Member
 from .._system.files import make_dirs, read_bytes, write_atomic
 from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.procfs import boot_id
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import wait_until
 from .manifest import BackupError
@@ -23,7 +24,7 @@ from .manifest import BackupError
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
 
-STARTED, COPIED, DONE = "started", "copied", "done"
+STARTED, COPIED, REBOOTED, DONE = "started", "copied", "rebooted", "done"
 _RECORD = "restore.json"
 _LOCK_TIMEOUT_S = 600
 # Only the first run can check these against a blank host, so a later backup must not change them.
@@ -76,6 +77,8 @@ class Record(t.NamedTuple):
     """The progress of a restore. ``chain`` identifies the genesis, the account and the paths.
 
     ``scan`` is the start of a ``Scan``, and ``scan_source`` identifies the DA node and the namespace that it has read.
+    ``boot_id`` is that of the host when the data was copied. The phase ``REBOOTED`` means that the execution client's
+    data has to be copied again: after a power cut, geth can rewind to a head from which ev-node cannot move it.
     """
 
     backup_id: str | None
@@ -84,6 +87,7 @@ class Record(t.NamedTuple):
     scan: Sequence[int] = (0, 0)
     scan_source: str | None = None
     confirmed_height: int = 0
+    boot_id: str | None = None
 
 
 def new_record(plan: Plan) -> Record:
@@ -116,7 +120,12 @@ def read_record(plan: Plan) -> Record | None:
             f"This host already has {member.service} (mode {plan.mode}) from a cluster or from another restore, and "
             "its data may be newer than the backup. Put a blank host into evnode_sequencer"
         )
-    return record if record is None or record.backup_id == plan.backup_id else wanted
+    if record is None:
+        return None
+    if record.backup_id != plan.backup_id:
+        return wanted
+    has_copied_client = record.phase == COPIED and plan.backup_id and plan.client and plan.mode != "single"
+    return record._replace(phase=REBOOTED) if has_copied_client and record.boot_id != boot_id() else record
 
 
 def write_record(plan: Plan, record: Record) -> None:

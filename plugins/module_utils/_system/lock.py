@@ -18,7 +18,7 @@ import typing as t
 
 from .errors import HaError
 from .files import make_dirs, read_bytes, remove_files, write_atomic
-from .procfs import ESTABLISHED, PROC, stat_fields, status, tcp_sockets
+from .procfs import ESTABLISHED, PROC, boot_id, stat_fields, status, tcp_sockets
 from .trusted_path import TrustedPath, join, parent
 from .wait import SYSTEM_CLOCK, Clock, wait_until
 
@@ -101,8 +101,7 @@ def connection_of(pid: int, proc: TrustedPath = PROC) -> str:
 def is_local_controller(controller: str, proc: TrustedPath = PROC) -> bool:
     """Return whether the controller process with this identifier runs on this host, possibly in a container."""
     fields = controller.split()
-    boot_id = (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), max_bytes=64) or b"").decode().strip()
-    if len(fields) != 4 or fields[1] != boot_id:
+    if len(fields) != 4 or fields[1] != boot_id(proc):
         return False
     for pid in filter(str.isdigit, os.listdir(proc)):
         has_start_time = stat_fields(f"{proc}/{pid}/stat")[19:20] == fields[3:]

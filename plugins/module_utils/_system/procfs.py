@@ -170,3 +170,8 @@ def walk_process_tree(pid: int, children: Mapping[int, Sequence[int]]) -> Iterat
     yield pid
     for child in sorted(children.get(pid, ())):
         yield from walk_process_tree(child, children)
+
+
+def boot_id(proc: TrustedPath = PROC) -> str:
+    """Return the identifier that the kernel generates at each boot, empty if there is none."""
+    return (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), max_bytes=64) or b"").decode().strip()

@@ -50,8 +50,13 @@ class FullNodeFacts(t.TypedDict):
 
 
 class Sync(t.TypedDict):
-    """The newest block of a restored node, and what the DA layer and the full nodes have."""
+    """The newest block of a restored node, and what the DA layer and the full nodes have.
 
+    ``restarts``: how often systemd has restarted the node. ``last_exit``: what it logged before the last restart.
+    """
+
+    restarts: int
+    last_exit: str | None
     height: int
     hash: str | None
     next_proposer: str | None

@@ -25,6 +25,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manife
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restore_plan import (
     COPIED,
     DONE,
+    REBOOTED,
     STARTED,
     Plan,
 )
@@ -209,6 +210,28 @@ def test_only_the_data_of_an_unconfirmed_restore_is_replaced(
         assert getattr(restore_plan.read_record(plan), "phase", "blank") == expected
 
 
+@pytest.mark.parametrize(
+    ("changes", "mode", "boot", "phase"),
+    [
+        ({}, "follower", "second", REBOOTED),
+        ({}, "follower", "first", COPIED),
+        ({}, "single", "second", COPIED),
+        ({"client": None}, "follower", "second", COPIED),
+        ({"backup_id": None}, "follower", "second", COPIED),
+    ],
+)
+def test_a_reboot_before_the_commit_invalidates_the_copied_client(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, changes: dict, mode: str, boot: str, phase: str
+) -> None:
+    values = {"backup_id": "this", "cluster": 0, "config_dir": str(tmp_path), "state_dir": str(tmp_path)}
+    plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "node": {"unit": "chain"}, "client": ["geth"], **changes})
+    (tmp_path / "chain").mkdir()
+    (tmp_path / "chain/current").symlink_to(mode)
+    restore_plan.write_record(plan, restore_plan.new_record(plan)._replace(phase=COPIED, boot_id="first"))
+    monkeypatch.setattr(restore_plan, "boot_id", lambda: boot)
+    assert restore_plan.read_record(plan).phase == phase
+
+
 def test_a_second_backup_cannot_change_the_account(tmp_path: Path) -> None:
     values = {"backup_id": "first", "cluster": 1, "config_dir": str(tmp_path), "state_dir": str(tmp_path)}
     plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "node": {"unit": "chain", "group": "chain"}})
@@ -227,6 +250,7 @@ def restarting(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> tuple[Plan, m
     monkeypatch.setattr(restore, "_client", lambda _plan: node)
     monkeypatch.setattr(published, "scan", lambda *_args, **_options: published.Scan(9, 7, 8))
     monkeypatch.setattr(restore.systemd, "last_exit_summary", lambda _service: "exit status 1")
+    monkeypatch.setattr(restore.systemd, "show", lambda *_args: {"NRestarts": "2"})
     profile = {"unit": "chain", "chain_id": "test", "da_start_height": 1}
     values = {"node": profile, "da": {"address": ""}, "full_nodes": [], "cluster": 1, "backup_id": "this"}
     plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "config_dir": str(tmp_path), "state_dir": str(tmp_path)})
@@ -238,7 +262,8 @@ def test_the_node_may_restart_while_it_catches_up(restarting: tuple[Plan, mock.M
     plan, node = restarting
     node.namespaces.side_effect = [RpcError("refused", "connection refused"), mock.DEFAULT, mock.DEFAULT]
     node.hash_of.side_effect = [RpcError("empty", "connection closed"), mock.DEFAULT]
-    assert restore.read_sync(plan._replace(timeout=600))["hash"] == "h7"
+    sync = restore.read_sync(plan._replace(timeout=600))
+    assert (sync["hash"], sync["restarts"], sync["last_exit"]) == ("h7", 2, "exit status 1")
 
 
 def test_a_node_that_stays_down_is_reported_with_its_last_exit(restarting: tuple[Plan, mock.Mock]) -> None:

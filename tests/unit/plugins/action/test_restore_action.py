@@ -1,0 +1,40 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""When a restore stops waiting for the node to catch up."""
+
+from __future__ import annotations
+
+import itertools
+from unittest import mock
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.action import restore
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+
+DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None}
+
+
+def catch_up(monkeypatch: pytest.MonkeyPatch, readings: list[tuple[int, int]]) -> str:
+    """Return the summary for a node with these heights and restart counts, which are read 40 s apart."""
+    monkeypatch.setattr(restore, "time", mock.Mock(monotonic=itertools.count(0, 40).__next__))
+    common = {"hash": None, "da": DA, "full_nodes": [], "last_exit": "bad block"}
+    results = [{"sync": {**common, "height": height, "restarts": restarts}} for height, restarts in readings]
+    action = mock.Mock(_inventory=Inventory({}), **{"_call.side_effect": results})
+    return restore.ActionModule._sync(action, mock.Mock())["summary"][0]
+
+
+def test_a_node_that_makes_progress_may_restart(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert "at height 9" in catch_up(monkeypatch, [(5, 0), (5, 1), (7, 2), (9, 3)])
+
+
+def test_a_stall_without_a_new_restart_is_left_to_the_next_task(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert "at height 5" in catch_up(monkeypatch, [(5, 1)] * 3)
+
+
+def test_a_crash_loop_is_reported_instead_of_missing_peers(monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(BackupError, match="keeps crashing at height 5: bad block"):
+        catch_up(monkeypatch, [(5, 0), (5, 1), (5, 2)])
