@@ -84,6 +84,10 @@ TESTS_BY_FILE: dict[str, list[str]] = {
             "plugin_utils/decisions/test_decisions",
             "action/test_decide_back",
             "action/test_decide",
+            "action/test_decide_closing",
+            "action/test_decide_da",
+            "action/test_decide_plan",
+            "action/test_long_lived_chains",
             "action/test_old_states",
             "plugin_utils/decisions/test_plan",
         )

@@ -6,10 +6,13 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import itertools
+import queue
 import socket
 import subprocess
 import sys
+import threading
 import typing as t
 from pathlib import Path
 from unittest import mock
@@ -32,6 +35,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import FakeClock
 from tests.unit.plugins.module_utils.raft_log import block, entry, log_of
 
@@ -364,3 +368,148 @@ def test_an_unresponsive_member_does_not_block_the_poll() -> None:
     with socket.create_server(("127.0.0.1", 0)) as unresponsive:
         others = leader_check.Peers([f"127.0.0.1:{unresponsive.getsockname()[1]}"])
         assert others.poll_last_indexes() == {} == others.poll_last_indexes()
+
+
+def test_peers_report_each_response_once_and_are_not_asked_twice_at_a_time(monkeypatch) -> None:
+    requests: list[tuple[str, concurrent.futures.Future[int]]] = []
+
+    def submit(_pool: object, _query: object, address: str) -> concurrent.futures.Future[int]:
+        requests.append((address, concurrent.futures.Future()))
+        return requests[-1][1]
+
+    monkeypatch.setattr(concurrent.futures.ThreadPoolExecutor, "submit", submit)
+    peers = leader_check.Peers(["fast", "down", "slow"])
+    assert peers.poll_last_indexes() == {}
+    requests[0][1].set_result(7)
+    requests[1][1].set_exception(RpcError("refused", "down"))
+    assert peers.poll_last_indexes() == {"fast": 7}
+    assert peers.poll_last_indexes() == {}
+    assert [address for address, _request in requests] == ["fast", "down", "slow", "fast", "down"]
+
+
+def test_an_election_is_requested_while_every_peer_has_an_unanswered_query(monkeypatch) -> None:
+    released, requests = threading.Event(), queue.SimpleQueue()
+    monkeypatch.setattr(leader_check, "_query_last_index", lambda _address: released.wait(120))
+    monkeypatch.setattr(
+        leader_check, "trigger_election", lambda address, timeout, has_log: requests.put((address, has_log))
+    )
+    peers = leader_check.Peers(["node-2:1", "node-3:1"])
+    try:
+        peers.poll_last_indexes()
+        peers.request_election("node-2:1")
+        assert requests.get(timeout=30) == ("node-2:1", True)
+    finally:
+        released.set()
+
+
+@pytest.mark.parametrize(("missing", "is_killed"), [(1, True), (2, False)])
+def test_a_former_follower_fetches_missing_blocks_only_if_it_lacks_several(
+    member: FakeMember, missing: int, is_killed: bool
+) -> None:
+    member.height = member.newest - missing
+    member.follow()
+    assert bool(member.elect()) is is_killed
+
+
+def test_a_former_follower_is_still_checked_when_it_has_fetched_all_but_one_block(member: FakeMember) -> None:
+    member.follow()
+    member.state = lambda: {"height": 204 if member.clock.now > 2 else 150}  # type: ignore[method-assign]
+    assert [event for _at, event in member.elect()] == ["node killed", "node-2:1 asked"]
+
+
+@pytest.mark.parametrize(("leads", "height", "queries"), [(False, 204, 1), (True, 205, 1), (True, 204, 10)])
+def test_the_node_is_not_queried_more_than_needed(member: FakeMember, leads: bool, height: int, queries: int) -> None:
+    """One response settles a follower or a complete leader. A suspect is left alone during ev-node's own check."""
+    member.leads, member.height = leads, height
+    with mock.patch.object(member, "raft_node", wraps=member.raft_node) as query:
+        member.elect()
+    assert 1 <= query.call_count <= queries
+
+
+@pytest.mark.parametrize(("holders", "first_action"), [(2, "node killed"), (3, "node-2:1 asked")])
+def test_three_of_five_members_are_a_quorum(member: FakeMember, holders: int, first_action: str) -> None:
+    member.others = {f"node-{number + 2}:1": 4 * (number < holders) for number in range(4)}
+    member.start()
+    assert member.elect()[0][1] == first_action
+
+
+@pytest.mark.parametrize(("third", "killed"), [(0, "The node was killed, and "), (4, "")])
+def test_the_journal_has_what_the_guard_did(member: FakeMember, third: int, killed: str, caplog) -> None:
+    member.others["node-3:1"] = third
+    member.elect()
+    (message,) = caplog.messages
+    assert message.endswith(f"has block 205. {killed}node-2:1 was asked to take over leadership.")
+
+
+@pytest.mark.parametrize("fault", ["could not be killed", "cannot save its state"])
+def test_a_failed_intervention_causes_one_alert(member: FakeMember, fault: str, monkeypatch, caplog) -> None:
+    def write_atomic(path: str, data: bytes, mode: int) -> None:
+        if path.endswith("ended.json") and "save" in fault:
+            raise HaError("the disk is full")
+        Path(path).write_bytes(data)
+
+    monkeypatch.setattr(leader_check, "write_atomic", write_atomic)
+    member.has_process = False
+    member.elect()
+    (message,) = caplog.messages
+    assert fault in message and "may double-sign block 205" in message
+    assert (member.directory / UNGUARDED_HEIGHT).read_text() == "205"
+
+
+def test_other_services_can_read_the_guards_files(member: FakeMember) -> None:
+    member.elect()
+    assert {(member.directory / name).stat().st_mode & 0o777 for name in (LOGGED_HEIGHT, "ended.json")} == {0o644}
+
+
+def test_a_damaged_record_counts_as_the_maximum_number_of_interventions(member: FakeMember) -> None:
+    (member.directory / "ended.json").write_text("{")
+    member.time_ns = 77
+    assert member.elect() == []
+
+
+@pytest.mark.parametrize(("logged", "is_proven"), [(19, False), (20, True)])
+def test_a_short_log_without_the_nodes_block_proves_nothing(member: FakeMember, logged: int, is_proven: bool) -> None:
+    """A compaction leaves more blocks, so the log reader may be wrong."""
+    member.logged, member.others = logged, {"node-2:1": logged + 1, "node-3:1": 0}
+    member.write(term=2)
+    member.height = member.newest_stored = 100
+    assert member.elect()
+    member.leads = True
+    assert bool(member.elect(term=4)) is is_proven
+
+
+def test_an_unreadable_log_is_reported_once_until_it_recovers(member: FakeMember, monkeypatch, caplog) -> None:
+    monkeypatch.setattr(leader_check, "query_member", mock.Mock(side_effect=HaError("down")))
+    for alerts in (1, 2):
+        member.log.write_text("no log" * 1000)
+        member.guard.poll()
+        member.guard.poll()
+        assert caplog.text.count("Cannot read the Raft log") == alerts
+        member.write(term=2)
+        member.guard.poll()
+
+
+def test_an_unchanged_log_is_not_read_again(member: FakeMember, monkeypatch) -> None:
+    monkeypatch.setattr(leader_check, "last_write", lambda _path: (1, 2, member.transaction))
+    with mock.patch.object(leader_check, "last_transaction", wraps=leader_check.last_transaction) as read:
+        member.guard.poll()
+        member.guard.poll()
+        member.write(term=3)
+        member.guard.poll()
+    assert read.call_count == 2
+
+
+def test_a_guard_that_starts_between_an_election_and_its_first_block_intervenes(member: FakeMember) -> None:
+    member.write(term=3, is_elected=True)
+    member.start()
+    assert member.elect()
+
+
+def test_a_block_before_the_end_of_the_check_causes_one_alert_with_the_reason(member: FakeMember, caplog) -> None:
+    member.others = {"node-2:1": 0, "node-3:1": 0}
+    member.elect()
+    member.write(term=3, is_elected=True, has_block=True)
+    member.guard.poll()
+    member.guard.poll()
+    (message,) = caplog.messages
+    assert message.endswith("0 other members have the first entry of its term.")
