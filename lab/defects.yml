@@ -66,3 +66,29 @@
   reason: No two readings of a clock are that close.
 - defect: "leader_check._is_running_as_follower: self._* [<>] * -> (* [<>]= *)"
   reason: No two readings of a clock are that close.
+- defect: "host._await_height: 4 -> 5"
+  reason: A poll interval, or a quarter of a timeout, changes slightly.
+- defect: "host._expect_block: 5 -> 6"
+  reason: A poll interval changes slightly.
+- defect: "host._join: 10 -> 11"
+  reason: A poll interval changes slightly.
+- defect: "host.pause: 4 -> 5"
+  reason: A poll interval changes slightly.
+- defect: "host._verify_stop: 5 -> 6"
+  reason: A limit that is one second longer.
+- defect: "host._freeze: 400 -> 401"
+  reason: One more line of the log is read.
+- defect: "host._await_caught_up: waited >= * -> (waited > *)"
+  reason: No two readings of a clock are that close.
+- defect: "*() >= scrape_time -> (*() > scrape_time)"
+  reason: No two readings of a clock are that close.
+- defect: "mode.require_restart: loaded_since < * -> (loaded_since <= *)"
+  reason: No two readings of a clock are that close.
+- defect: "after.watch: 15 -> 16"
+  reason: The log excerpt in a receipt has one more line.
+- defect: "after.watch: 300 -> 301"
+  reason: A line of the log excerpt in a receipt has one more character.
+- defect: "node._is_free: 1 -> 2"
+  reason: Any value but 0 turns a socket option on.
+- defect: "node.end_listeners: 1 -> 2"
+  reason: A limit that is one second longer.

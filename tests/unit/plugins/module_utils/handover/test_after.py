@@ -88,6 +88,29 @@ def test_longest_block_gap_is_recorded_after_an_abort(tmp_path):
     assert watch(node, "aborted")["gap_s"] == 4.3
 
 
+def test_longest_block_gap_includes_the_first_block_and_is_zero_without_a_second(tmp_path):
+    node = Node(Chain(), member(tmp_path))
+    node.block = lambda height: {"time_ns": {1: 1, 2: 8, 3: 9}[height] * 10**9}
+    host = machine(node.settings, node)
+    assert [after._longest_gap(host, height)["gap_s"] for height in (1, 3)] == [0, 7]
+
+
+@pytest.mark.parametrize(("reported", "restarts"), [("2", 2), ("", 0)])
+def test_member_records_its_restarts_and_when_it_saw_the_first_block(cluster, reported, restarts):
+    host = machine(cluster[1].settings, cluster[1])
+    host.unit.facts = lambda: {"NRestarts": reported}
+    assert after.watch(host, "committed", 20, "h20")["restarts"] == restarts
+    assert "first_block" in host.marks
+
+
+def test_only_the_first_leader_is_restarted(cluster):
+    for node in cluster:
+        node.stop()
+    host = machine(cluster[1].settings, cluster[1])
+    host.keep_leading = lambda: pytest.fail("a follower must not trigger an election")
+    assert not after.watch(host, "committed", 20, "h20")["healthy"]
+
+
 def test_different_parent_hash_is_a_fork(cluster):
     cluster[1].hashes[20] = "other"
     found = watch(cluster[1])
@@ -126,6 +149,7 @@ def test_repeated_aborts_with_the_same_cause_are_counted():
     )
     assert program._count_repeated_aborts({**earlier, "outcome": "committed"}, "r2", ended) == 0
     assert program._count_repeated_aborts({}, "r2", ended) == 0
+    assert program._count_repeated_aborts(earlier, "r1", ended) == 0
 
 
 def test_full_node_is_not_checked_for_new_blocks(tmp_path):

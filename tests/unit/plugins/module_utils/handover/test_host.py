@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextlib
 import dataclasses
 import json
 import os
@@ -16,6 +17,7 @@ import subprocess
 import threading
 import time
 import types
+from unittest import mock
 
 import pytest
 
@@ -33,6 +35,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
     Started,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from tests.unit.plugins.module_utils.handover.fake_cluster import (
     HALTED,
@@ -150,6 +153,21 @@ def test_follower_may_leave_with_the_others(scene, name):
     env.host.check()
 
 
+@pytest.mark.parametrize(("to", "is_ready"), [("cluster", True), ("single", False)])
+def test_only_a_rollback_needs_the_sequencer_hosts_full_node_configuration(scene, to, is_ready):
+    env = scene(to=to)
+    os.unlink(os.path.join(env.settings.config_dir, "ev-node", "follower", "evnode.yaml"))
+    with contextlib.nullcontext() if is_ready else pytest.raises(host.HostError, match=r"follower/evnode\.yaml is"):
+        env.host.check()
+
+
+def test_sequencer_host_that_runs_as_a_full_node_cannot_start_a_cutover(scene):
+    env = scene()
+    files.switch_link(env.settings.current, "follower")
+    with pytest.raises(host.HostError, match="points at follower instead of single"):
+        env.host.check()
+
+
 # ---- the intake -------------------------------------------------------------------------------------------------
 
 
@@ -220,6 +238,30 @@ def test_block_reported_during_the_stop_has_its_hash(scene):
 
     env.node.p2p_head, env.node.stop = p2p_head, stop
     assert env.host.freeze(NOT_CANCELLED) == Frozen(env.node.height, f"h{env.node.height}")
+
+
+def test_header_without_a_hash_is_not_recorded_and_a_stopped_node_has_no_head(scene):
+    env, seen = scene(), {}
+    env.node.p2p_head = lambda: {"height": 20, "hash": None}
+    assert env.host._p2p_head(seen) == 20
+    del env.node.p2p_head
+    env.node.stop()
+    assert (env.host._p2p_head(seen), seen) == (0, {})
+
+
+def test_log_is_read_until_it_is_complete_while_the_node_is_still_stopping(scene):
+    env = scene()
+    env.host._stopping = concurrent.futures.Future()
+    env.host.unit.await_halted = mock.Mock(side_effect=[[], [], ["produced block height=21", HALTED]])
+    assert env.host._last_block({21: "h21"}) == Frozen(21, "h21")
+
+
+def test_stored_block_is_read_once_its_header_and_hash_have_caught_up(scene):
+    env = scene(block_time=1000)
+    env.node.stop()
+    heads = [{"height": 19, "hash": "h19"}, {"height": 20, "hash": None}, {"height": 20, "hash": "h20"}]
+    env.node.p2p_head = mock.Mock(side_effect=heads)
+    assert env.host._stored_block() == (20, "h20")
 
 
 def test_block_known_only_from_the_log_has_no_hash_yet(scene):
@@ -298,6 +340,13 @@ def test_member_leaves_its_cluster_after_the_requested_block(scene):
     assert (env.node.runs_as, mode_of(env.settings)) == ("follower", "follower")
     assert env.node.height >= 20
     assert record.begin(env.settings) == Begin("open", 20)
+
+
+def test_member_that_has_the_requested_block_does_not_wait_for_another(scene):
+    env = scene("node-2", "single", block_time=1000)
+    env.node.state = mock.Mock(side_effect=[{"height": 20}])
+    env.host.settings = dataclasses.replace(env.settings, block_time=TIMEOUT_S)
+    assert env.host.pause(20, NOT_CANCELLED) == Paused()
 
 
 def test_with_members_away_a_block_only_in_the_raft_log_counts(scene):
@@ -413,6 +462,7 @@ def test_cutover_commit_switches_the_link_and_the_member_starts(scene):
     assert env.host.start(*last_block) == Started()
     assert env.node.runs_as == "raft"
     assert files.read_bytes(env.settings.number) == b"1\n"
+    assert os.stat(env.settings.number).st_mode & 0o777 == 0o644
 
 
 def test_a_node_that_may_lead_already_is_not_asked_to_stand_for_election(scene, monkeypatch):
@@ -539,7 +589,33 @@ def test_a_joiner_that_was_away_joins_only_with_the_last_block(scene, digest, mo
     env = scene("node-2", block_time=1000, limits=Limits(agree=0.1))
     error = env.host.start(20, digest).trouble
     assert (env.node.runs_as, mode_of(env.settings)) == (mode, mode)
-    assert bool(error) is (mode == "follower")
+    assert error.endswith("node has block 20 with hash h20") if mode == "follower" else not error
+
+
+def test_a_joiner_that_was_stopped_starts_its_node_to_fetch_the_last_block(scene):
+    env = scene("node-2", block_time=1000, limits=Limits(agree=5))
+    env.node.stop()
+    assert env.host.start(20, "h20") == Started()
+    assert [mode for mode, _height in env.node.starts] == ["follower", "follower", "raft"]
+
+
+@pytest.mark.parametrize(("to", "mode"), [("cluster", "raft"), ("single", "follower")])
+def test_a_node_that_already_runs_in_its_new_mode_is_not_restarted(scene, to, mode):
+    env = scene("node-2", to, block_time=1000)
+    env.node.stop()
+    files.switch_link(env.settings.current, mode)
+    env.node.start()
+    assert env.host.start(20, "h20") == Started()
+    assert not [text for text in env.node.commands if text.startswith("systemctl stop")]
+
+
+def test_serving_joiner_joins_as_soon_as_it_has_the_clusters_first_block(scene):
+    env = scene("node-3", block_time=1000)
+    env.host.reach(20, "h20", NOT_CANCELLED)
+    env.node.state = mock.Mock(side_effect=[{"height": 20}, RpcError("timeout", "busy"), {"height": 21}])
+    with mock.patch.object(host, "CATCH_UP_TIMEOUT_S", TIMEOUT_S):
+        assert env.host.start(20, "h20") == Started()
+    assert env.node.state.call_count == 3
 
 
 def test_joiner_with_a_full_disk_joins_once_there_is_space(scene, monkeypatch, capsys):
@@ -641,6 +717,16 @@ def test_lagging_member_that_is_needed_rejoins_and_reports_its_lag(scene, monkey
     assert mode_of(env.settings) == "raft"
 
 
+@pytest.mark.parametrize(("others", "polls"), [(2, 1), (3, 3)])
+def test_lagging_member_of_five_waits_only_if_three_others_are_running(scene, monkeypatch, others, polls):
+    monkeypatch.setattr(host, "CATCH_UP_TIMEOUT_S", 0.0)
+    monkeypatch.setattr(host.election, "listening", lambda _addresses: others)
+    env = scene("node-2", "single", away=2)
+    env.node.state = mock.Mock(side_effect=[RpcError("refused", "starting"), {"height": 19}, {"height": 20}])
+    message = env.host._await_caught_up(20)
+    assert (env.node.state.call_count, "store at block 0," in message) == (polls, others == 2)
+
+
 def test_abort_does_not_turn_a_follower_into_a_member(scene):
     env = scene("node-2", "single", was="follower")
     files.switch_link(env.settings.current, "follower")
@@ -658,3 +744,12 @@ def test_a_full_disk_does_not_keep_a_member_from_coming_back(scene, monkeypatch)
     monkeypatch.setattr(record, "write", full)
     assert "no space left" in env.host.back().trouble
     assert env.node.runs_as == "raft"
+
+
+def test_ports_that_cannot_be_reopened_are_reported_without_failing_the_handover(scene, monkeypatch, capsys):
+    env = scene("node-2", intake_ports=(9090,))
+    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
+    monkeypatch.setattr(host, "open_intake", mock.Mock(side_effect=files.FileError("no nft")))
+    assert env.host.back() == Returned()
+    assert "no nft" in capsys.readouterr().err
+    assert list(env.host.marks) == ["intake_closed"]

@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Begin
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.removal import remove_handover
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings, busy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.conftest import write_script
@@ -209,3 +209,17 @@ def test_unit_is_unloaded_before_its_directory_is_removed(tmp_path):
     assert not os.path.exists(settings.folder)
     # Until then systemd may restart the service, which needs its directory.
     assert seen[-1] == ("daemon-reload", False, True)
+
+
+@pytest.mark.parametrize(
+    ("receipt", "is_busy"),
+    [
+        ({"run": "run-cluster"}, True),
+        ({"run": "earlier", "final": True}, True),
+        ({"run": "run-cluster", "final": True}, False),
+    ],
+)
+def test_only_its_own_final_receipt_ends_a_handover(settings, node, receipt, is_busy):
+    launch.start(settings, KEY, run=node)
+    files.write_atomic(settings.receipt, json.dumps(receipt).encode(), mode=0o600)
+    assert bool(busy(settings.state)) is is_busy

@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 import sys
+from unittest import mock
 
 import pytest
 
@@ -208,3 +209,58 @@ def test_handover_is_refused_while_another_process_has_one_of_its_ports(tmp_path
         host.check()
     assert f"127.0.0.1:{port} is in use by {other.pid} (python" in refused.value.message
     assert "of ev-node-testnet.service; stop that process" in refused.value.message
+
+
+def test_the_log_is_read_again_until_it_has_the_last_line(tmp_path):
+    settings = member(tmp_path)
+    unit = machine(settings, Node(Chain(), settings)).unit
+    unit.log = mock.Mock(side_effect=[[], ["stopping"], ["stopping", HALTED]])
+    assert unit.await_halted(TIMEOUT_S) == ["stopping", HALTED]
+
+
+def test_the_log_of_an_unknown_invocation_is_not_used(tmp_path):
+    settings = member(tmp_path)
+    node = Node(Chain(), settings)
+    node.log.append(HALTED)
+    assert machine(settings, node).unit.log() == []
+
+
+@pytest.mark.parametrize("micros", ["", "0", "2000000"])
+def test_the_start_time_is_converted_from_the_monotonic_clock(tmp_path, monkeypatch, micros):
+    monkeypatch.setattr(_node, "time", mock.Mock(time=lambda: 1000.0, clock_gettime=lambda _clock: 50.0))
+    run = mock.Mock(return_value=Result(0, f"ExecMainStartTimestampMonotonic={micros}\n", ""))
+    assert _node.NodeUnit(member(tmp_path), run).started_at() == (952.0 if micros == "2000000" else None)
+
+
+@pytest.mark.parametrize(("spared", "killed"), [("ev-node.service", False), ("other.service", True)])
+def test_a_holder_of_the_store_is_killed_unless_its_unit_is_spared(tmp_path, monkeypatch, spared, killed):
+    started_by(monkeypatch, "ev-node.service")
+    with (tmp_path / "000001.vlog").open("w") as store:
+        holder = subprocess.Popen(["sleep", "600"], stdout=store)
+    with holder:
+        processes = _node.end_holders([str(tmp_path)], spared=spared)
+        holder.terminate()
+    assert (len(processes), -holder.returncode) == ((1, signal.SIGKILL) if killed else (0, signal.SIGTERM))
+
+
+def test_a_listener_of_another_account_is_reported_and_left_running(tmp_path, monkeypatch, capsys):
+    started_by(monkeypatch, "session-3.scope")
+    port, run = free_port(), mock.Mock(return_value=Result(0, "User=no-such-account\n", ""))
+    with listener("127.0.0.1", port) as other:
+        assert end_listeners(f"127.0.0.1:{port}", member(tmp_path), run=run) == []
+        assert other.poll() is None
+    assert f"is in use by {other.pid} (python" in capsys.readouterr().err
+
+
+def test_an_ipv6_only_listener_survives_if_the_ipv4_address_becomes_free(monkeypatch):
+    started_by(monkeypatch, "session-3.scope")
+    port = free_port()
+    only_ipv6 = LISTEN.replace('"dualstack_ipv6": True', '"dualstack_ipv6": False')
+    with subprocess.Popen([sys.executable, "-c", only_ipv6, "::", str(port)], stdout=subprocess.PIPE) as other:
+        assert other.stdout.readline()
+        # Without a deadline, so that a busy machine has the time to close the killed listener's socket.
+        monkeypatch.setattr(_node, "boot_clock", lambda: 0.0)
+        with listener("127.0.0.1", port) as blocker:
+            killed = end_listeners(f"127.0.0.1:{port}")
+        other.kill()
+    assert [process["process"].split()[0] for process in killed] == [str(blocker.pid)]

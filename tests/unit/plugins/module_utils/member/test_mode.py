@@ -154,3 +154,19 @@ def test_the_raft_log_is_read_as_the_nodes_account(
         mode.switch(config, "chain", "raft", raft_dir=str(raft), owner=owner)
     shutil.chown(secret, CHAIN_USER, CHAIN_USER)
     assert mode.switch(config, "chain", "raft", raft_dir=str(raft), owner=owner).changed
+
+
+@pytest.mark.parametrize(
+    ("state", "uptime_s", "is_marked"), [("active", 0, True), ("active", 3600, False), ("failed", 0, False)]
+)
+def test_only_a_node_that_started_after_the_given_time_is_marked_for_a_restart(
+    tmp_path: Path, state: str, uptime_s: int, is_marked: bool
+) -> None:
+    path = tmp_path / "chain/raft/evnode.yaml"
+    path.parent.mkdir(parents=True)
+    path.touch()
+    os.utime(path, (0, 0))
+    started = int((time.clock_gettime(time.CLOCK_MONOTONIC) - uptime_s) * 1e6)
+    facts = f"ActiveState={state}\nExecMainStartTimestampMonotonic={started}\n"
+    mode.require_restart(str(tmp_path), "chain", time.time() - 60, run=lambda _argv, **_kwargs: Result(0, facts, ""))
+    assert (path.stat().st_mtime > 0) is is_marked

@@ -6,10 +6,12 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import subprocess
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -191,3 +193,22 @@ def test_a_file_system_without_exchange_is_reported_and_nothing_is_lost(
     with pytest.raises(StoreError, match="does not support RENAME_EXCHANGE; upgrade to OpenZFS"):
         host.store.link([])
     assert host.finds(host.data) and not host.data.is_symlink()
+
+
+def test_a_restored_home_gets_a_link_that_only_the_single_sequencer_can_follow(host: Host) -> None:
+    host.data.rename(host.store.own)
+    host.data.symlink_to("/nonexistent/current/store")
+    host.store.relink()
+    assert host.store.is_linked() and host.store.open_modes() == ["single"]
+
+
+def test_a_store_that_was_never_moved_is_not_relinked(host: Host) -> None:
+    host.store.relink()
+    assert host.finds(host.data) and not host.data.is_symlink()
+
+
+def test_a_file_system_that_cannot_exchange_paths_is_left_unchanged(host: Host, monkeypatch) -> None:
+    monkeypatch.setattr(_store, "exchange", mock.Mock(side_effect=OSError(errno.EINVAL, "Invalid argument")))
+    with pytest.raises(StoreError):
+        host.store.link()
+    assert os.listdir(host.data.parent) == ["data"] and host.finds(host.data)
