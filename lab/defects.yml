@@ -92,3 +92,11 @@
   reason: Any value but 0 turns a socket option on.
 - defect: "node.end_listeners: 1 -> 2"
   reason: A limit that is one second longer.
+- defect: "mode.restart_reason: * > started -> (* >= started)"
+  reason: No two readings of a clock are that close.
+- defect: "program.parts: 4 -> 5"
+  reason: Durations have one more decimal.
+- defect: "program.write: [1T]* -> [2F]*"
+  reason: Only the indentation or the key order of the receipt's JSON changes.
+- defect: "seal.raft_dir_problem: 5 -> 6"
+  reason: The message lists one more file.

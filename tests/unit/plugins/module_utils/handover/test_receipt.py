@@ -6,14 +6,17 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, program
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, program, record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Finish
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from tests.unit.plugins.conftest import journal
 from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, Chain, Node, machine, member
 
@@ -97,3 +100,45 @@ def test_service_that_cannot_write_exits_with_an_error_and_keeps_the_handover(tm
     assert program.main([settings.folder]) == 1
     assert "record.json" in capsys.readouterr().err
     assert launch.under_way(settings.state).run == settings.run
+
+
+def test_service_uses_its_key_and_removes_itself_at_the_end(tmp_path, monkeypatch):
+    settings = member(tmp_path)
+    launch.start(settings, KEY, run=Node(Chain(), settings))
+    monkeypatch.setattr(program.Handover, "serve", serve := mock.AsyncMock())
+    monkeypatch.setattr(program, "remove_handover", remove := mock.Mock())
+    assert program.main([settings.folder]) == 0
+    serve.assert_awaited_once_with(KEY.encode())
+    remove.assert_called_once_with(settings)
+
+
+def start_service(node, monkeypatch):
+    """Start the coordinator's service up to its state machine. Return the problem that it passes on, and the host."""
+    monkeypatch.setattr(program, "CoordinatorRuntime", mock.Mock(return_value=(runtime := mock.AsyncMock())))
+    handover = program.Handover(node.settings)
+    handover.machine = machine(node.settings, node)
+    handover.machine.end_old_nodes = mock.Mock()
+    asyncio.run(handover.serve(b"key"))
+    return runtime.serve.await_args.args[1], handover.machine
+
+
+def test_host_that_is_not_ready_tells_its_state_machine_why(tmp_path, monkeypatch):
+    node = Node(Chain(), member(tmp_path))
+    os.makedirs(node.settings.folder)
+    node.loaded["LoadState"] = "masked"
+    problem, _host = start_service(node, monkeypatch)
+    assert "cannot take part" in problem and not node.enabled
+
+
+@pytest.mark.parametrize(
+    ("to", "state", "is_killed"),
+    [("cluster", record.COMMITTED, True), ("cluster", record.OPEN, False), ("single", record.COMMITTED, False)],
+)
+def test_restarted_service_kills_stray_nodes_only_after_a_cutover(tmp_path, monkeypatch, to, state, is_killed):
+    node = Node(Chain(), member(tmp_path, to=to))
+    os.makedirs(node.settings.folder)
+    record.write(node.settings, state, 20, "h20")
+    if state == record.COMMITTED:
+        files.switch_link(node.settings.current, node.settings.after)
+    _problem, host = start_service(node, monkeypatch)
+    assert host.end_old_nodes.called is is_killed

@@ -170,3 +170,11 @@ def test_only_a_node_that_started_after_the_given_time_is_marked_for_a_restart(
     facts = f"ActiveState={state}\nExecMainStartTimestampMonotonic={started}\n"
     mode.require_restart(str(tmp_path), "chain", time.time() - 60, run=lambda _argv, **_kwargs: Result(0, facts, ""))
     assert (path.stat().st_mtime > 0) is is_marked
+
+
+@pytest.mark.parametrize(("content", "number"), [(None, 0), ("damaged", 0), ("2\n", 2)])
+def test_a_host_without_a_readable_cluster_number_was_in_no_cluster(tmp_path: Path, content, number: int) -> None:
+    if content:
+        (tmp_path / "chain").mkdir()
+        (tmp_path / "chain/cluster").write_text(content)
+    assert mode.cluster_number("chain", state_dir=str(tmp_path)) == number

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import errno
 import os
+from unittest import mock
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import seal, store
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 
 ME = Account(os.geteuid(), os.getegid())
@@ -42,3 +44,36 @@ def test_a_failed_exchange_reports_the_errno(tmp_path) -> None:
     with pytest.raises(OSError, match="No such file or directory") as refused:
         store.exchange(str(tmp_path / "none"), str(tmp_path))
     assert refused.value.errno == errno.ENOENT
+
+
+def test_the_member_path_is_the_store_only_if_it_is_a_real_directory(tmp_path) -> None:
+    data, own = tmp_path / "data", tmp_path / "data.store"
+    data.mkdir()
+    assert store.locate(str(data)) == str(data)
+    own.symlink_to("data")
+    assert store.locate(str(data)) == str(data)
+    own.unlink()
+    own.mkdir()
+    assert store.locate(str(data)) == str(own)
+
+
+def test_changes_to_the_store_paths_and_the_raft_directory_are_made_durable(tmp_path, monkeypatch) -> None:
+    synced: list[str] = []
+    monkeypatch.setattr(store, "fsync_dir", synced.append)
+    monkeypatch.setattr(files, "fsync_dir", synced.append)
+    for name in ("data", "raft"):
+        (tmp_path / name).mkdir()
+    store.ensure_member_path(str(tmp_path / "data"), ME)
+    store.exchange(str(tmp_path / "data"), str(tmp_path / "data.store"))
+    seal.wipe(str(tmp_path / "raft"), ME)
+    assert synced == [str(tmp_path), str(tmp_path), str(tmp_path / "raft")]
+
+
+@pytest.mark.parametrize(
+    ("number", "remedy"), [(errno.EACCES, "let the node's account write"), (errno.EIO, "fix this")]
+)
+def test_only_a_denied_change_is_blamed_on_permissions(tmp_path, monkeypatch, number: int, remedy: str) -> None:
+    monkeypatch.setattr(store.os, "symlink", mock.Mock(side_effect=OSError(number, "failed")))
+    with pytest.raises(store.StoreError) as refused:
+        store.ensure_member_path(str(tmp_path / "data"), ME)
+    assert refused.value.remedy.startswith(remedy)

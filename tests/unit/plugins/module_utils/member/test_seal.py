@@ -12,6 +12,7 @@ import os
 import sys
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -262,3 +263,21 @@ def test_an_invalid_record_does_not_count_as_sealed(tmp_path, record):
     (tmp_path / "chain").mkdir()
     (tmp_path / "chain" / "sealed.json").write_text(record)
     assert not seal.sealed_state(str(tmp_path), "chain", str(tmp_path)).ok
+
+
+def test_a_seal_is_valid_only_for_its_private_directory(joiner, tmp_path):
+    seal.seal(joiner)
+    assert (tmp_path / "raft").stat().st_mode & 0o777 == 0o700
+    assert seal.newest_block(joiner.state_dir, "ev-node") == 0
+    assert not seal.sealed_state(joiner.state_dir, "ev-node", str(tmp_path / "raft-2")).ok
+    with mock.patch.object(seal.as_account, "with_account", side_effect=HaError("denied")):
+        assert not seal.sealed_state(joiner.state_dir, "ev-node", joiner.raft_dir).ok
+
+
+def test_the_detected_data_in_the_home_can_be_read_without_running_the_node(joiner, tmp_path):
+    joiner.profile["binary_sha256"] = "first"
+    assert isolated_node.recorded_data_in_home(joiner.state) == []
+    (tmp_path / "own").write_text("executor")
+    isolated_node.data_in_home(joiner, ROOT)
+    assert isolated_node.recorded_data_in_home(joiner.state) == ["executor"]
+    assert os.stat(joiner.state).st_mode & 0o777 == 0o700

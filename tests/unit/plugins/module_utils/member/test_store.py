@@ -212,3 +212,9 @@ def test_a_file_system_that_cannot_exchange_paths_is_left_unchanged(host: Host, 
     with pytest.raises(StoreError):
         host.store.link()
     assert os.listdir(host.data.parent) == ["data"] and host.finds(host.data)
+
+
+def test_other_accounts_can_follow_the_links_of_a_new_mode(host: Host) -> None:
+    (host.modes / "follower").rmdir()
+    host.store.close()
+    assert (host.modes / "follower").stat().st_mode & 0o777 == 0o755
