@@ -13,4 +13,3 @@ known_issues:
   - On every member, including those of existing clusters, a backup job that saves only ``config`` and ``data`` succeeds but
     contains no blocks, because ``data`` is a symbolic link. Add ``data.store`` to the job, or use the ``backup`` playbook.
     The plan and the summary of a migration now point this out, and so does the run that updates an existing cluster.
-  - Backup and restore of an execution client have not been tested.
