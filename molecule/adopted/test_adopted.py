@@ -110,7 +110,7 @@ def test_the_old_account_loses_the_key_and_the_store(taken: Taken) -> None:
         tried.unlink()
 
 
-def test_the_new_account_gets_nowhere_with_the_way_back(taken: Taken) -> None:
+def test_the_new_account_gets_nowhere_with_a_rollback(taken: Taken) -> None:
     """It had the home, so its links are in it when the old process gets it back."""
     account.run_action(taken.lab, taken.host, "link_again", user=NEW_ACCOUNT, home=NEW_HOME)
     outcome = taken.run("undo", *UNDO)

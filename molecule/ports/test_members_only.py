@@ -150,7 +150,7 @@ def test_new_members(lab: Settings, controller: Controller, cluster: Outcome, in
     assert problems(lab, lab.hosts[:3], lab.hosts[4]) == []
 
 
-def test_nothing_is_left_after_the_way_back(
+def test_nothing_is_left_after_a_rollback(
     lab: Settings, controller: Controller, cluster: Outcome, inventory: Callable[[int], Path]
 ) -> None:
     outcome = controller.run("back", "--tags", "rollback", inventory=inventory(3))

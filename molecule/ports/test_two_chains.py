@@ -39,7 +39,7 @@ def second_chain(lab: Settings) -> Settings:
     return second
 
 
-def test_a_handover_is_called_off_before_it_ends_another_program(lab: Settings, controller: Controller) -> None:
+def test_a_handover_is_aborted_before_it_kills_another_process(lab: Settings, controller: Controller) -> None:
     holder, port = lab.hosts[1], lab.layout.ports["raft"]
     height = history.height(lab, lab.hosts[0]) or 0
     made = history.blocks(lab, lab.hosts[0], 1, height)

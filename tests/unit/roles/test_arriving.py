@@ -39,6 +39,7 @@ def run_tasks(directory: Path, sequencer: dict[str, Any], name: str, tasks_from:
             "run": "r1",
             "state": "single",
             "seed": "follow",
+            "seed_from": "node-1",
             "joining": [],
             "sequencer": profile,
             "cluster": {**CLUSTER, "members": members},
