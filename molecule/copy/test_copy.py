@@ -92,6 +92,8 @@ def test_sequencer_host_is_unchanged(lab: Settings, staged: dict[str, Outcome], 
     # A new entry changes the mtime of a directory. The copy's SSH server had a private /var/tmp. The home has a new
     # link to the store, at the path that the cluster will use.
     parents = ("node-1:/etc:", "node-1:/var/lib:", "node-1:/var/tmp:", f"node-1:{lab.layout.home}:")
+    # The copy of the member's configuration for backup jobs.
+    expected += (f"node-1:{lab.layout.home}/config:", f"node-1:{lab.layout.home}/config/evnode.yaml.backup:")
     changed = [
         change
         for change in fresh.changes()

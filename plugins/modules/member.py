@@ -146,6 +146,12 @@ options:
     description: Timeout in seconds for the member to get back in sync.
     type: float
     default: 60
+  keep_staged:
+    description:
+      - With O(state=left), keep the recorded configuration if the host has no remains of a cluster. The records then
+        belong to the migration that is being prepared.
+    type: bool
+    default: false
   watch_port:
     description:
       - TCP port on which the watch service serves C(/leader), which returns HTTP 200 on the leader, and C(/metrics) for
@@ -260,6 +266,7 @@ def main() -> None:
             "program_sha256": {"type": "str", "default": ""},
             "intake_ports": {"type": "list", "elements": "int", "default": []},
             "timeout": {"type": "float", "default": 60.0},
+            "keep_staged": {"type": "bool", "default": False},
             "watch_port": {"type": "int"},
             "fault": {"type": "str", "choices": ["stopped", "killed", "frozen", "cut off"]},
             "successor": {"type": "str"},

@@ -76,6 +76,7 @@ class Member(t.NamedTuple):
     fault: str | None = None
     successor: str | None = None
     addresses: t.Mapping[str, t.Sequence[str]] = types.MappingProxyType({})
+    keep_staged: bool = False
     config_dir: TrustedPath = paths.CONFIG_DIR
     state_dir: TrustedPath = paths.STATE_DIR
     run_dir: TrustedPath = paths.RUNTIME_DIR

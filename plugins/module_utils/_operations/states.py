@@ -326,12 +326,14 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     from .._system.trusted_path import join
     from .leave import leave
 
-    changes = [*leave(member, check=check), *open_raft_port(member, check).changes]
+    remains = leave(member, check=check)
+    changes = [*remains, *open_raft_port(member, check).changes]
     if not member.watch_port:
         changes += member_services.remove(member, check=check)  # without a cluster there is no failover
     done = StateResult([]) if member.role == "joiner" else restore_original_unit(member, check)
     # They contain secrets, and the next migration records the configuration anew.
-    records = [join(member.state, name) for name in (APPLIED_CONFIG, ORIGINAL_CONFIG)]
+    names = () if member.keep_staged and not remains else (APPLIED_CONFIG, ORIGINAL_CONFIG)
+    records = [join(member.state, name) for name in names]
     records = [path for path in records if os.path.exists(path)] if check else remove_files(records)
     return done._replace(changes=[*changes, *done.changes, *(f"remove {path}" for path in records)])
 

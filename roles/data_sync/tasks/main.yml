@@ -2,6 +2,7 @@
 - name: Remove the leftovers of an earlier cluster
   evnode.sequencer_ha.member:
     state: left
+    keep_staged: true
   when: evnode_joins and discovery_self.sequencer.mode != 'absent'
 
 - name: Gather the configuration inputs
