@@ -365,7 +365,7 @@ class Move:
     def _detect_crash_loop(self) -> None:
         """Raise AdoptError with the node's last log lines if systemd keeps restarting it."""
         service = self.adoption.service
-        if int(systemd.show(service, ["NRestarts"], run=self.run).get("NRestarts") or 0) >= _MAX_RESTARTS:
+        if systemd.restart_count(service, run=self.run) >= _MAX_RESTARTS:
             raise AdoptError(f"The node keeps exiting in {service}: {systemd.last_exit_summary(service, run=self.run)}")
 
     def _wait_for_new_block(self, node: NodeClient, timeout: float, check: Callable[[], None] = lambda: None) -> float:

@@ -34,7 +34,7 @@ from .._system.trusted_path import TrustedPath, join
 from .._system.wait import wait_until
 from . import full_nodes, published, verify
 from .manifest import DATA, BackupError
-from .restore_plan import COPIED, DONE, REBOOTED, STARTED, Plan, locked, write_record
+from .restore_plan import COPIED, DONE, REBOOTED, Plan, locked, write_record
 
 if t.TYPE_CHECKING:
     from .._store_copy.archive import Directory
@@ -53,17 +53,16 @@ def install_data(plan: Plan) -> bool:
         if plan.mode == "single":
             return False
         write_record(plan, record)
-        needs_data = record.phase in (STARTED, REBOOTED)
-        if needs_data:
+        if record.needs_data:
             _stop_node(plan)
         prepared = states.prepare_host(member, False)
         if not prepared.returned["has_program"]:
             binary_export.install(node["binary"], service_account(node), node["binary_sha256"], unit=member.unit)
-        if needs_data:
+        if record.needs_data:
             if plan.backup_id:
                 _copy_data(plan, only_client=record.phase == REBOOTED)
             write_record(plan, record._replace(phase=COPIED, boot_id=boot_id()))
-    return needs_data or bool(prepared.changes) or not prepared.returned["has_program"]
+    return record.needs_data or bool(prepared.changes) or not prepared.returned["has_program"]
 
 
 def _stop_node(plan: Plan) -> None:
@@ -161,7 +160,7 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
         write_record(plan, record._replace(scan=(scan.next_height, scan.highest_block), scan_source=source))
     compared = [full_nodes.compare(address, node)._asdict() for address in plan.full_nodes]
     state, service = node.state(), plan.member.service
-    restarts = int(systemd.show(service, ["NRestarts"]).get("NRestarts") or 0)
+    restarts = systemd.restart_count(service)
     return {
         "restarts": restarts,
         "last_exit": systemd.last_exit_summary(service) if restarts else None,

@@ -28,7 +28,7 @@ from .._system.service_account import service_account
 from .._system.trusted_path import join
 from . import full_nodes, verify
 from .manifest import DATA, BackupError, require_space
-from .restore_plan import REBOOTED, STARTED, Plan, read_record
+from .restore_plan import Plan, read_record
 
 if t.TYPE_CHECKING:
     from .._member.member import Client
@@ -60,7 +60,7 @@ def check(plan: Plan) -> dict[str, t.Any]:
         if not has_binary and os.path.lexists(plan.node["binary"]):
             raise BackupError(f"{plan.node['binary']} exists, and differs from evnode_program. Move it away")
         (_require_blank_host if plan.backup_id else _require_restored_home)(plan)
-    if plan.backup_id and (record is None or record.phase in (STARTED, REBOOTED)):
+    if plan.backup_id and (record is None or record.needs_data):
         _check_data(plan, is_started=record is not None)
     return {"mode": plan.mode, "has_binary": has_binary}
 

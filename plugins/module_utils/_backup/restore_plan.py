@@ -89,6 +89,10 @@ class Record(t.NamedTuple):
     confirmed_height: int = 0
     boot_id: str | None = None
 
+    @property
+    def needs_data(self) -> bool:
+        return self.phase in (STARTED, REBOOTED)
+
 
 def new_record(plan: Plan) -> Record:
     return Record(plan.backup_id, json.dumps([plan.node.get(key) for key in _IDENTITY]))

@@ -84,7 +84,7 @@ def is_outdated(client: Client, *, run: Runner = _run) -> bool:
 
 def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
     """Start the client and wait until it responds. Raise UnitError on a timeout or a crash loop."""
-    restarts_before = _count_restarts(client, run)
+    restarts_before = systemd.restart_count(client.service, run=run)
     systemd.start(client.service, run=run)
     next_check = clock.monotonic() + _POLL_INTERVAL_S
 
@@ -107,13 +107,9 @@ def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CL
         )
 
 
-def _count_restarts(client: Client, run: Runner) -> int:
-    return int(systemd.show(client.service, ["NRestarts"], run=run).get("NRestarts") or 0)
-
-
 def _require_running(client: Client, restarts_before: int, run: Runner) -> None:
     state = systemd.active_state(client.service, run=run)
-    restarts = _count_restarts(client, run) - restarts_before
+    restarts = systemd.restart_count(client.service, run=run) - restarts_before
     if state in ("inactive", "failed") or restarts >= _MAX_RESTARTS:
         raise UnitError(
             f"{client.service} exits after each start: {systemd.last_exit_summary(client.service, run=run)}"

@@ -220,6 +220,11 @@ def log_summary(unit: str, *, run: Runner = _run) -> str:
     return error_summary(unit_log(unit, lines=100, run=run))
 
 
+def restart_count(unit: str, *, run: Runner = _run) -> int:
+    """Return how often systemd has restarted the unit automatically."""
+    return int(show(unit, ["NRestarts"], run=run).get("NRestarts") or 0)
+
+
 def last_exit_summary(unit: str, *, run: Runner = _run) -> str:
     """Summarize what the unit logged before its last exit, even if systemd has restarted it since."""
     log = unit_log(unit, lines=200, run=run)

@@ -250,7 +250,7 @@ def restarting(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> tuple[Plan, m
     monkeypatch.setattr(restore, "_client", lambda _plan: node)
     monkeypatch.setattr(published, "scan", lambda *_args, **_options: published.Scan(9, 7, 8))
     monkeypatch.setattr(restore.systemd, "last_exit_summary", lambda _service: "exit status 1")
-    monkeypatch.setattr(restore.systemd, "show", lambda *_args: {"NRestarts": "2"})
+    monkeypatch.setattr(restore.systemd, "show", lambda *_args, **_options: {"NRestarts": "2"})
     profile = {"unit": "chain", "chain_id": "test", "da_start_height": 1}
     values = {"node": profile, "da": {"address": ""}, "full_nodes": [], "cluster": 1, "backup_id": "this"}
     plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "config_dir": str(tmp_path), "state_dir": str(tmp_path)})
