@@ -11,14 +11,15 @@ from pathlib import Path
 import pytest
 
 from lab import fleet
-from lab.matrix.__main__ import FAULTS, Matrix, faults
+from lab.matrix.__main__ import FAULTS, Fault, Matrix, faults
 from lab.settings import from_environment
 
+KNOWN_FAULTS = {fault.name: fault for fault in faults(FAULTS.read_text(encoding="utf-8"))}
 FAULT_GROUPS = {
     "hosts": [
         "a second writer",
         "another key",
-        "a joiner with another program",
+        "a joiner with another binary",
         "a raft port that is refused",
         "a joiner with another chain",
         "a joiner with a raft log",
@@ -29,7 +30,7 @@ FAULT_GROUPS = {
         "a reboot that waits",
         "no inodes",
         "a read-only home",
-        "programs on a file system without exec",
+        "binaries on a noexec file system",
         "a full disk",
         "three forks",
     ],
@@ -49,7 +50,9 @@ def matrix(directory: Path) -> Iterator[Matrix]:
     fleet.down(prepared.lab)
 
 
-@pytest.mark.parametrize("names", FAULT_GROUPS.values(), ids=FAULT_GROUPS)
-def test_preflight_reports_every_fault_and_nothing_else(matrix: Matrix, names: list[str]) -> None:
-    known = {fault.name: fault for fault in faults(FAULTS.read_text(encoding="utf-8"))}
-    assert matrix.run(*(known[name] for name in names))[0] == []
+# Looked up during collection, so that an unknown name fails without a lab.
+@pytest.mark.parametrize(
+    "planted", [[KNOWN_FAULTS[name] for name in names] for names in FAULT_GROUPS.values()], ids=FAULT_GROUPS
+)
+def test_preflight_reports_every_fault_and_nothing_else(matrix: Matrix, planted: list[Fault]) -> None:
+    assert matrix.run(*planted)[0] == []

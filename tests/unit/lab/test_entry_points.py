@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The Makefile's lab commands start. Most of them are too slow for CI, so nothing else would show an import error."""
+"""The lab's commands and test suites load. Many are too slow for CI, so nothing else would show an import error."""
 
 from __future__ import annotations
 
@@ -28,3 +28,9 @@ def test_a_command_can_be_imported_with_the_path_that_the_makefile_sets(path: st
     is_package = (CHECKOUT / module.replace(".", "/")).is_dir()
     code = f"import {module}{'.__main__' * is_package}"
     subprocess.run([sys.executable, "-c", code], cwd=CHECKOUT, env={**os.environ, "PYTHONPATH": path}, check=True)
+
+
+def test_the_suites_that_need_a_lab_can_be_collected() -> None:
+    suites = ["molecule", "lab/conformance", "lab/celestia"]
+    argv = [sys.executable, "-m", "pytest", "--collect-only", "-qq", "-p", "no:cacheprovider", *suites]
+    subprocess.run(argv, cwd=CHECKOUT, check=True)
