@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 import struct
+from unittest import mock
 
 import pytest
 
@@ -28,11 +29,13 @@ def test_a_sealed_log_holds_one_entry_and_no_block(log):
     assert raft_store.holds_blocks(str(log.parent)), "a snapshot is blocks"
 
 
-def test_a_write_is_detected_by_size_or_mtime_but_not_within_one_clock_tick(log):
-    assert raft_store.last_write(str(log)) is None
+def test_a_write_is_detected_by_size_or_mtime_but_not_within_one_clock_tick(log, monkeypatch):
     os.utime(log, ns=(0, 10**18))
+    monkeypatch.setattr(raft_store, "time", mock.Mock(time_ns=lambda: 10**18 + 10**7))
+    assert raft_store.last_write(str(log)) is None
+    monkeypatch.setattr(raft_store, "time", mock.Mock(time_ns=lambda: 10**18 + 10**9))
     before = raft_store.last_write(str(log))
-    assert before == raft_store.last_write(str(log))
+    assert before and before == raft_store.last_write(str(log))
     os.utime(log, ns=(0, 10**18 + 1))
     assert before != raft_store.last_write(str(log))
     assert raft_store.last_write(str(log.parent / "missing")) is None
