@@ -20,6 +20,7 @@ from typing import Any
 import pytest
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.plan import shorten
 from lab import fleet, machine, traffic
 from lab.settings import CHECKOUT, Host, Settings
 from lab.testkit import history
@@ -84,7 +85,7 @@ def workflow(lab: Settings, directory: Path) -> Workflow:
     code, output = result.job("plan", "preflight,plan")
     assert code == 0, output
     assert "Cutover: stop" in output
-    assert result.artifacts["evnode_approved_plan"] in "".join(output.split())
+    assert f"evnode_approved_plan={shorten(result.artifacts['evnode_approved_plan'])}" in output
     return result
 
 
