@@ -169,6 +169,22 @@ def test_check_mode_reports_leftovers_of_an_old_cluster(tmp_path: Path, tools: P
     assert (tmp_path / "raft" / "raft-log.db").exists()
 
 
+@pytest.mark.parametrize(
+    ("keep_staged", "was_member", "is_removed"), [(True, False, False), (True, True, True), (False, False, True)]
+)
+def test_recorded_configuration_is_kept_only_for_a_migration_in_preparation(
+    tmp_path: Path, tools: Path, profile: dict[str, t.Any], keep_staged: bool, was_member: bool, is_removed: bool
+) -> None:
+    record = tmp_path / "state" / "chain" / "applied-config.json"
+    record.parent.mkdir(parents=True, exist_ok=True)
+    record.write_text("{}")
+    (tmp_path / "raft").mkdir()
+    if was_member:
+        (tmp_path / "raft" / "raft-log.db").write_text("x")
+    changes = step("left", profile, tools, keep_staged=keep_staged, check=True)["changes"]
+    assert (f"remove {record}" in changes) is is_removed
+
+
 def test_symlinked_home_does_not_change_the_owner_of_its_target(
     public_dir: Path, as_chain: Callable[..., None], run_module: Callable[..., dict[str, t.Any]]
 ) -> None:
