@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import shutil
 import signal
+import time
 
 import pytest
 
 from .cluster import HALTED, offline_chain, offline_head, produce_until, stop_cleanly, stop_when_replicated
-from .node import Bench
+from .node import Bench, Node
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
@@ -108,6 +109,30 @@ def test_followers_have_the_head_of_a_stopped_sequencer(bench: Bench) -> None:
         assert follower.header_store_head() == (head.height, head.hash)
         stop_cleanly(follower)
         assert offline_head(follower) == head
+
+
+def test_header_store_is_ahead_of_the_block_store_during_a_sync(bench: Bench) -> None:
+    """This is how the sync stage learns that the chain has grown since it started."""
+    leader = bench.sequencer(block_time="10ms")
+    leader.start()
+    for height in range(50, 501, 50):
+        leader.wait_height(height)
+
+    def is_ahead_while_syncing(follower: Node) -> bool:
+        follower.start()
+        follower.wait_rpc()
+        target, deadline = leader.height(), time.monotonic() + 120
+        while time.monotonic() < deadline:
+            head, height = follower.header_store_head()[0], follower.height_or_none() or 0
+            if height and head > height + 10:
+                return True
+            if height >= target:
+                break
+        follower.stop()
+        return False
+
+    # On a busy machine, a whole sync can pass between two polls.
+    assert any(is_ahead_while_syncing(bench.joiner(f"node-{number}", leader)) for number in range(2, 7))
 
 
 def test_node_with_a_cloned_node_key_cannot_follow(bench: Bench) -> None:

@@ -110,17 +110,20 @@ type Role struct {
 // NewLeader returns a role that produces blocks.
 func NewLeader(env *Env) *Role {
 	env.Log.Info().Msg("Starting aggregator node")
-	return newRole(env, true, newProducer(env))
+	return newRole(env, true, newProducer(env), func() *ledger.Block { return nil })
 }
 
 // NewFollower returns a role that syncs blocks from peers and from Raft.
 func NewFollower(env *Env) *Role {
 	env.Log.Info().Msg("Starting syncing node")
-	return newRole(env, false, newFollower(env))
+	follower := newFollower(env)
+	return newRole(env, false, follower, follower.pending)
 }
 
-func newRole(env *Env, leads bool, worker worker) *Role {
-	server := rpc.New(rpc.Sources{Config: env.Config, Store: env.Store, Host: env.Host, Raft: env.Raft, Leads: leads})
+func newRole(env *Env, leads bool, worker worker, pending func() *ledger.Block) *Role {
+	server := rpc.New(rpc.Sources{
+		Config: env.Config, Store: env.Store, Host: env.Host, Raft: env.Raft, Leads: leads, Pending: pending,
+	})
 	return &Role{env: env, leads: leads, worker: worker, server: server}
 }
 

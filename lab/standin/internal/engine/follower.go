@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -39,6 +40,10 @@ type follower struct {
 	mu      sync.Mutex
 	ready   bool
 	waiting map[uint64]*ledger.Block
+
+	// Not behind mu, which is held while a block is executed.
+	received atomic.Pointer[ledger.Block] // the last block that a peer has pushed
+	syncing  atomic.Bool                  // whether the last attempt to fetch a block succeeded
 }
 
 func newFollower(env *Env) *follower {
@@ -113,10 +118,21 @@ func (f *follower) fromPeers(ctx context.Context) error {
 				f.handle(block, "p2p")
 			}
 		}
-		if f.env.Store.Height() < next && !sleep(ctx, fetchPause) {
+		advanced := f.env.Store.Height() >= next
+		f.syncing.Store(advanced)
+		if !advanced && !sleep(ctx, fetchPause) {
 			return nil
 		}
 	}
+}
+
+// pending returns the block that a sync is heading for, or nil. ev-node downloads the headers up to it in advance, but
+// only if its peers have the blocks in between.
+func (f *follower) pending() *ledger.Block {
+	if !f.syncing.Load() {
+		return nil
+	}
+	return f.received.Load()
 }
 
 // followIncluded takes the DA-included height from the peers, but only while this node could read it from the DA layer:
@@ -147,6 +163,7 @@ func (f *follower) receive(b *ledger.Block) bool {
 	if b.Height <= f.env.Store.Height() || b.Verify(f.env.Genesis.ProposerAddress) != nil {
 		return false
 	}
+	f.received.Store(b)
 	f.mu.Lock()
 	waiting := f.waiting[b.Height]
 	f.mu.Unlock()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"evnode.dev/standin/internal/chainstore"
+	"evnode.dev/standin/internal/ledger"
 	"evnode.dev/standin/internal/p2p"
 	"evnode.dev/standin/internal/raftnode"
 	"evnode.dev/standin/internal/settings"
@@ -35,6 +36,9 @@ type Sources struct {
 	Host   *p2p.Host
 	Raft   *raftnode.Node
 	Leads  bool // the role that this server belongs to
+
+	// Pending returns the newest block whose header is known during a sync, or nil.
+	Pending func() *ledger.Block
 }
 
 // An answer is a JSON response object. As in protobuf's JSON, 64-bit numbers are strings.
@@ -117,6 +121,9 @@ func (s Sources) stores(request) (answer, error) {
 	headers := answer{"label": "Header Store"}
 	if state := s.Store.State(); state != nil && state.Height > 0 {
 		headers["head"] = answer{"height": strconv.FormatUint(state.Height, 10), "hash": state.HeaderHash, "time": state.Time}
+		if b := s.Pending(); b != nil && b.Height > state.Height+1 {
+			headers["head"] = answer{"height": strconv.FormatUint(b.Height, 10), "hash": b.Hash(), "time": b.When()}
+		}
 	}
 	return answer{"stores": []answer{headers}}, nil
 }
