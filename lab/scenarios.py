@@ -26,7 +26,7 @@ from lab.shell import exit_on_sigterm
 
 # These need the client that `make geth` builds.
 _EVM = ("adopt", "evm", "images")
-# Left out unless they are named or --extended is given, to keep `make test-all` under an hour on two cores.
+# Left out unless they are named or --extended is given, to keep `make test-all` at about an hour on two cores.
 _EXTENDED = (
     "addresses",
     "adopted",
