@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import shutil
 import signal
-import time
 
 import pytest
 
@@ -121,15 +120,17 @@ def test_header_store_is_ahead_of_the_block_store_during_a_sync(bench: Bench) ->
     def is_ahead_while_syncing(follower: Node) -> bool:
         follower.start()
         follower.wait_rpc()
-        target, deadline = leader.height(), time.monotonic() + 120
-        while time.monotonic() < deadline:
+        target = leader.height()
+
+        def poll() -> str | None:
             head, height = follower.header_store_head()[0], follower.height_or_none() or 0
             if height and head > height + 10:
-                return True
-            if height >= target:
-                break
+                return "ahead"
+            return "synced" if height >= target else None
+
+        outcome = follower.wait("its header store is ahead, or it is in sync", poll, 120.0)
         follower.stop()
-        return False
+        return outcome == "ahead"
 
     # On a busy machine, a whole sync can pass between two polls.
     assert any(is_ahead_while_syncing(bench.joiner(f"node-{number}", leader)) for number in range(2, 7))
