@@ -120,12 +120,15 @@ def main(argv: Sequence[str] | None = None) -> int:
             timed = search(start(), partial(leases.successors, reading), leases.violated, leases.end)
             print(report(f"{reading.__doc__} {start.__doc__}", timed, 0.0), flush=True)
             as_expected = as_expected and timed.complete is (reading is leases.by_its_file)
-    for guard in (next_leader.guarded, next_leader.unguarded):
-        begin_after_a_crash = next_leader.State(faults=2)
-        after = search(
-            begin_after_a_crash, partial(next_leader.successors, guard), next_leader.violated, next_leader.end
-        )
-        print(report(guard.__doc__, after, 0.0), flush=True)
+    for guard, start_state in (
+        (next_leader.guarded, next_leader.State(faults=2)),
+        (next_leader.unguarded, next_leader.State(faults=2)),
+        (next_leader.guarded, next_leader.with_broken_member()),
+        (next_leader.giving_up, next_leader.with_broken_member()),
+    ):
+        after = search(start_state, partial(next_leader.successors, guard), next_leader.violated, next_leader.end)
+        is_broken = any(member.is_broken for member in start_state.members)
+        print(report(f"{guard.__doc__}{' One member is broken.' * is_broken}", after, 0.0), flush=True)
         as_expected = as_expected and after.complete is (guard is next_leader.guarded)
     return 0 if as_expected else 1
 

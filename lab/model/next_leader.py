@@ -10,6 +10,8 @@ never be a second block N+1. What ev-node does depends on how it became the lead
 * a process that was elected right after its start leads without it;
 * a process that loses the leadership, or its quorum, exits and restarts.
 
+One member may be broken: it votes and is elected like any other, but never adds the block to its store.
+
 The guards use the collection's own rule. Timing assumption: half a block time is enough for a follower to store what
 its leader has committed, and for a member that has followed to be elected before one that has only just started.
 """
@@ -17,13 +19,14 @@ its leader has committed, and for a member that has followed to be elected befor
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from itertools import product
 from typing import NamedTuple
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard.rule import Leadership, Step, next_step
 
 QUORUM = 2
 ELECTIONS = 7
-"""The maximum number of elections that are searched."""
+"""The default for the maximum number of elections that are searched."""
 
 
 class Member(NamedTuple):
@@ -34,10 +37,11 @@ class Member(NamedTuple):
     has_block: bool = False
     """Whether the block is in its store."""
     role: str = "waits"
-    """waits, elected (ev-node has not checked its state yet), leads, or ended."""
+    """waits, elected (ev-node has not checked its state yet), leads, ended, or lost for good."""
     has_followed: bool = True
     ended: int = 0
     """How many leaderships its guard has ended."""
+    is_broken: bool = False
 
 
 class State(NamedTuple):
@@ -51,28 +55,36 @@ class State(NamedTuple):
     faults: int = 1
     term: int = 1
     outcome: str = ""
+    elections: int = ELECTIONS
 
     def put(self, index: int, member: Member) -> State:
         return self._replace(members=(*self.members[:index], member, *self.members[index + 1 :]))
 
 
-Guard = Callable[[Leadership], Step]
+Guard = Callable[[Leadership, int], Step]
+"""The decision about a leadership, given how many the member's guard has already ended."""
 Transition = tuple[str, State]
 
 
-def guarded(leadership: Leadership) -> Step:
-    """Every member has its guard, which can prove that the block exists."""
+def guarded(leadership: Leadership, _ended: int) -> Step:
+    """Every member has its guard."""
     return next_step(leadership)
 
 
-def guarded_without_proof(leadership: Leadership) -> Step:
-    """Every member has its guard, which ends one leadership at each height."""
-    return next_step(leadership._replace(is_proven=False))
+def giving_up(leadership: Leadership, ended: int) -> Step:
+    """Every member has a guard that lets it lead after eight interventions."""
+    return Step.LEAD if ended >= 8 else next_step(leadership)
 
 
-def unguarded(_leadership: Leadership) -> Step:
+def unguarded(_leadership: Leadership, _ended: int) -> Step:
     """No member has a guard."""
     return Step.LEAD
+
+
+def with_broken_member() -> State:
+    """Return a state in which the old leader restarts, and the only other member with the block is broken."""
+    old_leader = Member(role="ended", has_followed=False)
+    return State((old_leader, Member(is_broken=True), Member(log=(), role="lost")), faults=0, elections=20)
 
 
 def successors(guard: Guard, state: State) -> Iterator[Transition]:
@@ -84,14 +96,16 @@ def successors(guard: Guard, state: State) -> Iterator[Transition]:
         name = f"node-{index + 1}"
         if member.role == "ended":
             yield f"{name} starts again", state.put(index, member._replace(role="waits"))
-        elif state.faults:
+        elif state.faults and member.role != "lost":
             ended = state.put(index, _ended(member))
             yield f"!the process of {name} ends", ended._replace(faults=state.faults - 1)
     if leader is None:
         candidates = [index for index, member in enumerate(state.members) if _votes(state, member) >= QUORUM]
         followers = [index for index in candidates if state.members[index].has_followed]
-        for index in followers or candidates:
-            if state.term <= ELECTIONS:
+        # A broken member restarts so often that it can win any election.
+        broken = [index for index in candidates if state.members[index].is_broken]
+        for index in sorted({*(followers or candidates), *broken}):
+            if state.term <= state.elections:
                 yield f"node-{index + 1} is elected", _elected(state, index)
     else:
         yield from _lead(guard, state, leader)
@@ -110,7 +124,7 @@ def _lead(guard: Guard, state: State, index: int) -> Iterator[Transition]:
             yield f"node-{other + 1} has the log of {name}", state.put(other, follows)
     holders = [other for other in others if state.members[other].log == leader.log]
     if leader.role == "elected":
-        if leader.has_followed and holders:
+        if leader.has_followed and holders and not leader.is_broken:
             in_time = leader._replace(role="leads", has_block=True)
             yield f"{name} takes the block over and leads", state.put(index, in_time)
         yield f"{name} leads with its store as it is", state.put(index, leader._replace(role="leads"))
@@ -126,21 +140,24 @@ def _apply_guard(guard: Guard, state: State, index: int, holders: list[int]) -> 
     leader, name = state.members[index], f"node-{index + 1}"
     stored = state
     for other in holders:
-        stored = stored.put(other, stored.members[other]._replace(has_block=True))
-    for is_last_moment in (False, True):
+        stored = stored.put(other, stored.members[other]._replace(has_block=not stored.members[other].is_broken))
+    # The guard's own requests to the other members may get no response.
+    for is_last_moment, seen_holders in product((False, True), (0, len(holders))):
         step = guard(
             Leadership(
                 lacks_block=True,
-                holders=len(holders),
+                holders=seen_holders,
                 quorum=QUORUM,
                 is_last_moment=is_last_moment,
                 is_transfer_requested=is_last_moment,
-                interventions=leader.ended,
-                is_proven=True,
-            )
+                has_intervened=leader.ended > 0,
+            ),
+            leader.ended,
         )
         if step is Step.LEAD:
             yield f"{name} produces block N+1 again", state._replace(outcome="there are two blocks N+1")
+        elif step is Step.WAIT and is_last_moment:
+            yield f"the guard of {name} waits too long", state._replace(outcome="there are two blocks N+1")
         elif step is Step.TRANSFER:
             for successor in holders:
                 given_up = stored.put(index, _ended(leader)._replace(ended=leader.ended + 1))

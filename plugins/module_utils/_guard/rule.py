@@ -4,26 +4,24 @@
 
 """Decide what to do about a new leader whose block store lacks a block that its Raft log has.
 
-ev-node reads its Raft state 50 ms after its election. If the members take longer to commit the last block, it leads
-without that block, and signs that height again. Its first own block comes one block time later at the earliest. Until
-then:
+ev-node reads its Raft state 50 ms after its election. If the members take longer to commit the last block, or the node
+has not been a follower since its start, it leads without that block, and signs that height again. Its first own block
+comes one block time later at the earliest. Until then:
 
-* It must remain the leader until its first log entry has reached another member, because only that commits the block.
+* It should remain the leader until its first log entry has reached another member, because only that commits the block.
 * A follower adds the committed block to its store, so such a member must be the next leader.
 * ev-node exits when it loses leadership. If the other members are no quorum without it, the next leader would lose its
   quorum at once and exit too. In that case the node is killed at the last moment. The next leader keeps running, and is
   elected as soon as a member is back.
 
-``lab/model/next_leader.py`` model-checks this rule.
+The rule fails closed: such a leader never produces a block, however often it is elected. An operator can end a halt,
+but cannot undo a fork. ``lab/model/next_leader.py`` model-checks this rule.
 """
 
 from __future__ import annotations
 
 import enum
 import typing as t
-
-MAX_INTERVENTIONS = 8
-"""How often the guard intervenes at one height if the block is proven to exist. Block production stops meanwhile."""
 
 
 class Step(enum.Enum):
@@ -49,25 +47,21 @@ class Leadership(t.NamedTuple):
     """Whether the first block is imminent."""
     is_transfer_requested: bool = False
     """Whether another member was already asked to start an election."""
-    interventions: int = 0
-    """In how many other terms this guard has intervened at the same height."""
-    is_proven: bool = False
-    """Whether the node itself confirms that it lacks the block."""
+    has_intervened: bool = False
+    """Whether this guard has ended an earlier term at the same height."""
 
 
 def next_step(leadership: Leadership) -> Step:
-    """Return what to do now.
-
-    Without a proof, the guard intervenes only once per height, because it may be wrong itself.
-    """
+    """Return what to do now."""
     if leadership.lacks_block is False:
         return Step.LEAD
+    if leadership.lacks_block and leadership.is_last_moment:
+        return Step.KILL
     if not leadership.is_node_check_done:
         return Step.WAIT
-    if leadership.interventions >= (MAX_INTERVENTIONS if leadership.is_proven else 1):
+    # Only once per height without evidence, or a new log format would halt every cluster.
+    if leadership.lacks_block is None and leadership.has_intervened:
         return Step.LEAD
     if leadership.holders >= leadership.quorum and not leadership.is_transfer_requested:
         return Step.TRANSFER
-    if leadership.is_last_moment and leadership.lacks_block is None:
-        return Step.LEAD
-    return Step.KILL if leadership.is_last_moment and leadership.holders else Step.WAIT
+    return Step.LEAD if leadership.is_last_moment else Step.WAIT

@@ -30,6 +30,11 @@ def test_with_guards_the_chain_continues_from_every_state() -> None:
     assert found.complete and set(found.ends) == {"block production continues"}
 
 
-def test_guard_without_proof_tolerates_only_one_failure() -> None:
-    assert search_failover(next_leader.guarded_without_proof).complete
-    assert search_failover(next_leader.guarded_without_proof, faults=1).broken
+def test_a_broken_member_never_signs_again_however_often_it_is_elected() -> None:
+    def search_with(guard: next_leader.Guard) -> SearchResult[Any]:
+        steps = partial(next_leader.successors, guard)
+        return search(next_leader.with_broken_member(), steps, next_leader.violated, next_leader.end)
+
+    assert search_with(next_leader.giving_up).broken == "there are two blocks N+1"
+    found = search_with(next_leader.guarded)
+    assert found.complete and "block production continues" in found.ends
