@@ -74,7 +74,7 @@ tests:
       - eval_time: 4m
         alertname: EvnodeSecondBlock
         exp_alerts:
-          - exp_labels: {severity: ticket, chain_id: c, instance: node-1}
+          - exp_labels: {severity: page, chain_id: c, instance: node-1}
             exp_annotations:
               summary: "node-1 may have double-signed height 1234567 after its election"
               runbook_url: docs/troubleshoot/alerts.md#evnodesecondblock

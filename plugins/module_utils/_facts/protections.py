@@ -46,6 +46,7 @@ def find_missing(
         "dead-connections": _socket_destroy_problem(run),
         "guard": _service_problem(service_unit(GUARD, unit), run),
         "guard-raft-log": _guard_raft_log_problem(unit),
+        "store-flush": _store_flush_problem(unit),
         "watch": _service_problem(service_unit(WATCH, unit), run, may_be_disabled=True),
     }
     return [{"protection": name, **problem._asdict()} for name, problem in problems.items() if problem]
@@ -141,6 +142,13 @@ def _guard_raft_log_problem(unit: str) -> Problem | None:
         "install an ev-node version that this collection supports, or upgrade the collection. See "
         "docs/troubleshoot/alerts.md#evnodeguardcannotreadlog",
     )
+
+
+def _store_flush_problem(unit: str) -> Problem | None:
+    status = guard_state.read_status(guard_state.guard_directory(unit))
+    if not status or not status.flush_error:
+        return None
+    return Problem(status.flush_error, "check the disk, and that the node's account can read that path")
 
 
 def _install_remedy(tool: str) -> str:

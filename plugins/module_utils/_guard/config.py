@@ -26,6 +26,10 @@ class GuardConfig(t.NamedTuple):
     """The runtime directory, see ``guard_state``."""
     service: str = ""
     """The name of the node's systemd unit."""
+    store: str = ""
+    """The directory with the node's databases. Empty in the units of earlier releases, like the fields below."""
+    mode_link: TrustedPath = TrustedPath("")
+    watch_port: int = 0
 
     @property
     def raft_port(self) -> int:

@@ -18,7 +18,6 @@ from .._facts import wrapper
 from .._facts.origin import read_cgroup
 from .._system.procfs import LISTEN, PROC, find_socket_holders, stat_fields, tcp_sockets
 from .._system.trusted_path import join
-from .._system.wait import boot_clock
 
 _PARENT, _STARTED = 1, 19
 """Fields of a process's ``stat`` after its name: the parent's PID, and the start time in ticks since boot."""
@@ -30,17 +29,13 @@ class NodeProcess:
     def __init__(self, port: int, service: str) -> None:
         self._port, self._service = port, service
 
-    def age_s(self) -> float:
-        """Return for how long the node has run; 0 if it was not found."""
-        fields = stat_fields(f"/proc/{self.find()}/stat")
-        return boot_clock() - int(fields[_STARTED]) / os.sysconf("SC_CLK_TCK") if fields else 0.0
-
-    def kill(self) -> bool:
+    def kill(self, pid: int = 0) -> bool:
         """Kill the node so that systemd restarts it; return False if it was not found or could not be killed.
 
-        SIGKILL, because ev-node exits with status 0 on SIGTERM and would stay down.
+        ``pid`` is a recent result of ``find``. SIGKILL, because ev-node exits with status 0 on SIGTERM and would stay
+        down.
         """
-        return _send_signal(self.find(), signal.SIGKILL)
+        return _send_signal(pid or self.find(), signal.SIGKILL)
 
     def find_killable(self) -> int | None:
         """Return the node's PID if this process has permission to signal it."""

@@ -33,8 +33,15 @@ logger = logging.getLogger(__name__)
 class RaftLogCheck:
     """Publishes its result in the guard's status. Call ``poll`` every ``POLL_INTERVAL_S`` seconds."""
 
-    def __init__(self, config: GuardConfig, node: NodeClient | None = None) -> None:
+    def __init__(
+        self,
+        config: GuardConfig,
+        node: NodeClient | None = None,
+        flush_error: t.Callable[[], str | None] = lambda: None,
+    ) -> None:
+        """``flush_error`` returns the other part of the guard's status."""
         self._config, self._node = config, node or NodeClient(config.rpc_address)
+        self._flush_error = flush_error
         self._failures = 0
         self._error: str | None = None
 
@@ -43,7 +50,7 @@ class RaftLogCheck:
         with contextlib.suppress(HaError):
             self._record_result(self._find_mismatch())
         with contextlib.suppress(HaError):
-            write_status(self._config.directory, GuardStatus(VERSION, self._error))
+            write_status(self._config.directory, GuardStatus(VERSION, self._error, self._flush_error()))
 
     def _record_result(self, mismatch: str | None) -> None:
         self._failures = self._failures + 1 if mismatch else 0

@@ -11,6 +11,7 @@ there.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import typing as t
 
@@ -21,13 +22,17 @@ from .._system.service_names import GUARD, runtime_directory
 from .._system.trusted_path import TrustedPath, join
 
 LOGGED_HEIGHT = "logged_height"
-"""The height of the newest block in the member's Raft log."""
+"""The height of the highest block in the member's Raft log."""
+STORED_HEIGHT = "stored_height"
+"""The height of the member's block store when its node last responded."""
 UNGUARDED_HEIGHT = "unguarded_height"
 """The newest height at which the member remained the leader although it may have lacked a block."""
 CANNOT_KILL = "cannot_kill"
 """Exists while the guard cannot find or signal the node."""
 START_REQUESTED, START_ALLOWED = "start_requested", "start_allowed"
 """The first leader's unit creates the first while it delays its node, the guard the second if another member leads."""
+HAS_LED = "has_led"
+"""Created by the guard if the node leads, and removed by its next start: that exit was no crash, see ``crash_loop``."""
 _STATUS = "status.json"
 _MAX_BYTES = 4096
 
@@ -36,6 +41,8 @@ class GuardStatus(t.NamedTuple):
     version: str
     raft_log_error: str | None
     """Why the guard cannot read the Raft log that the node writes."""
+    flush_error: str | None = None
+    """Why the guard cannot flush the block store."""
 
 
 def guard_directory(unit: str) -> TrustedPath:
@@ -54,14 +61,22 @@ def read_status(directory: TrustedPath) -> GuardStatus | None:
         return None
     try:
         fields = parse_json(content)
-        error = fields["raft_log_error"]
-        return GuardStatus(printable(fields["version"]), None if error is None else printable(error))
+        errors = fields["raft_log_error"], fields.get("flush_error")
+        return GuardStatus(
+            printable(fields["version"]), *(None if text is None else printable(text) for text in errors)
+        )
     except (ValueError, LookupError, TypeError, AttributeError):
         raise HaError(f"{path} does not contain a valid status. Restart the guard service, which writes it") from None
 
 
+def publish_height(directory: TrustedPath, name: str, height: int) -> None:
+    """Write one of the heights above. A failure must not keep the guard from its job."""
+    with contextlib.suppress(HaError):
+        write_atomic(join(directory, name), str(height).encode(), mode=0o644)
+
+
 def read_height(directory: TrustedPath, name: str) -> int:
-    """Return ``LOGGED_HEIGHT`` or ``UNGUARDED_HEIGHT``, or 0 if the guard has not written it."""
+    """Return one of the heights above, or 0 if the guard has not written it."""
     path = join(directory, name)
     try:
         return int(read_bytes(path, max_bytes=_MAX_BYTES, follow_link=False) or 0)

@@ -27,7 +27,7 @@ from .._system.errors import HaError, printable
 from .flags import mask_setting as without_secrets
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Callable, Iterator, Mapping
 
 MAX_BYTES = 32 << 20
 """Maximum size of a reply, including headers. A block of 20 MB is 27 MB of JSON."""
@@ -80,10 +80,12 @@ def request(
     timeout: float,
     max_bytes: int = MAX_BYTES,
     headers: Mapping[str, str] | None = None,
+    keep: Callable[[socket.socket], None] | None = None,
 ) -> Reply:
     """Send a GET, or a POST if there is a body, and return the reply. ``timeout`` limits the whole request.
 
     Credentials in the URL are sent as HTTP Basic authentication. Proxy environment variables are ignored.
+    ``keep`` gets the open connection after the reply, and has to close it. It is for plain HTTP only.
     """
     deadline = time.monotonic() + timeout
     try:
@@ -95,13 +97,16 @@ def request(
             connection = http.client.HTTPConnection(parts.hostname, port)
             connection.sock = t.cast("socket.socket", _Stream(sock, deadline, max_bytes))
             target = urllib.parse.urlunsplit(("", "", parts.path or "/", parts.query, ""))
-            all_headers = {"Connection": "close", **_authorization(parts), **(headers or {})}
+            all_headers = {"Connection": "keep-alive" if keep else "close", **_authorization(parts), **(headers or {})}
             if json_body is None:
                 connection.request("GET", target, headers=all_headers)
             else:
                 all_headers["Content-Type"] = "application/json"
                 connection.request("POST", target, body=json.dumps(json_body).encode(), headers=all_headers)
-            return _read_reply(connection.getresponse())
+            reply = _read_reply(connection.getresponse())
+            if keep:
+                keep(sock.dup())
+            return reply
     except (socket.timeout, TimeoutError) as exc:
         raise HttpError("timeout", url, f"no answer within {timeout:g} s") from exc
     except ConnectionRefusedError as exc:

@@ -32,6 +32,10 @@ class RaftProbeError(HaError):
     """No Raft member answered; the message gives the reason."""
 
 
+class RaftPortClosedError(RaftProbeError):
+    """Nothing listens on the port."""
+
+
 class RaftMember(t.NamedTuple):
     """A member that responded: its node ID, advertised address, term, and last Raft log index."""
 
@@ -137,7 +141,8 @@ def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float)
     except socket.timeout as exc:
         raise RaftProbeError(f"{address} gave no Raft answer within {timeout:g} s") from exc
     except OSError as exc:
-        raise RaftProbeError(f"{address} cannot be reached: {exc.strerror or exc}") from exc
+        error_type = RaftPortClosedError if isinstance(exc, ConnectionRefusedError) else RaftProbeError
+        raise error_type(f"{address} cannot be reached: {exc.strerror or exc}") from exc
 
 
 def encode_message(kind: int, fields: dict[str, str | int]) -> bytes:

@@ -10,6 +10,7 @@ running: nothing is locked, and a read that overlaps with a write is repeated.
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import re
 import struct
@@ -21,7 +22,7 @@ from .._system.files import FileError, open_regular
 from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Mapping
 
 LOG = "raft-log.db"
 STABLE = "raft-stable.db"
@@ -60,6 +61,10 @@ class RaftStoreError(HaError):
     """A Raft directory's files cannot be read."""
 
 
+class LogBusyError(RaftStoreError):
+    """The node has written to the log during every attempt to read it. The log itself may be fine."""
+
+
 class LogTail(t.NamedTuple):
     """The tail of a Raft log: the entries of its newest term, and its newest block."""
 
@@ -93,7 +98,7 @@ def blocks(path: TrustedPath) -> Iterator[tuple[int, int]]:
 def read_tail(path: TrustedPath) -> LogTail:
     """Return the tail of a ``raft-log.db``, even while the node is writing to it.
 
-    Raises RaftStoreError if the node writes faster than the log can be read.
+    Raises LogBusyError if the node writes faster than the log can be read.
     """
     for _attempt in range(_ATTEMPTS):
         before = last_transaction(path)
@@ -106,7 +111,38 @@ def read_tail(path: TrustedPath) -> LogTail:
             continue
         if last_transaction(path) == before:
             return newest
-    raise RaftStoreError(f"{path} changed during each of {_ATTEMPTS} reads")
+    raise LogBusyError(f"{path} changed during each of {_ATTEMPTS} reads")
+
+
+def highest_block(path: TrustedPath, before_term: float = math.inf, known: Mapping[int, int] | None = None) -> int:
+    """Return the greatest block height in the terms before ``before_term``, committed or not; 0 if there is none.
+
+    That is not the newest block if a leader has signed a height again. ``known`` has earlier results by their
+    ``before_term``, at which the scan ends. They survive a truncation, because in one cluster the same entries precede
+    a term in every log.
+    """
+    for _attempt in range(_ATTEMPTS):
+        before = last_transaction(path)
+        try:
+            return _scan_highest_block(path, before_term, known or {})
+        except RaftStoreError:
+            if last_transaction(path) == before:
+                raise
+    raise LogBusyError(f"{path} changed during each of {_ATTEMPTS} reads")
+
+
+def _scan_highest_block(path: TrustedPath, before_term: float, known: Mapping[int, int]) -> int:
+    """A long scan overlaps with writes. A page that the node has reused meanwhile breaks the order of the indexes."""
+    highest, previous_key = 0, None
+    for key, entry in _read_newest_first(path):
+        if previous_key is not None and key >= previous_key:
+            raise RaftStoreError(f"{path} has entries that are out of order")
+        previous_key = key
+        if entry.endswith(_COMMAND) and (term := _parse_term(path, entry)) < before_term:
+            highest = max(highest, _parse_height(path, entry))
+            if term in known:
+                return max(highest, known[term])
+    return highest
 
 
 def last_transaction(path: TrustedPath) -> int:

@@ -11,6 +11,8 @@ import os
 import typing as t
 
 from .._member.guard_state import guard_directory
+from .._member.mode import link_path
+from .._member.store import member_path
 from .._node.raft_store import LOG
 from .._system.packed import pack
 from .._system.service_names import GUARD, service_name
@@ -36,9 +38,12 @@ def build_spec(member: Member) -> install.ServiceSpec:
         "block_time_s": node["block_time_s"],
         "directory": guard_directory(member.unit),
         "service": member.service,
+        "store": member_path(str(node["db_path"])),
+        "mode_link": link_path(member.config_dir, member.unit),
+        "watch_port": member.watch_port or 0,
     }
     settings = [
-        # It reads the Raft log, and may have to kill the node.
+        # It reads the Raft log, flushes the block store, and may have to kill the node.
         ("User", str(node["user"])),
         ("Group", str(node["group"])),
         # It must act within a block time, also on a busy host.
@@ -55,5 +60,8 @@ def build_spec(member: Member) -> install.ServiceSpec:
         ("PrivateTmp", "yes"),
         ("MemoryMax", "512M"),
     ]
-    unit = install.render_daemon_unit(f"Double-signing guard for {member.unit}", service, json.dumps(config), settings)
+    # After a power loss, the first election is the one that most needs the guard.
+    unit = install.render_daemon_unit(
+        f"Double-signing guard for {member.unit}", service, json.dumps(config), settings, before=member.service
+    )
     return install.ServiceSpec(service, pack("_guard.daemon"), unit)

@@ -65,15 +65,24 @@ def locate_service(kind: str, member: Member) -> Service:
 
 
 def render_daemon_unit(
-    description: str, service: Service, argument: str, settings: Sequence[tuple[str, unit_writer.Value]]
+    description: str,
+    service: Service,
+    argument: str,
+    settings: Sequence[tuple[str, unit_writer.Value]],
+    *,
+    before: str | None = None,
 ) -> str:
-    """Return the unit of a zipapp that uses ``_system.daemon``. No other unit depends on it."""
+    """Return the unit of a zipapp that uses ``_system.daemon``. No other unit depends on it.
+
+    ``before``: a unit that waits at boot until this service is ready or has failed.
+    """
     return unit_writer.unit(
         {
             "Unit": [
                 ("Description", description),
                 ("After", "network-online.target"),
                 ("Wants", "network-online.target"),
+                *([("Before", unit_writer.Units([before]))] if before else []),
                 ("StartLimitIntervalSec", "0"),
             ],
             "Service": [

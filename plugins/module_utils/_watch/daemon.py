@@ -13,6 +13,7 @@ import os
 import typing as t
 from functools import partial
 
+from .._member import successor
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
 from .._member.history import HistoryRecord
 from .._member.raft_record import RaftLogs, RaftRecord
@@ -68,7 +69,9 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
         cluster = stalled_leader.Cluster(**config.cluster)
         client = ExecutionClient(config.execution_rpc, timeout=_RPC_TIMEOUT_S) if config.execution_rpc else None
         node = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S)
-        monitor = stalled_leader.StalledLeaderMonitor(cluster, node, client)
+        successors = successor.Successors(cluster.others, config.port)
+        monitor = stalled_leader.StalledLeaderMonitor(cluster, node, client, successors=successors)
+        tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
         tasks.append(poll_forever("stalled leader check", monitor.poll, stalled_leader.POLL_INTERVAL_S))
         if config.raft_logs:
             failover = fast_failover.FailoverMonitor(

@@ -47,6 +47,8 @@ _MIN_VOTE_TIMEOUT_S, _MAX_VOTE_TIMEOUT_S = 0.1, 0.5
 """The limits of the first election's timeout, which grows with the RTT."""
 _MAX_MISSING_BLOCKS = 1
 """How many blocks of its Raft log a node may lack: ev-node adds that many to its store when it is elected."""
+_CANDIDATE_DELAY_S = 1.0
+"""How long a member waits for each better candidate, whose node may lag or whose watch service may be off."""
 _MAX_ELECTION_RETRIES = 4
 """A member keeps three connections to each peer, and each stale one can lose a vote request."""
 _PRE_VOTE_WINDOW_S = 5.0
@@ -88,6 +90,8 @@ class FailoverMonitor:
         """This member's last Raft index at the first block that was seen. A new cluster's log starts below it."""
         self._gone: str | None = None
         """The leader that did not respond at the last poll."""
+        self._gone_at = 0.0
+        """When it first did not respond."""
         self._term = 0
         """The Raft term at that poll."""
         self._has_served_rpc = False
@@ -130,7 +134,7 @@ class FailoverMonitor:
         self._gone = self._find_gone_leader(now)
         # Probed twice, because a single packet can get lost.
         if not self._gone or self._gone != gone_before:
-            self._term = query_member(self._own_address).term if self._gone else 0
+            self._term, self._gone_at = query_member(self._own_address).term if self._gone else 0, now
             return
         if not self._is_best_candidate():
             return
@@ -241,7 +245,7 @@ class FailoverMonitor:
         return has_no_leader(self._own_address, self._node_id)
 
     def _is_best_candidate(self) -> bool:
-        """Return whether this member has the longest Raft log of a quorum, and is the first one of those that do.
+        """Return whether this member has the longest Raft log of a quorum, and its turn among those that do has come.
 
         In a new cluster, the handover chooses the first leader. A lagging node would lead without blocks that the
         others have, and its lag points to a slow link rather than a dead leader.
@@ -256,8 +260,10 @@ class FailoverMonitor:
                         address, timeout=self._scale_timeout(other, _MIN_INDEX_TIMEOUT_S)
                     ).last_index
         has_quorum = 2 * len(logs) > len(self._others) + 1
-        is_first = min(logs, key=lambda member: (-logs[member], member)) == self._node_id
-        return has_quorum and is_first and logs[self._node_id] >= self._index
+        candidates = sorted(member for member, index in logs.items() if index == max(logs.values()))
+        waited_s = self._clock.monotonic() - self._gone_at if self._gone else 0.0
+        is_its_turn = self._node_id in candidates[: 1 + int(waited_s / _CANDIDATE_DELAY_S)]
+        return has_quorum and is_its_turn and logs[self._node_id] >= self._index
 
 
 def _responds(address: str, timeout_s: float) -> bool:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Serve ``/leader`` for load balancers and ``/metrics`` for Prometheus.
+"""Serve ``/leader`` for load balancers, ``/metrics`` for Prometheus, and ``/in-sync`` for the other members.
 
 A follower accepts transactions but never includes them in a block, so clients must be routed to the leader.
 """
@@ -16,11 +16,16 @@ import math
 import resource
 import typing as t
 
+from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
 from .._member.history import History, HistoryRecord
+from .._member.successor import IN_SYNC_ROUTE, MAX_LAG
+from .._node.rpc import NodeClient
+from .._system.errors import HaError
 from .config import WatchConfig
 from .metrics import is_producer, render_metrics
 
 _REQUEST_TIMEOUT_S = 5.0
+_RPC_TIMEOUT_S = 0.3  # the other members wait for 0.5 s
 _CACHE_S = 0.2
 _MAX_CONNECTIONS = 256
 _MAX_CONNECTIONS_PER_ADDRESS = 16
@@ -100,7 +105,18 @@ def _render_leader(config: WatchConfig, _history: History | None) -> tuple[int, 
     return (200, "leader\n") if is_producer(config) else (503, "not the leader\n")
 
 
+def _render_in_sync(config: WatchConfig, _history: History | None) -> tuple[int, str]:
+    """Return whether the node responds, and has about the blocks that its Raft log has."""
+    try:
+        logged = read_height(guard_directory(config.unit), LOGGED_HEIGHT)
+        is_in_sync = logged - NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S).state()["height"] <= MAX_LAG
+    except HaError:
+        is_in_sync = False
+    return (200, "in sync\n") if is_in_sync else (503, "not in sync\n")
+
+
 _ROUTES: dict[str, t.Callable[[WatchConfig, History | None], tuple[int, str]]] = {
     "/leader": _render_leader,
+    IN_SYNC_ROUTE: _render_in_sync,
     "/metrics": lambda config, history: (200, render_metrics(config, history)),
 }

@@ -16,6 +16,7 @@ import logging
 import math
 import typing as t
 
+from .._member.successor import MAX_LAG, Successors
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member, trigger_election
 from .._node.rpc import NodeClient
@@ -23,8 +24,6 @@ from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 POLL_INTERVAL_S = 0.5
-MAX_LAG = 5
-"""How many blocks a node or its client may be behind and still count as in sync."""
 _GRACE_S = 6.0
 """Added to two block times if the cause of a stall is unknown: ev-node may wait that long for a peer."""
 _KNOWN_CAUSE_GRACE_S = 1.0
@@ -57,7 +56,10 @@ class StalledLeaderMonitor:
         node: NodeClient,
         execution: ExecutionClient | None = None,
         clock: Clock = SYSTEM_CLOCK,
+        *,
+        successors: Successors | None = None,
     ) -> None:
+        self._successors = successors or Successors(cluster.others, clock=clock)
         self._cluster, self._node, self._execution, self._clock = cluster, node, execution, clock
         self._heights = (0, 0)
         """This node's height, and the highest one that it knows of, which is 0 while new blocks keep arriving."""
@@ -151,9 +153,9 @@ class StalledLeaderMonitor:
         return None
 
     def _choose_successor(self) -> str | None:
-        """Return the next member with the longest Raft log, because no other one would get the votes."""
+        """Return the best of the members that respond."""
         indexes = {}
         for address in self._cluster.others:
             with contextlib.suppress(HaError):
                 indexes[address] = query_member(address).last_index
-        return max(indexes, key=lambda address: indexes[address], default=None)
+        return self._successors.choose(indexes, self._heights[0])

@@ -1,0 +1,81 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Find the databases in a node's store directory, and flush them from outside the node."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+
+if t.TYPE_CHECKING:
+    from collections.abc import Iterator
+
+_BLOCK_STORES = ("testapp", "evm-single", "standin")
+"""The names that ev-node's own applications and the lab's stand-in give their block store."""
+_APPLICATION = "executor"
+_TABLES = (".sst", ".ldb")
+"""Immutable files, which a database flushes itself before it uses them. There may be thousands."""
+_VALUE_LOG, _WRITE_AHEAD_LOG = ".vlog", ".mem"
+_MAX_DEPTH = 3
+
+
+def list_databases(store: str) -> list[str]:
+    """Return the names of the subdirectories of a store directory, with the application's first."""
+    with os.scandir(store) as entries:
+        names = [entry.name for entry in entries if entry.is_dir() and entry.name != "lost+found"]
+    return sorted(names, key=lambda name: (name != _APPLICATION, name in _BLOCK_STORES, name))
+
+
+class Flusher:
+    """Flushes what has changed in a store directory, in an order in which a power loss leaves it usable.
+
+    The application comes first, because one that does not replay blocks cannot catch up with a block store that is
+    ahead of it. In a Badger database the value logs come first, because the write-ahead log refers to them.
+    """
+
+    def __init__(self, store: str) -> None:
+        self._store = store
+        self._flushed: dict[str, tuple[int, int, int]] = {}
+
+    def flush(self) -> None:
+        """Raise OSError if the directory is missing, or a file cannot be flushed."""
+        flushed = {}
+        databases = [_list_files(os.path.join(self._store, name), _MAX_DEPTH) for name in list_databases(self._store)]
+        # Listed before the first flush. The longer the flushes are apart, the likelier a block comes between them.
+        for paths in [sorted(files, key=_flush_order) for files in (_list_files(self._store, 0), *databases)]:
+            active_logs = [path for path in paths if path.endswith(_VALUE_LOG)][-1:]
+            for path in paths:
+                with contextlib.suppress(FileNotFoundError):  # a running database deletes files
+                    status = os.stat(path)
+                    state = status.st_ino, status.st_size, status.st_mtime_ns
+                    # Badger maps these into memory, and not every file system updates their time on such a write.
+                    is_mapped = path in active_logs or path.endswith(_WRITE_AHEAD_LOG)
+                    if is_mapped or self._flushed.get(path) != state:
+                        _flush_file(path)
+                    if not is_mapped:
+                        flushed[path] = state
+        self._flushed = flushed
+
+
+def _flush_order(path: str) -> tuple[bool, str]:
+    return path.endswith(_WRITE_AHEAD_LOG), path
+
+
+def _list_files(directory: str, depth: int) -> Iterator[str]:
+    with contextlib.suppress(FileNotFoundError), os.scandir(directory) as entries:
+        for entry in entries:
+            if entry.is_file(follow_symlinks=False) and not entry.name.endswith(_TABLES):
+                yield entry.path
+            elif depth and entry.is_dir(follow_symlinks=False):
+                yield from _list_files(entry.path, depth - 1)
+
+
+def _flush_file(path: str) -> None:
+    fd = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
+    try:
+        os.fdatasync(fd)
+    finally:
+        os.close(fd)
