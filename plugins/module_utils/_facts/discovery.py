@@ -22,6 +22,7 @@ import secrets
 import time
 import typing as t
 
+from .._member import crash_loop
 from .._member import mode as _mode
 from .._node import block_log, version
 from .._node import flags as _node_flags
@@ -530,9 +531,10 @@ def _describe_wrapper(
 def _pre_start_duration_s(commands: Sequence[Sequence[t.Any]]) -> float:
     """Return how many seconds the operator's ``ExecStartPre=`` commands took at the last start.
 
-    The collection's own command is ignored, because it delays only unplanned starts. systemd reports microseconds.
+    The collection's own commands are ignored, because they delay only unplanned starts. systemd reports microseconds.
     """
-    spans = [(command[4], command[6]) for command in commands if len(command) > 6 and RETURNS_LATE not in command[1]]
+    own = {RETURNS_LATE, crash_loop.COMMAND_NAME}
+    spans = [(command[4], command[6]) for command in commands if len(command) > 6 and own.isdisjoint(command[1])]
     return float(round(sum(end - begin for begin, end in spans if end > begin) / 1e6, 3))
 
 

@@ -22,8 +22,10 @@ from .._system.paths import FIRST_DROP_IN, MARK, MAX_FIRST_ELECTION_S, RESTART_D
 from .._system.trust import CODE_LOADING
 from .._system.trusted_path import TrustedPath, join, with_suffix
 from .._system.unit_writer import Command, Units, Value, Verbatim, Words, unit
+from . import crash_loop
 from .guard_state import START_ALLOWED, START_REQUESTED, guard_directory
 from .incomplete_copy import marker_path
+from .mode import link_path
 from .store import member_path
 
 if t.TYPE_CHECKING:
@@ -86,7 +88,13 @@ def drop_in_texts(member: Member) -> dict[TrustedPath, str]:
         member.last_drop_in: unit(
             {
                 "Unit": _joiner_conditions(member),
-                "Service": [("Type", "exec"), *account, ("ExecStart", ""), *_node_service(member)],
+                "Service": [
+                    ("Type", "exec"),
+                    *account,
+                    ("ExecStart", ""),
+                    _crash_loop_delay(member),
+                    *_node_service(member),
+                ],
             },
             comments=[hint],
         ),
@@ -99,10 +107,14 @@ def _common_unit(member: Member) -> Settings:
         ("ConditionPathExists", f"!{fence_path(member.unit)}"),
         # Never start on an incomplete store: it may open and still lack blocks.
         ("ConditionPathExists", f"!{marker_path(member.state)}"),
-        # A node exits when it loses leadership, so several restarts in a row are normal.
-        ("StartLimitIntervalSec", "300"),
-        ("StartLimitBurst", "50"),
+        # systemd must never give up on a voter. ``crash_loop`` slows the restarts down instead.
+        ("StartLimitIntervalSec", "0"),
     ]
+
+
+def _crash_loop_delay(member: Member) -> tuple[str, Value]:
+    """Only for the last drop-in, which every member has once. A repeated command would count each crash twice."""
+    return "ExecStartPre", Command(crash_loop.delay_command(member.unit, link_path(member.config_dir, member.unit)))
 
 
 def _node_service(member: Member) -> Settings:
@@ -130,6 +142,7 @@ def _sequencer_drop_in(member: Member, settings: Sequence[tuple[str, str]]) -> s
                 ("ExecStart", ""),
                 *_operator_commands(settings),
                 *_replace_script_settings(member, settings),
+                _crash_loop_delay(member),
                 ("ExecStartPre", Command(_delay_command(member))),
                 ("TimeoutStartSec", "infinity"),
                 *_node_service(member),

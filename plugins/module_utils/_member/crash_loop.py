@@ -1,0 +1,83 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Delay the restarts of a member that keeps crashing, and tell whether one does.
+
+A node that has just started is the likeliest to be elected with blocks missing, and each such election costs the
+healthy members time. It is never stopped for good: it may be needed as a voter, and its problem may pass. systemd's
+RestartSteps= needs version 254, never resets, and would also count the exit after every lost leadership.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from .._system import systemd
+from .._system.files import read_bytes
+from .._system.trusted_path import join
+from .guard_state import HAS_LED, guard_directory
+
+if t.TYPE_CHECKING:
+    from .._system.process import Runner
+
+COMMAND_NAME = "evnode-ha-restart-delay"
+"""Identifies the command among a unit's ExecStartPre= lines."""
+MIN_CRASHES = 3
+"""So many crashes in a row are a crash loop."""
+DELAYS_S = (2, 4, 8, 16, 30)
+"""Added to RestartSec=, from ``MIN_CRASHES`` on. The last one is the cap."""
+_RESET_AFTER_S = 60
+"""A node that has run for this long starts with a count of 0."""
+_RECOVERED_AFTER_S = 20
+"""A node that has run for this long is no longer reported."""
+_RECORD = "crashes"
+"""In the guard's directory: the count, and the Unix time of the node's last start."""
+_RESTART_MESSAGE_ID = "5eb03494b6584870a536b337290809b3"  # systemd's "Scheduled restart job"
+
+
+def delay_command(unit: str, mode_link: str) -> list[str]:
+    """Return the command that counts a member's crashes and delays its start. It runs as the service account.
+
+    It does nothing outside a cluster or without a guard, and never fails. A start by an operator or a run resets
+    systemd's count of restarts, and with it this one.
+    """
+    # $1: the unit. $2: the record. $3: the guard's mark that the last process was the leader. $4: the mode link.
+    steps = "".join(f"{count}) delay={delay} ;; " for count, delay in enumerate(DELAYS_S[:-1], MIN_CRASHES))
+    script = (
+        "export PATH=/usr/bin:/bin; "
+        'test -w "${2%/*}" && test "$(readlink "$4")" = raft || exit 0; '
+        'now=$(date +%s) delay=0; read -r count started 2>/dev/null <"$2"; '
+        "case $count:$started in :*|*:|*[!0-9:]*|0[0-9]*|*:0*|*:*:*) count=0 started=0 ;; esac; "
+        f"if test $((now - started)) -ge {_RESET_AFTER_S} || "
+        'test "$(systemctl show --property=NRestarts --value -- "$1")" = 0; then count=0; '
+        f'elif ! test -e "$3"; then count=$((count + 1)); '
+        f"test $count -lt {MIN_CRASHES} || case $count in {steps}*) delay={DELAYS_S[-1]} ;; esac; fi; "
+        'rm -f "$3"; echo "$count $((now + delay))" >"$2"; '
+        'test $delay = 0 || { echo "The node has crashed $count times in a row, and starts in $delay s."; '
+        "sleep $delay; }; exit 0"
+    )
+    directory = guard_directory(unit)
+    files = [join(directory, _RECORD), join(directory, HAS_LED), mode_link]
+    return ["/bin/sh", "-c", script, COMMAND_NAME, f"{unit}.service", *files]
+
+
+def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
+    """Return how often in a row a member's node has crashed if it is in a crash loop, or else 0.
+
+    ``since_s``: how long the unit has been in its current state.
+    """
+    state = systemd.active_state(f"{unit}.service", run=run)
+    if state == "inactive" or (state == "active" and (since_s or 0) >= _RECOVERED_AFTER_S):
+        return 0
+    record = read_bytes(join(guard_directory(unit), _RECORD), max_bytes=4096, follow_link=False)
+    if record is None:
+        # Without a guard, or with the unit of an earlier release, every recent restart counts.
+        match = [f"UNIT={unit}.service", f"MESSAGE_ID={_RESTART_MESSAGE_ID}", "_PID=1"]
+        command = ["journalctl", "--no-pager", "--quiet", "--output=cat", f"--since=-{_RESET_AFTER_S}s", *match]
+        count = len(run(command).stdout.splitlines())
+    else:
+        found = re.match(rb"\d{1,9}(?= )", record)
+        count = int(found[0]) if found else 0
+    return count if count >= MIN_CRASHES else 0
