@@ -497,6 +497,15 @@
 - fault: a chain that is slower than it should be
   settings: {node.block_time: 500ms}
   finds: {block-time-missed: node-1}
+- fault: a short block time
+  does: |
+    sed -i 's/--evnode.node.aggregator=true/--evnode.node.block_time=400ms &/' /etc/systemd/system/@unit@.service
+    systemctl daemon-reload
+    systemctl restart @unit@
+  finds: {short-block-time: node-1}
+- fault: an application that keeps its database elsewhere
+  does: mv @home@/data/executor @home@/executor
+  finds: {application-data-elsewhere: node-1}
 - fault: promotable
   settings: {node.promotable: true}
   finds: {promotable: node-1}

@@ -61,7 +61,7 @@ class ActionModule(ActionBase):
         values = {
             "commands": {
                 "migrate": typed_command(),
-                **{tag: typed_command(tag) for tag in ("remove", "restart", "status", "verify")},
+                **{tag: typed_command(tag) for tag in ("rebuild", "remove", "restart", "status", "verify")},
             },
             "has_extra_vars": bool(context.CLIARGS.get("extra_vars")),
             **options["values"],

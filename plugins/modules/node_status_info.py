@@ -94,6 +94,12 @@ options:
     type: dict
     default: {}
     version_added: 1.1.0
+  store_timeout:
+    description:
+      - If set, the Raft log of the member in O(unit) is read first. The module then waits up to this many seconds for
+        the node to store the highest block of that log.
+    type: float
+    version_added: 1.1.0
   grow_by:
     description:
       - Number of new blocks to wait for before RV(status) is read, counted from the height at the first poll. A node
@@ -158,6 +164,10 @@ status:
     - The host is described by C(mode) (see RV(evnode.sequencer_ha.sequencer_info#module:sequencer.mode)),
       C(unit_active), C(unit_since_s) (seconds in that state) and C(read_at) (the time of the query, as a Unix
       timestamp).
+    - On a cluster member, C(crashes) is the number of crashes in a row if the node is in a crash loop, and otherwise
+      V(0). C(stored_height) is C(height), or the last one that the guard has seen if the node does not respond.
+      C(logged_height) is the highest block in the Raft log. It is read with O(store_timeout), and with O(health=true)
+      if the node has no recent block.
     - C(strays) lists node processes that do not belong to O(unit). Each has C(pid), C(program), C(started_by), C(home),
       C(chain_id), C(aggregator) (whether it produces blocks), C(runs_as) (V(unit), V(container) or V(process)), C(user)
       and C(may_sign) (whether that user can access the signer). The first three that may produce blocks also have
@@ -166,8 +176,8 @@ status:
     - If O(da=true), C(da) has the keys of RV(evnode.sequencer_ha.da_info#module:progress), and on a cluster member
       C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
-      C(protection) (V(raft-firewall), V(store-link), V(dead-connections), V(guard), V(guard-raft-log) or V(watch)),
-      C(reason) and C(remedy).
+      C(protection) (V(raft-firewall), V(store-link), V(dead-connections), V(guard), V(guard-raft-log), V(store-flush)
+      or V(watch)), C(reason) and C(remedy).
     - If O(details=true), C(services) has the version of each of the collection's services that runs on a member.
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If
       O(details=true), C(version) is the ev-node version, or the start of the binary's checksum if it reports none.
@@ -209,10 +219,12 @@ def main() -> None:
             "details": {"type": "bool", "default": False},
             "overrides": {"type": "dict", "default": {}},
             "endpoints": {"type": "list", "elements": "dict", "default": []},
+            "store_timeout": {"type": "float"},
             "grow_by": {"type": "int", "default": 0},
             "grow_timeout": {"type": "float", "default": 60.0},
         },
         required_one_of=[("unit", "rpc_address")],
+        required_by={"store_timeout": "unit"},
         supports_check_mode=True,
     )
     unit, heights, newest = (module.params[name] for name in ("unit", "heights", "newest"))
@@ -231,6 +243,7 @@ def main() -> None:
             da=module.params["da"],
             health=module.params["health"],
             details=module.params["details"],
+            store_timeout=module.params["store_timeout"],
             overrides=module.params["overrides"],
             **connection,
         )

@@ -25,6 +25,7 @@ from .._member.incomplete_copy import list_directories
 from .._member.mode import MODES
 from .._member.seal import record_path, sealed_state
 from .._member.store import locate
+from .._node.databases import list_databases
 from .._node.execution import read_facts
 from .._node.peer_id import peer_id_in
 from .._node.rpc import bare_hex
@@ -48,7 +49,10 @@ if t.TYPE_CHECKING:
 
     from .._system.process import Runner
 
-_HOME = ("home_chain_id", "home_genesis_sha256", "home_has_blocks", "store_bytes", "checkpoint_bytes", "peer_id")
+_HOME = (
+    "home_chain_id", "home_genesis_sha256", "home_has_blocks", "store_bytes", "store_databases", "checkpoint_bytes",
+    "peer_id",
+)  # fmt: skip
 # Files modified within this many seconds are assumed to change constantly, and are copied while the node is stopped.
 _CHANGING_S = 60
 _UNITS = "/etc/systemd/system"
@@ -312,6 +316,8 @@ def _read_home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
             facts["home_chain_id"] = parse_json(content).get("chain_id")
     if db_path:
         facts["store_bytes"] = disk.allocated_bytes(db_path)
+        with contextlib.suppress(OSError):
+            facts["store_databases"] = len(list_databases(db_path))
         facts["home_has_blocks"] = facts["store_bytes"] is not None
         facts["checkpoint_bytes"] = disk.checkpoint_bytes(db_path)
         facts["changing_bytes"] = disk.checkpoint_bytes(db_path, _CHANGING_S)

@@ -6,12 +6,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import time
 import types
 import typing as t
 
+from .._member import crash_loop, seal
+from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
 from .._member.history import extend, history_path, read_history
 from .._member.mode import ABSENT, detect
 from .._node import version
@@ -21,10 +24,10 @@ from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.host_port import join_address
-from .._system.paths import CONFIG_DIR
+from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets_of
-from .._system.systemd import show
+from .._system.systemd import active_state, show
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import discovery, protections, strays, unrecoverable
 from .da import read_da_status
@@ -76,6 +79,8 @@ class StatusQuery(t.NamedTuple):
     """Whether to read the unit's configuration too, as ``raw``. It has secrets, so the action plugin removes it."""
     details: bool = False
     """Whether to read what only the status table shows, and what takes too long for the end of every run."""
+    store_timeout: float | None = None
+    """If set, the member's Raft log is read first, and its node gets this many seconds to store the highest block."""
     overrides: Mapping[str, str] = types.MappingProxyType({})
     """Values of ``evnode_overrides``, for ``health``."""
     only_the_node: bool = False
@@ -136,12 +141,18 @@ def collect(
     query: StatusQuery, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, t.Any]:
     """Return the status of the node; never raises if the node is down or slow, or sends invalid replies."""
-    query = query if query.rpc_address else find_addresses(query, run=run or _run)
     status: dict[str, t.Any] = dict.fromkeys(_FIELDS)
-    status["read_at"] = time.time()
     status["headers"] = {}
     reasons: dict[str, str] = {}
     status["reasons"] = reasons
+    if query.store_timeout is not None and not query.only_the_node:
+        try:
+            status["logged_height"] = seal.highest_block(STATE_DIR, str(query.unit))
+            _wait_for_height(query, status["logged_height"], run or _run)
+        except _EXPECTED_ERRORS as exc:
+            reasons["logged_height"] = _describe_error(exc)
+    query = query if query.rpc_address else find_addresses(query, run=run or _run)
+    status["read_at"] = time.time()
     connection_errors: list[HaError] = []
     if not query.rpc_address:
         no_port = f"{query.unit}.service listens nowhere: the node is down or has no role yet"
@@ -184,9 +195,17 @@ def collect(
     is_unreachable = bool(connection_errors)
     connection_errors.clear()
     if query.unit is not None and not query.only_the_node:
-        if is_unreachable and (reason := unrecoverable.reason_from_unit(query.unit, run=run or _run)):
-            reasons["start"] = reason
         read_part("mode unit_active unit_since_s", lambda: _read_unit(str(query.unit), run or _run))
+        if status["mode"] == "raft":
+            read_part("crashes stored_height", lambda: _read_member(str(query.unit), status, run or _run))
+            # Reading the whole log takes long, and tells nothing while blocks arrive.
+            if query.health and not _has_recent_block(status):
+                read_part("logged_height", lambda: {"logged_height": seal.highest_block(STATE_DIR, str(query.unit))})
+        # A node in a crash loop responds for a moment after each start.
+        if (is_unreachable or status["crashes"]) and (
+            reason := unrecoverable.reason_from_unit(query.unit, run=run or _run)
+        ):
+            reasons["start"] = reason
         read_part("strays", lambda: {"strays": strays.find(str(query.unit), run=run or _run)})
         if query.protections and status["mode"] == "raft":
             read_part("missing_protections", lambda: _read_protections(str(query.unit), run or _run))
@@ -208,6 +227,33 @@ def collect(
     return status
 
 
+def _wait_for_height(query: StatusQuery, height: int, run: Runner) -> None:
+    """Wait until the node has stored a block, for ``query.store_timeout`` at most. A stopped node is not waited for."""
+
+    def is_settled() -> bool:
+        with contextlib.suppress(RpcError):
+            address = query.rpc_address or find_addresses(query, run=run).rpc_address
+            if address:
+                return bool(NodeClient(address, timeout=query.timeout).state()["height"] >= height)
+        return active_state(f"{query.unit}.service", run=run) in ("inactive", "failed")
+
+    if height:
+        wait_until(is_settled, bool, timeout=query.store_timeout or 0, interval=_POLL_INTERVAL_S)
+
+
+def _has_recent_block(status: Mapping[str, t.Any]) -> bool:
+    newest = status["headers"].get(str(status["height"])) or {"time_ns": 0}
+    return bool(status["read_at"] - newest["time_ns"] / 1e9 < _MAX_BLOCK_AGE_S)
+
+
+def _read_member(unit: str, status: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any]:
+    """Return a member's crashes, and the height of its store, which its guard remembers while the node is silent."""
+    return {
+        "crashes": crash_loop.count_crashes(unit, status["unit_since_s"], run),
+        "stored_height": status["height"] or read_height(guard_directory(unit), STORED_HEIGHT) or None,
+    }
+
+
 def _describe_error(exc: Exception) -> str:
     return exc.message if isinstance(exc, HaError) else f"a response in an unexpected format: {exc!r}"
 
@@ -219,17 +265,16 @@ def wait_for_blocks(
 
     The newest block must also be recent, which gives a lagging member time to catch up with the others.
     """
-    query = query if query.rpc_address else find_addresses(query)
     if grow_by == 0:
         current = collect(query)
         return current, current
+    query = query if query.rpc_address else find_addresses(query)
     only_the_node = query._replace(heights=(), newest=1, only_the_node=True)
     first = collect(only_the_node)
     goal = (first["height"] or 0) + grow_by
 
     def is_caught_up(status: dict[str, t.Any]) -> bool:
-        newest = status["headers"].get(str(status["height"])) or {"time_ns": 0}
-        return (status["height"] or 0) >= goal and status["read_at"] - newest["time_ns"] / 1e9 < _MAX_BLOCK_AGE_S
+        return (status["height"] or 0) >= goal and _has_recent_block(status)
 
     wait_until(
         lambda: collect(only_the_node),
@@ -357,5 +402,5 @@ def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, ru
 _FIELDS = (
     "height", "chain_id", "next_proposer", "head_hash", "headers", "namespaces", "leader", "node_id", "raft",
     "p2p_head", "peer_id", "p2p_address", "mode", "unit_active", "unit_since_s", "strays", "execution", "raft_index",
-    "history", "missing_protections", "version", "da", "ready", "services",
+    "history", "missing_protections", "version", "da", "ready", "services", "crashes", "logged_height", "stored_height",
 )  # fmt: skip

@@ -73,16 +73,32 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
 
 def newest_block(state_dir: TrustedPath, unit: str) -> int:
     """Return the newest block in the Raft log of this member, which must be stopped or out of its cluster."""
+    return as_account.with_account(*_locate_log(state_dir, unit), raft_store.newest_block)
+
+
+def highest_block(state_dir: TrustedPath, unit: str) -> int:
+    """Return the highest block in the Raft log of this member, which may be running; 0 if it never had one."""
+
+    def read(log: TrustedPath) -> int:
+        height = raft_store.highest_block(log)
+        if not height and raft_store.snapshots(os.path.dirname(log)):
+            raise SealError(f"{log} has no block, but a snapshot next to it may have one")
+        return height
+
+    return as_account.with_account(*_locate_log(state_dir, unit), read)
+
+
+def _locate_log(state_dir: TrustedPath, unit: str) -> tuple[as_account.Account, str]:
+    """Return the account that may read the Raft log, and the log's path."""
     path = record_path(state_dir, unit)
     try:
         record = json.loads(_files.read_bytes(path) or b"")
-        owner, log = as_account.Account(*record["owner"]), os.path.join(record["raft_dir"], LOG)
+        return as_account.Account(*record["owner"]), os.path.join(record["raft_dir"], LOG)
     except (ValueError, KeyError, TypeError) as exc:
         raise SealError(
             f"{path}, which records the location of this member's Raft log, is missing or not readable, so the newest "
             "block in that log is unknown"
         ) from exc
-    return as_account.with_account(owner, log, raft_store.newest_block)
 
 
 def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:

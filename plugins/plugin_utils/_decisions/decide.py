@@ -20,7 +20,7 @@ from .._model import members as _members
 from .._model.check_results import format_table, is_blocked, sort_by_severity
 from .._model.hosts import only_readable
 from .._model.rtt import max_rtt_ms
-from .._model.running_nodes import MAX_LAG, block_times, height_of
+from .._model.running_nodes import block_times
 from .._node_config.raft_log import estimate_raft_log
 from .._node_config.timings import timings
 from .._settings import request as _request
@@ -34,6 +34,7 @@ from . import outcome as _outcome
 from . import plan as _plan
 from . import plan_text as _plan_text
 from . import raft_ports as _raft_ports
+from . import rollback as _rollback
 from . import rolling_restart as _rolling_restart
 from . import running as _running
 from . import status_table as _status_table
@@ -395,37 +396,19 @@ def _longest_interval_s(inventory: Inventory) -> float:
 
 
 def check_rollback(inventory: Inventory) -> RollbackCheck:
-    """Return ``floor``, the highest block that is known to exist. Raises DecisionError if a rollback is refused.
-
-    ``behind``: whether the sequencer's host lacks blocks that the others can serve before they leave the cluster.
-    """
+    """Return what the handover of a rollback has to know. Raises HaError if the rollback is refused."""
     check_start(inventory)
     chain, last_block = inventory.chain, _last_block(inventory, "status")
     if chain["state"] == "single":
-        return {"floor": 0, "behind": False}
+        return _rollback.NOTHING_TO_DO
     if chain["hosts_without_config"]:
         lost = ", ".join(chain["hosts_without_config"])
         raise DecisionError(
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
             f"run {inventory.values['commands']['migrate']}, then run --tags rollback again."
         )
-    statuses = inventory.statuses("status")
-    floor = _outcome.max_height(statuses, last_block)
-    if inventory.values.get("cutover"):
-        # This run has created the cluster, so its members were reachable a minute ago. The handover counts them itself.
-        return {"floor": floor, "behind": False}
-    results = inventory.results("status")
-    trust = str(inventory.setting("evnode_rollback_trust") or "")
-    error = _outcome.rollback_error(results, last_block, inventory.sequencer, trust, chain["missing"])
-    if error:
-        raise DecisionError(f"Cannot roll back. {error} Nothing was changed.")
-    hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
-    if hanging and not trust:
-        raise DecisionError(hanging)
-    others = [status for name, status in statuses.items() if name != inventory.sequencer]
-    has_other_leader = any(status["leader"] for status in others)
-    lag = floor - (height_of(statuses[inventory.sequencer]) if inventory.sequencer in statuses else 0)
-    return {"floor": floor, "behind": has_other_leader and lag > MAX_LAG}
+    check = _rollback.check_automatic if inventory.values.get("cutover") else _rollback.check_requested
+    return check(inventory, last_block)
 
 
 def recover_from_outage(inventory: Inventory) -> OutageRecovery:

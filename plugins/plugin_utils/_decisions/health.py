@@ -15,9 +15,9 @@ from .._model.running_nodes import block_age_s, height_of, profiles_of
 from .._settings.inventory import failure_of
 from . import da, status_table
 from .config_health import RESTART_PENDING, config_reasons
-from .member_health import NOT_RESPONDING, member_problem, other_hosts
+from .member_health import NOT_RESPONDING, STOPPED, member_problem, other_hosts
 from .membership import fault_tolerance, raft_members
-from .production import SPLIT_BRAIN, UNKNOWN, Hosts, Production, production
+from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, Hosts, Production, production
 from .protections import protection_reasons
 
 if t.TYPE_CHECKING:
@@ -81,16 +81,20 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
     migrate = inventory.values["commands"]["migrate"]
     blocks = production(hosts, migrate)
-    problems = {name: member_problem(hosts, name, migrate) for name in blocks.members}
+    problems = {name: member_problem(hosts, name, inventory.values["commands"]) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
     is_leaderless = any(entry["id"] in ("no-quorum", "no-leader") for entry in blocks.reasons)
+    # While blocks are stranded, the guards kill one leader after another.
+    consequences = (NOT_RESPONDING, STOPPED) if any(entry["id"] == STRANDED for entry in blocks.reasons) else ()
     reasons = [
         *blocks.reasons,
         *(
             problem
             for name, problem in problems.items()
-            if problem and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
+            if problem
+            and problem["id"] not in consequences
+            and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
         *other_hosts(hosts, blocks.members, blocks.producer, migrate),
         *(entry for source in SOURCES for entry in source(inventory, hosts.statuses, blocks.producer)),

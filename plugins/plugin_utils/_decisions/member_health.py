@@ -12,7 +12,7 @@ from .._model.health import DEGRADED, NOTICE, Reason, reason
 from .._model.running_nodes import MAX_LAG, block_age_s, height_of, profiles_of
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Iterator, Mapping, Sequence
 
     from .._model.hosts import UnreadableHost
     from .._model.status import Status
@@ -20,11 +20,12 @@ if t.TYPE_CHECKING:
 
 _REPLACE = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 _JOURNAL = "Check the node's journal on that host."
-NOT_RESPONDING = "member-silent"
+NOT_RESPONDING, STOPPED = "member-silent", "member-stopped"
 
 
-def member_problem(hosts: Hosts, name: str, migrate: str) -> Reason | None:
+def member_problem(hosts: Hosts, name: str, commands: Mapping[str, str]) -> Reason | None:
     """Return the main reason why a Raft member does not count towards the fault tolerance; None if it is in sync."""
+    migrate, rebuild = commands["migrate"], f"{commands['rebuild']} -e evnode_rebuild={name}"
 
     def degraded(identity: str, message: str, remedy: str) -> Reason:
         return reason(identity, DEGRADED, name, f"{name} {message}", remedy)
@@ -42,10 +43,15 @@ def member_problem(hosts: Hosts, name: str, migrate: str) -> Reason | None:
         message = "is a member of the Raft cluster, but is not configured to run in it."
         return degraded("not-joined", message, f"Run {migrate}")
     if "start" in errors:
-        remedy = "See docs/operate/members.md#rebuild-a-member"
+        remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
         return degraded("cannot-start", f"cannot start: {errors['start'].rstrip('.')}.", remedy)
+    if status["crashes"]:
+        remedy = f"{_JOURNAL} If its data is damaged, run {rebuild} (see docs/troubleshoot/outage.md#crash-loop)"
+        return degraded(
+            "crash-loop", f"is in a crash loop: its node has crashed {status['crashes']} times in a row.", remedy
+        )
     if status["unit_active"] is False:
-        return degraded("member-stopped", "is stopped.", f"{_JOURNAL} To start it, run {migrate}")
+        return degraded(STOPPED, "is stopped.", f"{_JOURNAL} To start it, run {migrate}")
     if status["height"] is None and status["raft_index"] is not None:
         remedy = f"Check that the other members reach its Raft port. {_JOURNAL}"
         return degraded(NOT_RESPONDING, "is running, but has not found a leader yet.", remedy)

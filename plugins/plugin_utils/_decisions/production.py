@@ -13,6 +13,7 @@ from .._checks.verify import describe_strays
 from .._model.health import DEGRADED, DOWN, NOTICE, Reason, reason
 from .._model.members import quorum
 from .._model.running_nodes import block_age_s, has_recent_block, profiles_of
+from . import stranded_blocks
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator, Mapping, Sequence
@@ -20,7 +21,7 @@ if t.TYPE_CHECKING:
     from .._model.hosts import UnreadableHost
     from .._model.status import Status
 
-SPLIT_BRAIN, UNKNOWN = "split-brain", "production-unknown"
+SPLIT_BRAIN, UNKNOWN, STRANDED = "split-brain", "production-unknown", "blocks-stranded"
 _OUTAGE = "docs/troubleshoot/outage.md"
 
 
@@ -68,12 +69,13 @@ def production(hosts: Hosts, migrate: str) -> Production:
             message = "Its node runs outside the unit and cannot be queried, as in a container without an RPC port."
             unknown = reason(UNKNOWN, DEGRADED, producer, message, "Check in the node's log that it produces blocks.")
             return Production(False, None, members, [unknown, *reasons])
-        return Production(False, None, members, [_stalled(producer, hosts.statuses[producer]), *reasons])
+        cause = _stranded(hosts, members) or _stalled(producer, hosts.statuses[producer])
+        return Production(False, None, members, [cause, *reasons])
     if _may_have_unseen_producer(hosts) and any(_has_recent_block(hosts, name) for name in hosts.statuses):
         message = "New blocks arrive, but none of the hosts that were read produces them."
         remedy = "Check that the inventory lists every member, and that all of them are reachable."
         return Production(True, None, members, [reason("producer-unknown", DEGRADED, None, message, remedy), *reasons])
-    return Production(False, None, members, [_why_stopped(hosts, migrate), *reasons])
+    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, migrate), *reasons])
 
 
 def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
@@ -192,6 +194,25 @@ def _stalled(name: str, status: Status) -> Reason:
         finding = f"it has produced no block after {status['height']}{age}"
     remedy = f"Check the node's journal. See {_OUTAGE}#leader-produces-no-blocks"
     return reason("no-block", DOWN, name, f"{name} is {role}, but {finding}.", remedy)
+
+
+def _stranded(hosts: Hosts, members: Sequence[str]) -> Reason | None:
+    """Return why no member may lead, if that is because every store lacks blocks. A node recovers a single one."""
+    statuses = {name: hosts.statuses[name] for name in members if name in hosts.statuses}
+    heights = stranded_blocks.find_stranded(statuses, len(members))
+    if len(heights) < 2 or len(statuses) < quorum(len(members)):
+        return None
+    unseen = " and ".join(_unseen_members(hosts))
+    message = (
+        f"The Raft logs have {stranded_blocks.describe_heights(heights)}, which no {'reachable ' if unseen else ''}"
+        "member's block store has. The guards keep every member from signing these heights again."
+    )
+    first = (
+        f"Bring {unseen} back, which may have them."
+        if unseen
+        else "The members need them from a full node or the DA layer."
+    )
+    return reason(STRANDED, DOWN, None, message, f"{first} Do not stop the guards. See {stranded_blocks.MANUAL}")
 
 
 def _running_members(hosts: Hosts) -> list[str]:

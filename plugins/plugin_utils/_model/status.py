@@ -85,6 +85,9 @@ class _StatusRequired(t.TypedDict):
     version: str | None
     services: t.Mapping[str, str] | None
     ready: bool | None
+    crashes: int | None
+    logged_height: int | None
+    stored_height: int | None
     missing_protections: t.Sequence[ProtectionProblem] | None
     reasons: t.Mapping[str, str]
 

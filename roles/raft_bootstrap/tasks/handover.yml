@@ -8,7 +8,7 @@
     members: "{{ raft_bootstrap_members }}"
     port: "{{ raft_bootstrap_cluster.handover_port }}"
     away: "{{ discovery_chain.away if raft_bootstrap_to == 'single' else 0 }}"
-    trust: "{{ raft_bootstrap_to == 'single' and evnode_rollback_trust | length > 0 }}"
+    trust: "{{ raft_bootstrap_trust }}"
     floor: "{{ raft_bootstrap_floor }}"
     profile: "{{ evnode_node }}"
     raft_dir: "{{ raft_bootstrap_cluster.raft_dir }}"

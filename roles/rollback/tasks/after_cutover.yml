@@ -10,6 +10,19 @@
 - name: Read the members' blocks
   ansible.builtin.include_tasks:
     file: check.yml
+# A node that keeps crashing cannot confirm the last block. Its Raft log can, once the cluster has no quorum any more.
+- name: Check the Raft logs of joiners that keep crashing
+  when: rollback_check.crashing | length > 0
+  block:
+    - name: Take the joiners out of the new cluster
+      evnode.sequencer_ha.member:
+        state: following
+        cluster: "{{ rollback_cluster }}"
+      ignore_errors: true # the node may not start, and the next task reads the mode
+      when: not evnode_is_sequencer
+    - name: Read the members' blocks again
+      ansible.builtin.include_tasks:
+        file: check.yml
 - name: Leave the new cluster
   ansible.builtin.include_tasks:
     file: main.yml

@@ -3,6 +3,8 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 1
+    # A healthy leader logs each block before it stores it, and a failover takes several seconds.
+    store_timeout: "{{ [[5 * evnode_node.block_time_s | default(1, true), 10] | max, 120] | min if raft_bootstrap_outcome is not defined else 0 }}"
     # After a failed cutover, block production has stopped, so no check refuses the rollback.
     # Only the sequencer's own DA node can delay its first block.
     endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if evnode_is_sequencer and raft_bootstrap_outcome is not defined else [] }}"
@@ -18,6 +20,12 @@
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
   run_once: true
   register: rollback_check
+
+- name: Warn about the blocks that a forced rollback can lose
+  ansible.builtin.debug:
+    msg: "{{ rollback_check.warning }}"
+  run_once: true
+  when: rollback_check.warning | default('', true) | length > 0
 
 - name: Check the settings for after the rollback
   ansible.builtin.include_tasks:
