@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import secrets
 import shlex
+import signal
 import socket
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -87,6 +89,19 @@ def start_da(lab: Settings, environ: Mapping[str, str] = os.environ) -> None:
 def stop_da(lab: Settings) -> None:
     """Stop the DA node."""
     processes.terminate(_da_record(lab), soft=5)
+
+
+@contextlib.contextmanager
+def da_paused(lab: Settings) -> Iterator[None]:
+    """Freeze the DA node, so that new blocks exist only on the members."""
+    da = processes.find_running(_da_record(lab))
+    if da is None:
+        raise LabError("the lab's DA node is not running")
+    processes.signal_process(da, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        processes.signal_process(da, signal.SIGCONT)
 
 
 def restore(lab: Settings, name: str) -> None:

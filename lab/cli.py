@@ -28,7 +28,7 @@ def _parser() -> argparse.ArgumentParser:
     verbs.add_parser("image", help="build the host image if needed and print its path")
     verbs.add_parser("chain-up", help="start the lab and a single sequencer on node-1 (EVNODE_BINARY, DA_COMMAND)")
     for verb, description in {
-        "power-cut": "kill the machine immediately",
+        "power-cut": "kill the machine immediately; with LAB_DISK=loop, it loses what it had not flushed",
         "shutdown": "power the machine off cleanly",
         "power-on": "turn the machine on and wait until it has booted",
         "heal": "remove all partitions of this host",

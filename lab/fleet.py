@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 
 import yaml
 
-from lab import image, machine, network, processes, settings
+from lab import image, loop_disk, machine, network, processes, settings
 from lab.errors import LabError
 from lab.settings import LOGIN_USER, MAX_HOSTS, Host, Settings
 from lab.shell import run, wait_for
@@ -272,11 +272,12 @@ def save(lab: Settings, name: str) -> None:
     target = _saves(lab) / name
     running = [host for host in lab.hosts if machine.is_on(host)]
     run_on_each(running, machine.shutdown)
+    run_on_each(lab.hosts, loop_disk.wait_until_released)
     shutil.rmtree(target, ignore_errors=True)
     work = _saves(lab) / f".{name}.new"
     shutil.rmtree(work, ignore_errors=True)
     work.mkdir(parents=True)
-    run_on_each(lab.hosts, lambda host: _copy(host.upper, work / host.name))
+    run_on_each(lab.hosts, lambda host: _copy(_disk(host), work / host.name))
     work.rename(target)
     power_on(lab, running)
 
@@ -292,11 +293,17 @@ def restore(lab: Settings, name: str) -> None:
     network.set_cuts(lab, set())
 
     def restore_disk(host: Host) -> None:
+        loop_disk.wait_until_released(host)
         shutil.rmtree(host.upper, ignore_errors=True)
-        _copy(source / host.name, host.upper)
+        _copy(source / host.name, _disk(host))
 
     run_on_each(lab.hosts, restore_disk)
     power_on(lab, lab.hosts)
+
+
+def _disk(host: Host) -> Path:
+    """Return the file or directory with everything that a host has written."""
+    return loop_disk.image(host) if loop_disk.image(host).exists() else host.upper
 
 
 def _copy(source: Path, target: Path) -> None:

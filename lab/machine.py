@@ -18,7 +18,7 @@ import uuid
 from collections.abc import Sequence
 from pathlib import Path
 
-from lab import processes
+from lab import loop_disk, processes
 from lab.errors import LabError
 from lab.settings import LOGIN_USER, Host
 from lab.shell import run, wait_for
@@ -30,6 +30,8 @@ _OPERATOR_UID, _USERS_GID = 1000, 100
 
 # Arguments: the overlay's options, its mount point, then the command that boots the machine.
 _MOUNT_AND_BOOT = 'mount -t overlay overlay -o "$1" "$2" || exit 1; shift 2; exec "$@"'
+# The same for a disk image and its mount point.
+_MOUNT_DISK = 'mount -t ext4 -o loop "$1" "$2" || exit 1; shift 2; exec "$@"'
 
 
 def cgroups(host: Host, create: bool = False) -> list[Path]:
@@ -93,6 +95,8 @@ def write_identity(host: Host, *, public_key: str, host_key: Path) -> None:
     ssh.chmod(0o700)
     for path in (ssh.parent, ssh, keys):
         os.chown(path, _OPERATOR_UID, _USERS_GID)
+    if loop_disk.is_requested():
+        loop_disk.create(host)
 
 
 def install_binary(host: Host, source: Path, path: str) -> None:
@@ -114,13 +118,19 @@ def power_on(host: Host, image: Path) -> None:
     if is_on(host):
         return
     clear(host)
-    if not host.upper.is_dir():
+    has_image = loop_disk.image(host).exists()
+    if not has_image and not host.upper.is_dir():
         raise LabError(f"{host.name} does not exist: {host.upper} is missing; run `python3 -m lab up`")
     shutil.rmtree(host.directory / "work", ignore_errors=True)
     (host.directory / "work").mkdir()
-    argv = ["unshare", "--mount", "--propagation", "private", "sh", "-c", _MOUNT_AND_BOOT, "machine"]
-    options = f"lowerdir={image},upperdir={host.upper},workdir={host.directory / 'work'}"
-    if os.environ.get("LAB_VOLATILE"):
+    argv = ["unshare", "--mount", "--propagation", "private"]
+    disk = loop_disk.mount_point(host) if has_image else host.directory
+    if has_image:
+        loop_disk.wait_until_released(host)
+        argv += ["sh", "-c", _MOUNT_DISK, "disk", str(loop_disk.image(host)), str(disk)]
+    argv += ["sh", "-c", _MOUNT_AND_BOOT, "machine"]
+    options = f"lowerdir={image},upperdir={disk / 'upper'},workdir={disk / 'work'}"
+    if os.environ.get("LAB_VOLATILE") and not has_image:
         # fsync returns immediately. All labs share one disk, which preflight rejects while another lab writes heavily.
         options += ",volatile"
     argv += [options, str(host.directory / "root")]
@@ -213,10 +223,20 @@ def _shutdown_problem(host: Host, machine: processes.ProcessRecord) -> str | Non
     return f"still on; console: {console_tail(host)}" if machine.alive() else None
 
 
+def lose_unflushed_data(host: Host) -> None:
+    """Shut down the file system of a running host that has a loop disk. Any other host keeps its page cache."""
+    supervisor = processes.find_running(host.record)
+    if supervisor is not None and loop_disk.image(host).exists():
+        loop_disk.shut_down(host, supervisor.pid)
+
+
 def power_cut(host: Host) -> None:
     """Send SIGKILL to the machine's PID 1, which kills all its processes immediately."""
     pid = init_pid(host)
     if pid is not None:
+        # First, because the unmount after the last process would flush everything.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            lose_unflushed_data(host)
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGKILL)
     clear(host)

@@ -4,9 +4,9 @@
 """Fixtures for every scenario: a fresh lab with a chain on node-1, and a controller that runs playbooks.
 
 A scenario's module may set `LAYOUT` (the name of a lab layout), `HOSTS` (the number of hosts, default five), `DEBIAN`
-(the hosts' release), `PACKAGES` (additional Debian packages), `VOLATILE` (False for a real fsync), `EXECUTION` (an
-execution client), `SETTINGS` (inventory variables for the members' group) and `ANSIBLE` (another virtual environment
-whose ansible-core is used).
+(the hosts' release), `PACKAGES` (additional Debian packages), `VOLATILE` (False for a real fsync), `DISK` (`loop` for
+real power losses), `EXECUTION` (an execution client), `SETTINGS` (inventory variables for the members' group) and
+`ANSIBLE` (another virtual environment whose ansible-core is used).
 """
 
 from __future__ import annotations
@@ -40,6 +40,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     os.environ["LAB_DEBIAN"] = getattr(request, "param", None) or getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
+    os.environ["LAB_DISK"] = getattr(request.module, "DISK", "")
     settings = from_environment()
     with fleet.exclusive(settings):
         # Not restored from a snapshot: the DA node would remember blocks that the chain is about to produce again.

@@ -10,7 +10,7 @@ import hashlib
 from collections import defaultdict
 from typing import Any, NamedTuple
 
-from lab.da_client import DaClient
+from lab.da_client import DaClient, DaError
 
 
 class Header(NamedTuple):
@@ -41,6 +41,20 @@ def read_published(da: DaClient, header_namespace: str, data_namespace: str) -> 
             data = _fields(_fields(blob)[1][0])
             published.data[_fields(data[1][0])[2][0]].append(Data(da_height, tuple(data[2])))
     return published
+
+
+def read_header_times(da: DaClient, header_namespace: str, da_heights: range) -> set[tuple[int, int]]:
+    """Return height and time of the headers at these DA heights. ev-node's local-da fails for one without blobs."""
+    found = set()
+    for da_height in da_heights:
+        try:
+            blobs = _blobs(da, da_height, header_namespace)
+        except DaError as error:
+            if "not found" not in str(error):
+                raise
+            continue
+        found |= {(header[2][0], header[3][0]) for header in (_fields(_fields(blob)[1][0]) for blob in blobs)}
+    return found
 
 
 def _blobs(da: DaClient, da_height: int, name: str) -> list[bytes]:

@@ -37,8 +37,8 @@ ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
 MEMBERS = 3
 _STABLE_S = 2.0
 """How long all members must be in sync before a leader is killed."""
-_INTERVENTION_MESSAGE = "This member is the leader at height"
-"""What a guard logs if its member is missing a block."""
+_INTERVENTION_MESSAGE = "This member is the leader "
+"""What a guard logs if its member is missing a block, or may be."""
 
 
 class LeaderKill(NamedTuple):
@@ -70,11 +70,11 @@ class KillOptions(NamedTuple):
     """Whether a follower that has the block is also killed, and stands for election right after its restart."""
 
 
-def prepare(runner: ChaosRunner) -> None:
+def prepare(runner: ChaosRunner, block_ms: int = 1000) -> None:
     """Create a cluster with the shortest Raft timeouts that the collection ever sets, followed by a full node."""
     whole_lab = runner.lab
     fleet.down(whole_lab)
-    chain.up(whole_lab)
+    chain.up(whole_lab, {"node.block_time": f"{block_ms}ms"})
     runner.lab = lab = dataclasses.replace(whole_lab, size=MEMBERS)
     runner.members = lab.hosts
     fleet.write_inventory(lab)
@@ -194,6 +194,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m lab.chaos.leaders", description=__doc__)
     parser.add_argument("--kills", type=int, default=20, help="kills for each RTT (N)")
     parser.add_argument("--trips", default=",".join(f"{rtt:g}" for rtt in ROUND_TRIPS_MS), help="RTTs in ms")
+    parser.add_argument("--block-ms", type=int, default=1000, help="the chain's block time (BLOCK_MS)")
     parser.add_argument("--disk-ms", type=float, default=0, help="delay added to each fsync")
     parser.add_argument("--restarts", action="store_true", help="the next leader stands right after its own restart")
     parser.add_argument("--seed", type=int, default=0)
@@ -204,7 +205,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     def case(runner: ChaosRunner, number: int) -> LeaderKill:
         return kill_leader(runner, rtts[(number - 1) // options.kills], rng, kill_options)
 
-    kills = repeat(OUTPUT_DIR, prepare, options.kills * len(rtts), case)
+    kills = repeat(OUTPUT_DIR, lambda runner: prepare(runner, options.block_ms), options.kills * len(rtts), case)
     for rtt in rtts:
         at_rtt = [kill for kill in kills if kill.round_trip_ms == rtt]
         downtimes = [kill.downtime_s for kill in at_rtt]
