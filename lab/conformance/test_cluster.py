@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import http.client
 import json
+import select
 import shutil
 import signal
 import time
@@ -118,6 +120,22 @@ def test_stopped_leader_transfers_leadership_and_may_exit_1(bench: Bench) -> Non
     assert same_header(others, stopped_at.height)
     assert others[0].parent_hash(stopped_at.height + 1) == stopped_at.hash
     assert len(leaders(others)) == 1
+
+
+def test_elected_follower_closes_its_rpc_connections_before_it_leads(bench: Bench) -> None:
+    """The guard takes an open connection as proof that the node cannot produce a block yet."""
+    members, _head = running_cluster(bench)
+    followers = [member for member in members if member.name not in leaders(members)]
+    connections = [http.client.HTTPConnection(follower.rpc_addr, timeout=30) for follower in followers]
+    for connection in connections:
+        connection.request("GET", "/raft/node")
+        assert json.load(connection.getresponse())["is_leader"] is False
+        assert not select.select([connection.sock], [], [], 0)[0]
+    next(member for member in members if member not in followers).stop()
+    elected = followers[0].wait("a new leader", lambda: next((one for one in followers if one.log_has(LEADING)), None))
+    assert select.select([connections[followers.index(elected)].sock], [], [], 0)[0]
+    for connection in connections:
+        connection.close()
 
 
 def test_leader_exits_when_its_lease_expires(bench: Bench) -> None:

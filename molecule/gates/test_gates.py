@@ -54,13 +54,16 @@ def wait_for_event(lab: Settings, host: Host, event: str, run: PlaybookRun, know
 
 
 @contextlib.contextmanager
-def raft_start_blocked(lab: Settings, hosts: Sequence[Host]) -> Iterator[None]:
-    """Prevent the unit on these hosts from starting in Raft mode."""
+def raft_start_blocked(lab: Settings, hosts: Sequence[Host], *, for_good: bool = False) -> Iterator[None]:
+    """Prevent the unit on these hosts from starting in Raft mode. `for_good`: from then on, in every mode."""
     directory = f"/run/systemd/system/{lab.layout.unit}.service.d"
     link = f"/etc/evnode-ha/{lab.layout.unit}/current"
     for host in hosts:
         machine.execute(host, ["mkdir", "--parents", directory])
-        drop_in = f"[Service]\nExecStartPre=/bin/sh -c 'test $(readlink {link}) != raft'\n"
+        test = f"test $(readlink {link}) != raft"
+        if for_good:
+            test = f"{test} || touch {directory}/crashed; ! test -e {directory}/crashed"
+        drop_in = f"[Service]\nExecStartPre=+/bin/sh -c '{test}'\n"
         machine.execute(host, ["tee", f"{directory}/broken.conf"], stdin=drop_in)
         machine.execute(host, ["systemctl", "daemon-reload"])
     try:
@@ -159,6 +162,18 @@ def test_cutover_rolls_back_if_two_members_cannot_start(
         assert victim.name in outcome.text.partition("rolled back, and the single sequencer is producing")[2]
     assert history.single_problems(lab, chain_so_far) == []
     note(f"two that cannot start: {outcome.seconds:.0f} s to the rollback's end")
+
+
+def test_cutover_rolls_back_if_the_joiners_crash_in_every_mode(
+    lab: Settings, controller: Controller, chain_so_far: list[Block], note: Callable[[str], None]
+) -> None:
+    """They cannot confirm the last block, and the first leader never had a quorum."""
+    with raft_start_blocked(lab, lab.hosts[1:], for_good=True):
+        outcome = controller.run("crash-loop", *CUTOVER)
+    assert outcome.code != 0
+    assert "rolled back, and the single sequencer is producing" in outcome.text, outcome.tail()
+    assert history.single_problems(lab, chain_so_far) == []
+    note(f"two that keep crashing: {outcome.seconds:.0f} s to the rollback's end")
 
 
 def test_the_same_command_succeeds_afterwards(

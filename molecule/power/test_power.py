@@ -1,0 +1,96 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""After crashes and power losses, the cluster continues with its one history, or stops and says what to do."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+import pytest
+
+from lab import fleet, machine
+from lab.settings import Host, Settings
+from lab.shell import wait_for
+from lab.testkit import crash_loop, history, power
+from lab.testkit.ledger import Ledger
+from lab.testkit.playbook import Controller
+
+HOSTS = 3
+DISK = "loop"
+
+
+@pytest.fixture(scope="module")
+def ledger(lab: Settings, controller: Controller) -> Ledger:
+    outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
+    assert outcome.code == 0, outcome.errors()
+    return Ledger(lab)
+
+
+def wait_for_log(host: Host, unit: str, text: str) -> None:
+    def missing() -> str | None:
+        log = machine.execute(host, ["journalctl", "--boot", "--output=cat", f"--unit={unit}"]).stdout
+        return None if text in log else log[-500:]
+
+    wait_for(f"{text!r} on {host.name}", missing, timeout=240, interval=1)
+
+
+def test_the_chain_continues_after_a_power_loss_of_all_members(
+    lab: Settings, ledger: Ledger, note: Callable[[str], None]
+) -> None:
+    loss = power.lose_power(lab, ledger)
+    assert loss.problems == []
+    note(str(loss))
+
+
+def test_a_crash_looping_member_signs_nothing_and_is_rebuilt(
+    lab: Settings, controller: Controller, ledger: Ledger
+) -> None:
+    unit, broken = f"{lab.layout.unit}.service", crash_loop.break_leader(lab)
+    healthy = [host for host in lab.hosts if host != broken]
+    wait_for_log(broken, unit, "The node has crashed 3 times in a row, and starts in 2 s.")
+    rebuild = f"--tags rebuild -e evnode_rebuild={broken.name}"
+    status = controller.run("crash-loop", "--tags", "status")
+    assert rebuild in status.text, status.tail()
+
+    refused = controller.run("refused", "--tags", "rollback")
+    assert refused.code != 0 and f"The node on {broken.name} keeps crashing" in refused.text, refused.tail()
+    assert rebuild in refused.text and refused.count("changed") == 0, refused.tail()
+
+    fleet.run_on_each(healthy, lambda host: machine.execute(host, ["systemctl", "restart", "--no-block", unit]))
+    power.wait_for_leader(lab, healthy, timeout=240)
+    assert ledger.find_second_blocks() == []
+
+    rebuilt = controller.run("rebuild", *rebuild.split())
+    assert rebuilt.code == 0, rebuilt.errors()
+    power.wait_for_leader(lab)
+    assert ledger.find_second_blocks() == []
+
+
+def test_blocks_that_no_store_has_halt_the_chain_until_a_rollback_is_forced(
+    lab: Settings, controller: Controller, ledger: Ledger
+) -> None:
+    """This must be the last test: it forks the chain. Without the guards' flush, the nodes lose blocks."""
+    for host in lab.hosts:
+        machine.execute(host, ["systemctl", "stop", f"evnode-guard-{lab.layout.unit}.service"])
+    served = power.cut_all(lab, ledger)
+    fleet.power_on(lab, lab.hosts)
+    status = controller.run("stranded", "--tags", "status")
+    for attempt in range(5):
+        # A store's height is known once its node has had a role.
+        if "which no member's block store has" not in status.text:
+            status = controller.run(f"stranded-{attempt}", "--tags", "status")
+    found = re.search(r"The Raft logs have blocks (\d+) to (\d+), which no member's block store has", status.text)
+    assert found and int(found[1]) <= served <= int(found[2]), status.tail()
+
+    refused = controller.run("stranded-rollback", "--tags", "rollback")
+    assert refused.code != 0 and "would sign these heights again" in refused.text, refused.tail()
+    assert refused.count("changed") == 0
+    assert ledger.find_second_blocks() == []
+
+    sequencer = lab.hosts[0]
+    forced = controller.run("forced", "--tags", "rollback", "-e", f"evnode_rollback_trust={sequencer.name}")
+    assert re.search(rf"It lacks blocks \d+ to {found[2]}\.", forced.text), forced.tail()
+    assert "The single sequencer is producing" in forced.text, forced.tail()
+    history.wait_for_height(lab, served + 1, [sequencer])
