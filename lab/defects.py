@@ -61,7 +61,10 @@ TESTS_BY_FILE: dict[str, list[str]] = {
         f"plugins/module_utils/{name}.py": [f"{_UNIT}/module_utils/{test}.py" for test in tests.split()]
         for name, tests in {
             "_guard/leader_check": "guard/test_leader_check",
-            "_guard/rule": "guard/test_leader_check",
+            "_guard/rule": "guard/test_rule",
+            "_guard/log_reader": "guard/test_log_reader",
+            "_guard/peers": "guard/test_peers",
+            "_guard/follower_role": "guard/test_follower_role",
             "_member/isolated_node": "member/test_seal",
             "_member/seal": "member/test_raft_dir member/test_seal",
             "_member/fence": "member/test_fence",

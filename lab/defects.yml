@@ -57,15 +57,7 @@
 - defect: "host._freeze: 1 -> 2"
   reason: One more thread than there is work for.
 - defect: "leader_check.__init__: [0-9] -> [0-9]"
-  reason: One more thread, or another value that no term, transaction or block index has.
-- defect: "leader_check.__init__: False -> True"
-  reason: The first poll sets these flags again.
-- defect: "leader_check._read_log: 1 -> 2"
-  reason: Another value that no transaction has.
-- defect: "leader_check._check_term: now - * -> *"
-  reason: No two readings of a clock are that close.
-- defect: "leader_check._is_running_as_follower: self._* [<>] * -> (* [<>]= *)"
-  reason: No two readings of a clock are that close.
+  reason: The first poll replaces this term.
 - defect: "host._await_height: 4 -> 5"
   reason: A poll interval, or a quarter of a timeout, changes slightly.
 - defect: "host._expect_block: 5 -> 6"

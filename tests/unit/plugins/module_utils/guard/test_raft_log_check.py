@@ -97,3 +97,11 @@ def test_mismatches_that_pass_do_not_add_up(node):
     for index in (4, 3) * MAX_FAILURES:
         node.index = index
         assert node.poll(1) is None
+
+
+def test_the_status_includes_why_the_store_cannot_be_flushed(tmp_path, monkeypatch):
+    node = FakeNode(tmp_path)
+    monkeypatch.setattr(raft_log_check, "query_member", node.query)
+    config = GuardConfig("node-1", str(node.log), "", "", [], 1.0, str(tmp_path))
+    RaftLogCheck(config, node, flush_error=lambda: "I/O error").poll()
+    assert read_status(str(tmp_path))[1:] == (None, "I/O error")

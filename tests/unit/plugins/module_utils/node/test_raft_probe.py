@@ -107,3 +107,13 @@ def test_a_corrupt_response_raises_raft_probe_error(serve):
         with contextlib.suppress(RaftProbeError):
             found = raft_probe.query_member(address)
             assert isinstance(found.term, int) and found.node_id
+
+
+def test_only_a_refused_connection_counts_as_a_closed_port(serve):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        with pytest.raises(raft_probe.RaftPortClosedError):
+            raft_probe.query_member(f"127.0.0.1:{closed.getsockname()[1]}", timeout=60)
+    with pytest.raises(RaftProbeError) as error:
+        raft_probe.query_member(serve(b"").address, timeout=60)
+    assert error.type is RaftProbeError

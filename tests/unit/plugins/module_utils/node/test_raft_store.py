@@ -150,7 +150,7 @@ def test_a_read_is_retried_if_the_node_writes_during_it(log, monkeypatch):
 def test_a_log_that_changes_during_every_read_is_an_error(log, monkeypatch):
     numbers = iter(range(100))
     monkeypatch.setattr(raft_store, "last_transaction", lambda _path: next(numbers))
-    with pytest.raises(raft_store.RaftStoreError, match="changed during each of 5 reads"):
+    with pytest.raises(raft_store.LogBusyError, match="changed during each of 5 reads"):
         raft_store.read_tail(str(log))
 
 
@@ -171,3 +171,45 @@ def test_a_raft_log_must_be_a_regular_file(tmp_path):
     with pytest.raises(raft_store.RaftStoreError, match="is not a regular file"):
         raft_store.last_index(str(tmp_path / "raft-log.db"))
     os.close(writer)
+
+
+def write_blocks(log, *blocks):
+    """Write a log of (term, height) pairs, with a barrier before each block."""
+    pairs = [(entry(4, term=term), entry(0, block(height), term=term)) for term, height in blocks]
+    log.write_bytes(log_of([item for pair in pairs for item in pair]))
+    return str(log)
+
+
+def test_the_highest_block_is_not_the_newest_after_a_height_was_signed_again(log):
+    path = write_blocks(log, (1, 204), (2, 205), (3, 150), (4, 206), (5, 151))
+    assert raft_store.highest_block(path) == 206
+    assert [raft_store.highest_block(path, term) for term in range(1, 6)] == [0, 204, 205, 205, 206]
+
+
+def test_a_log_without_blocks_has_no_highest_block(log):
+    assert raft_store.highest_block(str(log)) == 0 == raft_store.highest_block(str(log.parent / "missing"))
+
+
+@pytest.mark.parametrize(("known", "highest"), [({3: 300}, 300), ({3: 7}, 151), ({4: 7}, 205), ({5: 7}, 205)])
+def test_the_scan_ends_at_the_first_block_of_a_known_term(log, known, highest):
+    path = write_blocks(log, (2, 205), (3, 150), (3, 151), (5, 400))
+    assert raft_store.highest_block(path, 5, known) == highest
+
+
+@pytest.mark.parametrize("index", [2, 3])
+def test_entries_that_are_out_of_order_are_an_error(log, index):
+    bucket = leaf(2, [(1, b"logs", struct.pack("<QQ", 3, 0))])
+    entries = leaf(3, [(0, key(index), entry(0, block(7))), (0, key(2), entry(0, block(8)))])
+    log.write_bytes(meta(0, 2, 6) + meta(1, 2, 7) + bucket + entries)
+    with pytest.raises(raft_store.RaftStoreError, match="out of order") as error:
+        raft_store.highest_block(str(log))
+    assert not isinstance(error.value, raft_store.LogBusyError)
+
+
+def test_a_scan_that_fails_during_a_write_is_repeated(log, monkeypatch):
+    torn = raft_store.RaftStoreError("a page was reused")
+    monkeypatch.setattr(raft_store, "last_transaction", mock.Mock(side_effect=range(100)))
+    monkeypatch.setattr(raft_store, "_scan_highest_block", mock.Mock(side_effect=[torn] * 4 + [205] + [torn] * 5))
+    assert raft_store.highest_block(str(log)) == 205
+    with pytest.raises(raft_store.LogBusyError, match="changed during each of 5 reads"):
+        raft_store.highest_block(str(log))

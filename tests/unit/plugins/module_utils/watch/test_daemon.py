@@ -96,6 +96,22 @@ def test_only_the_block_producer_is_reported_as_leader(make_config, get, tmp_pat
     assert get(nobody, "/else")[0] == 404
 
 
+@pytest.mark.parametrize(("lag", "status"), [(None, 200), (-1, 200), (5, 200), (6, 503)])
+def test_a_node_is_in_sync_if_it_has_about_the_blocks_of_its_log(make_config, get, tmp_path, monkeypatch, lag, status):
+    monkeypatch.setattr(http_server, "guard_directory", {"chain": str(tmp_path)}.get)
+    monkeypatch.setattr(http_server, "_RPC_TIMEOUT_S", 60)
+    config = make_config("raft", switch="/etc/evnode-ha/chain/current")
+    if lag is not None:
+        height = NodeClient(config.rpc_address, timeout=60).state()["height"]
+        guard_state.publish_height(str(tmp_path), guard_state.LOGGED_HEIGHT, height + lag)
+    assert get(config, "/in-sync") == (status, "in sync\n" if status == 200 else "not in sync\n")
+
+
+def test_a_node_that_does_not_respond_is_not_in_sync(get, serve, tmp_path, monkeypatch):
+    monkeypatch.setattr(http_server, "guard_directory", lambda _unit: str(tmp_path))
+    assert get(WatchConfig("127.0.0.1", 0, serve(b"").address, ""), "/in-sync") == (503, "not in sync\n")
+
+
 def test_metrics_include_the_raft_state(make_config, get):
     status, text = get(make_config("raft"), "/metrics")
     values = dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))

@@ -180,13 +180,24 @@ def test_it_leaves_a_new_leader_alone(run_monitor, elected):
 
 
 @pytest.mark.parametrize(
-    ("logs", "successor"), [({}, "node-2"), ({"node-4": 73}, "node-4"), ({"node-3": 73, "node-5": 73}, "node-3")]
+    ("logs", "delays_s"),
+    [
+        ({"node-5": 69}, {"node-2": 0, "node-3": 1, "node-4": 2}),
+        ({"node-4": 73}, {"node-4": 0}),
+        ({"node-3": 73, "node-5": 73}, {"node-3": 0, "node-5": 1}),
+    ],
 )
-def test_only_the_first_member_with_the_longest_log_starts_an_election(run_monitor, logs, successor):
-    others = ("node-2", "node-3", "node-4", "node-5")
-    assert [name for name in others if run_monitor(name, logs=logs, disconnect=None if name == successor else ())] == [
-        successor
-    ]
+def test_the_members_with_the_longest_log_start_an_election_a_second_apart(run_monitor, logs, delays_s):
+    """The first one's node may lag, or its watch service may be off."""
+    (first_at,) = run_monitor()
+    for name in ("node-2", "node-3", "node-4", "node-5"):
+        elections = run_monitor(name, logs=logs, elected=name, disconnect=None if name in delays_s else ())
+        expected = [first_at + delays_s[name]] if name in delays_s else []
+        assert elections == pytest.approx(expected, abs=1.5 * POLL_INTERVAL_S)
+
+
+def test_the_second_candidate_starts_no_election_if_the_first_one_has(run_monitor):
+    assert run_monitor("node-3", votes_s=1.7) == []
 
 
 def test_an_election_without_a_winner_is_restarted(run_monitor):

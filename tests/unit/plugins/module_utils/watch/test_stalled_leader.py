@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 import math
+from unittest import mock
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import successor as successor_module
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import stalled_leader
@@ -61,10 +63,12 @@ def run_monitor(fake_clock, monkeypatch):
     monkeypatch.setattr(stalled_leader, "query_member", ask)
     monkeypatch.setattr(stalled_leader, "trigger_election", lambda address: asked.append((fake_clock.now, address)))
 
-    def call(member, seconds, *, others=None, has_client=True):
+    def call(member, seconds, *, others=None, has_client=True, successors=None):
         indexes.update(others or {})
         cluster = Cluster("node-1", list(indexes), 1.0)
-        monitor = StalledLeaderMonitor(cluster, member, member if has_client else None, fake_clock)
+        monitor = StalledLeaderMonitor(
+            cluster, member, member if has_client else None, fake_clock, successors=successors
+        )
         while fake_clock.now < seconds:
             monitor.poll()
             fake_clock.sleep(POLL_INTERVAL_S)
@@ -121,6 +125,19 @@ def test_a_client_that_hangs_briefly_causes_no_election(run_monitor, fake_clock)
 
 def test_the_member_with_the_longest_raft_log_is_asked(run_monitor, fake_clock):
     assert run_monitor(FakeMember(fake_clock), 10, others={"node-2:1": 290})[0][1] == "node-3:1"
+
+
+@pytest.mark.parametrize("fault", ["restarted", "lags"])
+def test_a_broken_member_is_not_asked_although_its_log_is_the_longest(run_monitor, fake_clock, monkeypatch, fault):
+    responses = [RaftProbeError("down") if fault == "restarted" else None, None]
+    monkeypatch.setattr(successor_module, "query_member", mock.Mock(side_effect=responses))
+    monkeypatch.setattr(
+        successor_module, "request", lambda url, **_limits: mock.Mock(status=503 if "node-2" in url else 200)
+    )
+    successors = successor_module.Successors(["node-2:1", "node-3:1"], 9100, fake_clock)
+    successors.poll()
+    transfers = run_monitor(FakeMember(fake_clock), 30, others={"node-2:1": 301}, successors=successors)
+    assert [address for _at, address in transfers] == ["node-3:1", "node-3:1"]
 
 
 def test_no_transfer_if_no_other_member_responds(run_monitor, fake_clock):
