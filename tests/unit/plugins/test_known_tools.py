@@ -26,7 +26,7 @@ ROOT = Path(__file__).parents[3]
 CHECKED_ELSEWHERE = {"docker", "podman", "aws", "gcloud"}
 SHELL_BUILTINS = {
     "case", "cd", "command", "done", "echo", "esac", "exit", "export", "false", "fi", "for", "printf", "read", "set",
-    "shift", "test", "trap", "true", "umask", "exec", "while",
+    "shift", "test", "then", "trap", "true", "umask", "exec", "while",
 }  # fmt: skip
 
 # Functions that put a binary of their own before the argument list: the node, its execution client, a container engine.
@@ -100,6 +100,7 @@ def in_tasks(tasks: t.Any) -> Iterator[str]:
         'argv = ["/usr/bin/rsync", source]',
         'later(unit, 5, ["rsync", "--archive"])',
         'shutil.which("rsync")',
+        'script = "if test -d a; then count=0; fi; if test -d b; then rsync b; fi"',
         'script = f"test -d {path} || exec rsync {path}"',
         "script = 'size=$(rsync x); echo \"done; really\"'",
     ],

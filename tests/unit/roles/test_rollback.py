@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
 from tests.unit.plugins.typed_facts import complete
 
@@ -24,8 +26,12 @@ def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: P
     assert run.calls[-1].arguments["about"] == "da_rollback"
 
 
-def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_written(tmp_path: Path) -> None:
-    hosts, _answers = synced_members(leader="node-1", rollback_check={"behind": False, "floor": 4})
+@pytest.mark.parametrize(("trust", "is_complete"), [("", False), ("", True), ("node-1", False)])
+def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_written(
+    tmp_path: Path, trust: str, is_complete: bool
+) -> None:
+    check = {"behind": False, "floor": 4, "is_sequencer_complete": is_complete}
+    hosts, _answers = synced_members(leader="node-1", rollback_check=check, evnode_rollback_trust=trust)
     modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
     for name, variables in hosts.items():
         variables["discovery_self"] = {"sequencer": complete(Profile, {"mode": modes[name], "final": False})}
@@ -39,3 +45,20 @@ def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_writte
     assert "WARNING: node-1 may start with outdated settings in mode single and follower" in run.shown
     assert {call.host for call in run.calls if call.module == "member_config"} == {"node-1", "node-2"}
     assert {call.host for call in run.calls if call.module == "handover"} == {"node-1", "node-2"}
+    assert {call.arguments["trust"] for call in run.calls if call.module == "handover"} == {bool(trust) or is_complete}
+
+
+@pytest.mark.parametrize(("block_time_s", "is_automatic", "timeout"), [(0.1, False, 10), (6, False, 30), (6, True, 0)])
+def test_only_a_requested_rollback_waits_for_the_stores(
+    tmp_path: Path, block_time_s: float, is_automatic: bool, timeout: int
+) -> None:
+    cutover = {"raft_bootstrap_outcome": {"verdict": "unhealthy"}} if is_automatic else {}
+    hosts, answers = synced_members(leader="node-1", **cutover)
+    hosts["node-1"]["discovery_chain"]["sequencer"]["block_time_s"] = block_time_s
+    hosts["node-1"]["discovery_chain"].update(state="single", endpoints={})  # skips the check of the settings
+    answers["decide"] = {"warning": "WARNING: It lacks block 21."}
+    run = run_with_stubs(tmp_path, [role("rollback", "check")], hosts, answers)
+    assert {float(call.arguments["store_timeout"]) for call in run.calls if call.module == "node_status_info"} == {
+        timeout
+    }
+    assert run.shown.count("WARNING: It lacks block 21.") == 1

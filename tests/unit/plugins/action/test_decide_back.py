@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a run reports about the members after the handover back to a single sequencer."""
+"""Whether a rollback is possible, and what a run reports about the members afterwards."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ import typing as t
 
 import pytest
 
-from tests.unit.plugins.action.test_decide import NAMES, RAFT, chain_of, discovered_hosts, run_decision, status
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
+from tests.unit.plugins.action.test_decide import NAMES, RAFT, chain_of, discovered_hosts, members, run_decision, status
 
 CHAIN = {"raft_members": NAMES[:2], "cluster": {"quorum": 2}}
 
@@ -83,3 +84,212 @@ def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
         hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": "the DA node hangs"}
     decision = run_decision("rollback", hosts, raft_bootstrap_outcome={"height": 20}, **chain)
     assert (decision.get("floor"), decision.get("behind")) == (20, False), decision
+
+
+Reading = dict[str, t.Any]
+UNREACHABLE: Reading = {"unreachable": True, "msg": "No route to host"}
+CANNOT_START = {"start": "invalid last app hash"}
+ACCEPTED = {"floor": 20, "behind": False, "warning": None, "crashing": [], "is_sequencer_complete": False}
+
+
+def running(height: int, logged: int | None, **more: t.Any) -> Reading:
+    """A member whose node responds. ``logged``: the highest block in its Raft log, None if that was not read."""
+    return {"status": status(height, **{"mode": "raft", "logged_height": logged, **more}), "receipt": {}}
+
+
+def silent(stored: int | None, logged: int | None, **more: t.Any) -> Reading:
+    """A member whose node does not respond. ``stored``: the last height that its guard has seen."""
+    return {"status": {**running(0, logged, stored_height=stored, **more)["status"], "height": None}, "receipt": {}}
+
+
+def left(height: int, logged: int | None) -> Reading:
+    """A joiner that has left the cluster."""
+    return running(height, logged, mode="follower")
+
+
+def check(
+    *readings: Reading, trust: str = "", chain: Reading | None = None, last_block: int = 0, **variables: t.Any
+) -> dict[str, t.Any]:
+    """Return the decision about a cluster with one reading per member. The first is the sequencer's host."""
+    groups = members(len(readings))
+    names = groups["evnode_members"]
+    hosts: dict[str, Reading] = {
+        name: {"rollback_status": reading, "evnode_rollback_trust": trust}
+        for name, reading in zip(names, readings, strict=True)
+    }
+    if last_block:
+        hosts["node-1"]["rollback_status"] = {**readings[0], "receipt": {"n": last_block, "hash": f"h{last_block}"}}
+    facts = {"state": "cluster", "raft_members": names, **(chain or {})}
+    decision = run_decision("rollback", hosts, groups=groups, discovery_chain=facts, **variables)
+    return {"refused": decision["msg"]} if decision.get("failed") else {key: decision[key] for key in ACCEPTED}
+
+
+def check_after_cutover(*readings: Reading, **more: t.Any) -> dict[str, t.Any]:
+    return check(*readings, raft_bootstrap_outcome={"verdict": "unhealthy"}, **more)
+
+
+def stranded(blocks: str, heights: str = "these heights") -> dict[str, str]:
+    return {
+        "refused": f"Cannot roll back. The Raft logs have {blocks}, which no member's block store has, so the single "
+        f"sequencer would sign {heights} again. If the cluster is electing a leader, run the command again. Otherwise "
+        "see docs/troubleshoot/outage.md#blocks-missing-from-every-store before you pass -e "
+        "evnode_rollback_trust=node-1. Nothing was changed."
+    }
+
+
+def test_single_sequencer_has_nothing_to_roll_back() -> None:
+    assert check(*[running(20, 26, crashes=3)] * 3, chain={"state": "single"}) == {**ACCEPTED, "floor": 0}
+
+
+@pytest.mark.parametrize(
+    "broken", [silent(12, 20, crashes=3), running(12, 20, crashes=3), silent(12, 20, reasons=CANNOT_START)]
+)
+def test_rollback_is_refused_beside_a_member_that_keeps_crashing(broken: Reading) -> None:
+    assert check(running(20, 20, leader=True), running(20, 20, crashes=0), broken) == {
+        "refused": "Cannot roll back. The node on node-3 keeps crashing, so it could not confirm the last block. Its "
+        f"journal has the cause. If its data is damaged, run {typed_command('rebuild')} -e evnode_rebuild=node-3 "
+        "first. Or pass -e evnode_rollback_trust=node-1 to continue from the block store of node-1, at the risk of "
+        "losing blocks that only other members have. Nothing was changed."
+    }
+
+
+def test_refusal_lists_every_crashing_member_and_rebuilds_the_first() -> None:
+    refusal = check(silent(20, 20, crashes=3), running(20, 20), silent(20, 20, crashes=9))["refused"]
+    assert "The node on node-1 and node-3 keeps crashing" in refusal and "evnode_rebuild=node-1 first" in refusal
+
+
+def test_member_that_waits_to_join_counts_but_another_host_does_not() -> None:
+    readings = running(20, 20), running(20, 20), silent(20, 20, crashes=3)
+    assert "node-3 keeps" in check(*readings, chain={"raft_members": NAMES[:2], "waiting": NAMES[2:]})["refused"]
+    assert check(*readings, chain={"raft_members": NAMES[:2], "away": 1}) == ACCEPTED
+
+
+@pytest.mark.parametrize(
+    ("readings", "expected"),
+    [
+        pytest.param([running(20, 26)] * 3, stranded("blocks 21 to 26"), id="all logs"),
+        pytest.param([running(20, 21), running(20, 21), running(20, 20)], stranded("block 21", "that height"), id="a quorum"),
+        pytest.param([running(18, 26), silent(22, 26), running(20, 26)], stranded("blocks 23 to 26"), id="highest store"),
+        pytest.param([running(20, 26, stored_height=26)] * 3, stranded("blocks 21 to 26"), id="node overrules guard"),
+        pytest.param([running(0, 2)] * 3, stranded("blocks 1 to 2"), id="empty stores"),
+        pytest.param([running(20, 26), running(20, 20), running(20, 20)], stranded("blocks 21 to 25"), id="one log"),
+        pytest.param([running(20, 21), running(20, None), running(20, 20)], stranded("block 21", "that height"), id="unread log"),
+        pytest.param([running(20, 21)] * 3 + [running(20, 20)] * 2, stranded("block 21", "that height"), id="3 of 5"),
+        pytest.param([running(20, 22, leader=True), running(20, 22), running(20, 22)], stranded("blocks 21 to 22"), id="leader lacks them"),
+        pytest.param([running(20, None, leader=True), running(20, 22), running(20, 22)], stranded("blocks 21 to 22"), id="leader's log unread"),
+        pytest.param([silent(0, 1, leader=True), running(0, 1), running(0, 1)], stranded("block 1", "that height"), id="silent leader"),
+        pytest.param([silent(20, 26, crashes=3)] * 3, stranded("blocks 21 to 26"), id="the cause of the crashes"),
+    ],
+)  # fmt: skip
+def test_rollback_is_refused_if_a_logged_block_is_in_no_store(readings: list[Reading], expected: Reading) -> None:
+    assert check(*readings) == expected
+
+
+def test_member_that_is_not_in_the_inventory_may_have_the_block() -> None:
+    chain = {"away": 1, "missing": ["node-3"]}
+    assert check(running(20, 21), running(20, 20), chain=chain) == stranded("block 21", "that height")
+
+
+@pytest.mark.parametrize(
+    "readings",
+    [
+        pytest.param([running(20, 20)] * 3, id="all stored"),
+        pytest.param([running(20, 20, leader=True), running(20, 24), running(20, 25)], id="logs read after the leader"),
+        pytest.param([running(20, 19, leader=True), running(20, 24), running(20, 25)], id="leader has continued"),
+        pytest.param([running(20, 21), running(20, 20), running(20, 20)], id="uncommitted"),
+        pytest.param([running(20, 21)] * 2 + [running(20, 20)] * 3, id="uncommitted in 2 of 5"),
+        pytest.param([running(14, 20), running(20, 20), running(3, 20)], id="one store has them"),
+        pytest.param([running(20, None)] * 3, id="no log was read"),
+        pytest.param([running(20, 0)] * 3, id="empty logs"),
+    ],
+)
+def test_rollback_is_accepted_if_no_committed_block_is_missing(readings: list[Reading]) -> None:
+    assert check(*readings) == ACCEPTED
+
+
+@pytest.mark.parametrize("logged", [None, 0])
+def test_chain_without_blocks_has_no_floor(logged: int | None) -> None:
+    assert check(*[running(0, logged)] * 3) == {**ACCEPTED, "floor": 0}
+
+
+@pytest.mark.parametrize(("third", "floor"), [(26, 26), (20, 25)])
+def test_unknown_store_leaves_it_to_the_handover_to_find_the_logged_blocks(third: int, floor: int) -> None:
+    assert check(running(20, 26), running(20, 20), silent(None, third)) == {**ACCEPTED, "floor": floor}
+
+
+def test_sequencer_does_not_catch_up_with_itself() -> None:
+    assert check(running(10, 10, leader=True), running(20, 20), running(20, 20)) == ACCEPTED
+
+
+LATER = "It has block 20. Any later block that it has not stored when it leaves the cluster is lost"
+UNKNOWN = "Its height is unknown. The chain has reached block 26, and any block that it lacks is lost"
+
+
+@pytest.mark.parametrize(
+    ("readings", "floor", "risk"),
+    [
+        ([running(20, 26)] * 3, 20, "It lacks blocks 21 to 26"),
+        ([silent(20, 21), running(19, 21), running(19, 21)], 19, "It lacks block 21"),
+        ([running(20, None), silent(23, None), silent(None, None)], 20, "It lacks blocks 21 to 23"),
+        ([running(20, None), running(22, None), UNREACHABLE], 22, "It lacks blocks 21 to 22"),
+        ([running(20, 20), running(20, 20), silent(12, 20, crashes=3)], 20, LATER),
+        ([running(20, 20), running(22, 22, leader=True), running(22, 22)], 22, LATER),
+        ([running(0, 0), silent(None, 0), silent(None, 0)], 0, LATER.replace("20", "0")),
+        ([silent(None, 26), running(20, 26), running(20, 26)], 20, UNKNOWN),
+        ([UNREACHABLE, running(20, 26), running(20, 26)], 20, UNKNOWN),
+    ],
+)
+def test_trust_overrides_the_refusal_and_names_the_heights_at_risk(
+    readings: list[Reading], floor: int, risk: str
+) -> None:
+    warning = (
+        f"WARNING: evnode_rollback_trust continues the chain from the block store of node-1. {risk}. The single "
+        "sequencer signs the missing heights again, which is a fork for every node that has those blocks."
+    )
+    assert check(*readings, trust="node-1") == {**ACCEPTED, "floor": floor, "warning": warning}
+
+
+def test_trust_in_another_host_overrides_nothing() -> None:
+    assert "evnode_rollback_trust is node-2, but" in check(*[running(20, 26)] * 3, trust="node-2")["refused"]
+
+
+@pytest.mark.parametrize(
+    ("readings", "crashing"),
+    [
+        ([running(20, 26)] * 3, []),
+        ([running(20, 21), silent(None, 0, crashes=3), silent(None, 0, reasons=CANNOT_START)], ["node-2", "node-3"]),
+        ([running(20, 21, crashes=3), running(20, 0, crashes=0), running(20, 0, crashes=4)], ["node-3"]),
+        ([UNREACHABLE, running(20, 0), UNREACHABLE], []),
+    ],
+    ids=["stranded blocks", "both joiners", "the sequencer is no joiner", "unreachable"],
+)
+def test_automatic_rollback_is_never_refused(readings: list[Reading], crashing: list[str]) -> None:
+    assert check_after_cutover(*readings) == {**ACCEPTED, "crashing": crashing}
+
+
+@pytest.mark.parametrize(
+    ("readings", "is_complete"),
+    [
+        pytest.param([running(20, 0), left(20, 0), left(20, 0)], True, id="no block"),
+        pytest.param([running(20, 21), left(20, 0), left(20, 0)], True, id="first leader without a quorum"),
+        pytest.param([running(22, 21), left(20, 21), left(20, 0)], True, id="committed and stored"),
+        pytest.param([running(20, 21), left(20, 21), left(20, 0)], False, id="committed, not stored"),
+        pytest.param([running(20, 0), left(21, 0), left(20, 0)], False, id="a joiner has more"),
+        pytest.param([running(20, 0), left(20, 0), running(20, 0)], False, id="a joiner still votes"),
+        pytest.param([running(20, 0), left(20, 0), left(20, None)], False, id="unread log"),
+        pytest.param([running(20, 0), left(20, 0), UNREACHABLE], False, id="unreachable joiner"),
+        pytest.param([UNREACHABLE, left(1, 0), left(1, 0)], False, id="unreachable sequencer"),
+    ],
+)
+def test_sequencer_is_complete_only_if_the_joiners_logs_are_final(readings: list[Reading], is_complete: bool) -> None:
+    assert check_after_cutover(*readings)["is_sequencer_complete"] is is_complete
+
+
+def test_silent_sequencer_has_the_last_block_before_the_cutover() -> None:
+    readings = silent(None, 21), left(20, 0), left(20, 0)
+    assert check_after_cutover(*readings, last_block=20) == {**ACCEPTED, "is_sequencer_complete": True}
+    assert check_after_cutover(*readings, last_block=19) == ACCEPTED
+
+
+def test_requested_rollback_never_skips_the_joiners_confirmation() -> None:
+    assert check(running(20, 0), left(20, 0), left(20, 0)) == ACCEPTED

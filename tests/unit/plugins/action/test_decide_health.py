@@ -111,6 +111,9 @@ def test_hosts_that_are_not_members_do_not_count() -> None:
     [
         (stopped("node-3"), "member-stopped"),
         (stopped("node-3", reasons={"start": "invalid last app hash"}), "cannot-start"),
+        (stopped("node-3", crashes=3, reasons={"start": "invalid last app hash"}), "cannot-start"),
+        (stopped("node-3", crashes=3), "crash-loop"),
+        (member("node-3", crashes=3), "crash-loop"),
         (waiting("node-3"), "member-silent"),
         (member("node-3", raft_index=None), "raft-silent"),
         (member("node-3", height=400, age_s=120), "follower-lags"),
@@ -125,6 +128,61 @@ def test_a_member_that_could_not_take_over_has_one_reason(third: Result, expecte
     result = closing({**cluster(), "node-3": third})
     assert findings(result) == [(expected, "node-3")]
     assert (result["health"]["state"], result["health"]["fault_tolerance"]) == ("degraded", 0)
+
+
+@pytest.mark.parametrize(
+    ("facts", "text"),
+    [({"crashes": 7}, "crashed 7 times in a row"), ({"reasons": {"start": "its data differs"}}, "its data differs")],
+)
+def test_a_broken_member_comes_with_the_command_that_rebuilds_it(facts: Result, text: str) -> None:
+    lines = closing({**cluster(), "node-3": stopped("node-3", **facts)})["lines"]
+    assert text in lines[0] and f"{typed_command('rebuild')} -e evnode_rebuild=node-3 " in lines[1]
+
+
+def test_a_guard_that_cannot_flush_degrades_the_cluster() -> None:
+    problem = {"protection": "store-flush", "reason": "I/O error", "remedy": "check the disk"}
+    result = closing({**cluster(), "node-2": member("node-2", missing_protections=[problem])})
+    assert (findings(result), result["health"]["state"]) == ([("store-flush", "node-2")], "degraded")
+    assert "node-2 has no guard that can flush its block store: I/O error" in result["lines"][0]
+
+
+def after_power_loss(logged: int = 526, stored: int | None = 520) -> dict[str, Result]:
+    """Members whose guards kill one leader after another."""
+    heights = {"logged_height": logged, "stored_height": stored}
+    return {
+        "node-1": stopped("node-1", **heights),
+        "node-2": member("node-2", height=None, raft=None, leader=None, **heights),
+        "node-3": member("node-3", age_s=30, **heights),
+    }
+
+
+@pytest.mark.parametrize("results", [after_power_loss(), cluster(age_s=30, logged_height=526)], ids=["killed", "leads"])
+def test_stranded_blocks_are_one_finding(results: dict[str, Result]) -> None:
+    result = closing(results)
+    assert (findings(result), result["health"]["state"]) == ([("blocks-stranded", None)], "down")
+    assert "blocks 521 to 526, which no member's block store has" in result["lines"][0]
+    assert "outage.md#blocks-missing-from-every-store" in result["lines"][1]
+
+
+def test_an_unreachable_member_may_have_the_stranded_blocks() -> None:
+    result = closing({**after_power_loss(), "node-1": UNREACHABLE})
+    assert findings(result) == [("blocks-stranded", None), ("unreachable", "node-1")]
+    assert "no reachable member's" in result["lines"][0] and "Bring node-1 back" in result["lines"][1]
+
+
+@pytest.mark.parametrize(
+    "results",
+    [
+        after_power_loss(logged=521),
+        after_power_loss(stored=526),
+        after_power_loss(stored=None),
+        {**after_power_loss(), "node-1": UNREACHABLE, "node-2": UNREACHABLE},
+    ],
+    ids=["the node recovers one block", "a stopped member has them", "unknown store", "no quorum was read"],
+)
+def test_other_outages_are_not_blamed_on_stranded_blocks(results: dict[str, Result]) -> None:
+    result = closing(results)
+    assert result["health"]["state"] == "down" and "blocks-stranded" not in dict(findings(result))
 
 
 def test_a_member_that_was_read_earlier_than_the_others_does_not_lag() -> None:

@@ -17,6 +17,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import crash_loop
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import mode as _mode
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_user, unit_writer
@@ -175,7 +176,8 @@ def test_only_the_operators_commands_count_toward_the_start_time(fake: FakeHost)
     """These seconds are part of the announced downtime."""
     prepare = ["/bin/prepare", ["/bin/prepare"], False, 0, 1_000_000, 0, 3_500_000, 1, 1, 0]
     delay = ["/bin/sh", ["/bin/sh", "-c", "", "chain.service", RETURNS_LATE], False, 0, 0, 0, 25_000_000, 2, 1, 0]
-    fake.unit("/opt/node", "start", "--home", str(fake.home), ExecStartPre=[prepare, delay])
+    crashed = ["/bin/sh", crash_loop.delay_command("chain", "/current"), False, 0, 0, 0, 30_000_000, 3, 1, 0]
+    fake.unit("/opt/node", "start", "--home", str(fake.home), ExecStartPre=[prepare, crashed, delay])
     assert fake.read()["unit_settings"]["start_s"] == 2.5
 
 

@@ -133,6 +133,15 @@ def test_an_empty_host(tmp_path, commands, proc):
     assert host["listening"] == {"5001": True, "7676": False}
 
 
+def test_the_databases_of_a_store_are_its_subdirectories(tmp_path, commands, proc):
+    commands.answer(["systemctl", "show"], "LoadState=not-found\nActiveState=inactive\nMainPID=0\n")
+    assert collect_facts(tmp_path, commands, proc)["store_databases"] is None
+    for name in ("testapp", "executor", "lost+found"):
+        (tmp_path / "home" / "data" / name).mkdir(parents=True)
+    (tmp_path / "home" / "data" / "cache.gob").touch()
+    assert collect_facts(tmp_path, commands, proc)["store_databases"] == 2
+
+
 def test_a_member(tmp_path, commands, proc):
     commands.answer(
         ["systemctl", "show"], "LoadState=loaded\nActiveState=active\nUnitFileState=enabled\nMainPID=4711\n"

@@ -124,3 +124,15 @@ def test_a_guard_that_cannot_read_the_raft_log_is_a_missing_protection(
     assert host.missing() == {}
     guard_state.write_status(str(tmp_path), guard_state.GuardStatus("1.0.0+0", "it is\x1bmissing"))
     assert host.missing()["guard-raft-log"].startswith("it is missing; install an ev-node version")
+
+
+def test_a_guard_that_cannot_flush_the_store_is_a_missing_protection(
+    host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host.link()
+    monkeypatch.setattr(guard_state, "guard_directory", lambda _unit: str(tmp_path))
+    (tmp_path / "status.json").write_text('{"version": "1.0.0+0", "raft_log_error": null}')  # an earlier release
+    assert host.missing() == {}
+    guard_state.write_status(str(tmp_path), guard_state.GuardStatus("1.0.0+0", None, "I/O\x1berror"))
+    assert list(host.missing()) == ["store-flush"]
+    assert host.missing()["store-flush"].startswith("I/O error; check the disk")

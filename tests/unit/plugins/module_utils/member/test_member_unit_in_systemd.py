@@ -292,3 +292,39 @@ def test_the_operators_unit_on_a_joiner_still_starts_a_member(private_systemd: P
     assert private_systemd.show(plan.service, "Environment") == "REGION=eu"
     private_systemd.run("systemctl", "stop", plan.service)
     assert not (private_systemd.root / "root/before").exists() and not (private_systemd.root / "root/after").exists()
+
+
+def test_each_crash_of_a_joiner_or_the_sequencer_counts_once(private_systemd: PrivateSystemd) -> None:
+    Sequencer(private_systemd, "own", yaml="")
+    profile = {"unit": "joiner", "binary": "/usr/bin/sleep", "home": "/srv/node", "user": "chain", "group": "chain"}
+    joiner = Member(profile=profile, cluster={"raft_dir": "/srv/raft"}, name="node-2")
+    output = "[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=append:/root/joiner.service.out\n"
+    private_systemd.write(
+        {
+            joiner.unit_path: _member_unit.unit_text(joiner),
+            **_member_unit.drop_in_texts(joiner),
+            f"{joiner.unit_path}.d/test.conf": output,
+            "/etc/evnode-ha/joiner/raft/args.env": unit_writer.arguments_file(["infinity"]),
+        }
+    )
+    (private_systemd.root / "etc/evnode-ha/joiner/current").symlink_to("raft")
+    private_systemd.boot()
+
+    def count_after(unit: str, *command: str) -> str:
+        service, record = f"{unit}.service", f"{guard_directory(unit)}/crashes"
+        before = private_systemd.show(service, "MainPID")
+        private_systemd.run("systemctl", *command, service)
+        private_systemd.wait(lambda: private_systemd.show(service, "MainPID") not in ("0", before), "it has started")
+        count = private_systemd.run("cat", record).split()[0]
+        # A start in the future, so that no slow test run resets the count.
+        private_systemd.run("sh", "-c", f"echo {count} 9999999999 >{record}")
+        return count
+
+    for unit in ("own", "joiner"):
+        private_systemd.run("install", "-d", "-o", str(CHAIN), guard_directory(unit))
+        assert count_after(unit, "start") == "0"
+        assert [count_after(unit, "kill", "--signal=KILL") for _crash in range(3)] == ["1", "2", "3"]
+        assert count_after(unit, "restart") == "0"
+        printed = (private_systemd.root / f"root/{unit}.service.out").read_text()
+        assert printed == "The node has crashed 3 times in a row, and starts in 2 s.\n"
+        assert private_systemd.show(f"{unit}.service", "StartLimitIntervalUSec") == "0"

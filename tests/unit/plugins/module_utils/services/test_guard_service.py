@@ -27,6 +27,18 @@ def test_the_guard_runs_as_the_nodes_account(host: FakeHost) -> None:
     assert config.raft_log == f"{host.member.raft_dir}/raft-log.db"
 
 
+def test_only_the_guard_starts_before_the_node(host: FakeHost) -> None:
+    host.install()
+    ordered = {path.name for path in host.directory.glob("*.service") if "\nBefore=chain.service\n" in path.read_text()}
+    assert ordered == {"evnode-guard-chain.service"}
+
+
+def test_the_guard_knows_the_block_store_and_the_mode(host: FakeHost) -> None:
+    host.install()
+    config = GuardConfig(**host.read_config("guard"))
+    assert (config.store, config.mode_link) == ("/home/chain/data.store", "/etc/evnode-ha/chain/current")
+
+
 def test_the_zipapp_reports_its_version_under_a_unit_of_0b49b61(host: FakeHost) -> None:
     """That unit has no ``service`` field and no notification socket."""
     host.install()
