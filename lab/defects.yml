@@ -58,6 +58,8 @@
   reason: One more thread than there is work for.
 - defect: "leader_check.__init__: [0-9] -> [0-9]"
   reason: The first poll replaces this term.
+- defect: "leader_check._is_*: * >= wait_s -> (* > wait_s)"
+  reason: No two readings of a clock are that close.
 - defect: "host._await_height: 4 -> 5"
   reason: A poll interval, or a quarter of a timeout, changes slightly.
 - defect: "host._expect_block: 5 -> 6"

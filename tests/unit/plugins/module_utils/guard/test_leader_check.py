@@ -211,6 +211,12 @@ def test_the_guard_waits_while_the_node_has_its_follower_role(member):
     assert member.run()[:2] == [(20.05, "node-2:1 asked"), (20.8, KILLED)]
 
 
+def test_a_slow_response_of_a_node_with_its_follower_role_is_no_reason_to_kill(member):
+    member.has_follower_role = True
+    member.state = lambda: member.clock.sleep(1) or {"height": 204}
+    assert member.elect() == []
+
+
 def test_a_former_follower_that_has_fetched_its_blocks_leads(member):
     member.has_follower_role, member.height = True, 150
     member.elect()
