@@ -168,19 +168,37 @@ def test_member_that_waits_to_join_counts_but_another_host_does_not() -> None:
     ("readings", "expected"),
     [
         pytest.param([running(20, 26)] * 3, stranded("blocks 21 to 26"), id="all logs"),
-        pytest.param([running(20, 21), running(20, 21), running(20, 20)], stranded("block 21", "that height"), id="a quorum"),
-        pytest.param([running(18, 26), silent(22, 26), running(20, 26)], stranded("blocks 23 to 26"), id="highest store"),
+        pytest.param(
+            [running(20, 21), running(20, 21), running(20, 20)], stranded("block 21", "that height"), id="a quorum"
+        ),
+        pytest.param(
+            [running(18, 26), silent(22, 26), running(20, 26)], stranded("blocks 23 to 26"), id="highest store"
+        ),
         pytest.param([running(20, 26, stored_height=26)] * 3, stranded("blocks 21 to 26"), id="node overrules guard"),
         pytest.param([running(0, 2)] * 3, stranded("blocks 1 to 2"), id="empty stores"),
         pytest.param([running(20, 26), running(20, 20), running(20, 20)], stranded("blocks 21 to 25"), id="one log"),
-        pytest.param([running(20, 21), running(20, None), running(20, 20)], stranded("block 21", "that height"), id="unread log"),
+        pytest.param(
+            [running(20, 21), running(20, None), running(20, 20)], stranded("block 21", "that height"), id="unread log"
+        ),
         pytest.param([running(20, 21)] * 3 + [running(20, 20)] * 2, stranded("block 21", "that height"), id="3 of 5"),
-        pytest.param([running(20, 22, leader=True), running(20, 22), running(20, 22)], stranded("blocks 21 to 22"), id="leader lacks them"),
-        pytest.param([running(20, None, leader=True), running(20, 22), running(20, 22)], stranded("blocks 21 to 22"), id="leader's log unread"),
-        pytest.param([silent(0, 1, leader=True), running(0, 1), running(0, 1)], stranded("block 1", "that height"), id="silent leader"),
+        pytest.param(
+            [running(20, 22, leader=True), running(20, 22), running(20, 22)],
+            stranded("blocks 21 to 22"),
+            id="leader lacks them",
+        ),
+        pytest.param(
+            [running(20, None, leader=True), running(20, 22), running(20, 22)],
+            stranded("blocks 21 to 22"),
+            id="leader's log unread",
+        ),
+        pytest.param(
+            [silent(0, 1, leader=True), running(0, 1), running(0, 1)],
+            stranded("block 1", "that height"),
+            id="silent leader",
+        ),
         pytest.param([silent(20, 26, crashes=3)] * 3, stranded("blocks 21 to 26"), id="the cause of the crashes"),
     ],
-)  # fmt: skip
+)
 def test_rollback_is_refused_if_a_logged_block_is_in_no_store(readings: list[Reading], expected: Reading) -> None:
     assert check(*readings) == expected
 

@@ -12,6 +12,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import crash_loop
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import unit as _member_unit
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
     START_ALLOWED,
@@ -71,7 +72,7 @@ class Sequencer:
 
         def runs() -> bool:
             found = self.machine.process(self.service)
-            return found[0] == account and found[1].startswith(command)
+            return found[0] == account and found[1].startswith(command) and crash_loop.COMMAND_NAME not in found[1]
 
         self.machine.wait(runs, f"{self.service} runs {process}")
 
@@ -173,12 +174,12 @@ def test_the_first_leader_stops_waiting_once_another_member_leads(private_system
         unit.start(after_a_handover=False)
     for unit, directory in directories.items():
         private_systemd.wait(
-            lambda path=directory: private_systemd.run("ls", path).strip() == START_REQUESTED, "it asks"
+            lambda path=directory: private_systemd.run("ls", path).split() == ["crashes", START_REQUESTED], "it asks"
         )
         unit.wait_for(DELAYED)
         private_systemd.run("touch", f"{directory}/{START_ALLOWED}")
         unit.wait_for(STARTED)
-        assert private_systemd.run("ls", directory) == ""
+        assert private_systemd.run("ls", directory) == "crashes\n"
     # If it cannot ask, it waits for the maximum election time.
     Sequencer(private_systemd, "mute", "InaccessiblePaths=/usr/bin/timeout", delay="601").start(after_a_handover=False)
     private_systemd.wait(lambda: private_systemd.run("pgrep", "-fx", "sleep 601") != "", "it waits")
@@ -188,7 +189,7 @@ def test_the_first_leader_stops_waiting_once_another_member_leads(private_system
     private_systemd.run("install", "-d", "-o", str(CHAIN), directory)
     patient.start(after_a_handover=False)
     patient.wait_for(STARTED)
-    assert private_systemd.run("ls", directory) == ""
+    assert private_systemd.run("ls", directory) == "crashes\n"
 
 
 def test_the_node_is_not_started_if_the_start_delay_cannot_wait(private_systemd: PrivateSystemd) -> None:
