@@ -53,6 +53,7 @@ class Host:
         self.machine = machine
         members = [{"name": "node-1", "node_id": "1", "raft_address": "127.0.0.1:5001"}]
         profile = {"unit": "chain", "rpc_address": "127.0.0.1:7331", "block_time_s": 1.0, "user": user, "group": user}
+        profile["db_path"] = "/home/chain/data"
         member = Member(profile, {"members": members, "raft_dir": "/home/chain/raft"}, "node-1")
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(install, "find_python", lambda: "/python")
@@ -74,6 +75,7 @@ class Host:
         raft.mkdir(mode=0o700)
         (raft / "raft-log.db").write_bytes(log_of([entry(0, block(205), term=1)]))
         os.chown(raft, CHAIN, CHAIN)
+        (machine.root / "home/chain/data.store").mkdir()
 
     def start(self) -> str:
         """Boot, start the node and the guard, and return the node's PID."""
