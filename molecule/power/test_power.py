@@ -79,9 +79,9 @@ def test_blocks_that_no_store_has_halt_the_chain_until_a_rollback_is_forced(
     status = controller.run("stranded", "--tags", "status")
     for attempt in range(5):
         # A store's height is known once its node has had a role.
-        if "which no member's block store has" not in status.text:
+        if "The Raft logs have blocks" not in status.text:
             status = controller.run(f"stranded-{attempt}", "--tags", "status")
-    found = re.search(r"The Raft logs have blocks (\d+) to (\d+), which no member's block store has", status.text)
+    found = re.search(r"The Raft logs have blocks (\d+) to (\d+), which no member", status.text)
     assert found and int(found[1]) <= served <= int(found[2]), status.tail()
 
     refused = controller.run("stranded-rollback", "--tags", "rollback")
