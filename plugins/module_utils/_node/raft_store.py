@@ -119,7 +119,7 @@ def highest_block(path: TrustedPath, before_term: float = math.inf, known: Mappi
 
     That is not the newest block if a leader has signed a height again. ``known`` has earlier results by their
     ``before_term``, at which the scan ends. They survive a truncation, because in one cluster the same entries precede
-    a term in every log.
+    a term in every log, and within a term the heights only rise.
     """
     for _attempt in range(_ATTEMPTS):
         before = last_transaction(path)
