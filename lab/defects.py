@@ -95,6 +95,13 @@ TESTS_BY_FILE: dict[str, list[str]] = {
             "plugin_utils/decisions/test_plan",
         )
     ],
+    **{
+        f"plugins/plugin_utils/_decisions/{name}.py": [
+            f"{_UNIT}/action/test_decide_back.py",
+            f"{_UNIT}/action/test_decide.py",
+        ]
+        for name in ("rollback", "stranded_blocks")
+    },
     "plugins/plugin_utils/_decisions/revival.py": [f"{_UNIT}/plugin_utils/decisions/test_revival.py"],
 }
 """The files that are mutated, and the tests that have to detect it."""

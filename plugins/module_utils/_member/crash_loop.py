@@ -77,6 +77,8 @@ def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
         match = [f"UNIT={unit}.service", f"MESSAGE_ID={_RESTART_MESSAGE_ID}", "_PID=1"]
         command = ["journalctl", "--no-pager", "--quiet", "--output=cat", f"--since=-{_RESET_AFTER_S}s", *match]
         count = len(run(command).stdout.splitlines())
+    elif state == "failed":
+        count = 0  # it was stopped, because a unit that writes the record has no start limit
     else:
         found = re.match(rb"\d{1,9}(?= )", record)
         count = int(found[0]) if found else 0

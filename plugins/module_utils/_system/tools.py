@@ -24,7 +24,7 @@ class Package(t.NamedTuple):
     rhel: str
 
 
-_COREUTILS = ("cat", "cp", "dd", "env", "id", "readlink", "rm", "sleep", "sync", "timeout")
+_COREUTILS = ("cat", "cp", "date", "dd", "env", "id", "readlink", "rm", "sleep", "sync", "timeout")
 PACKAGES = {
     **dict.fromkeys(_COREUTILS, Package("coreutils", "coreutils")),
     **dict.fromkeys(("busctl", "journalctl", "systemctl", "systemd-run"), Package("systemd", "systemd")),

@@ -25,8 +25,8 @@ SHORT_BLOCK_TIME = declare_rule(
     evidence=f"a `node.block_time` below {_MIN_BLOCK_TIME_S:g} s.",
     message="The block time is {found}. After a leader failure, the guard may be too late to prevent a second block "
     "at the same height",
-    remedy="use a node.block_time of {expected}, or give the members idle CPUs and fast disks. See "
-    "docs/design/safety.md#one-block-per-height",
+    remedy=f"use a node.block_time of at least {_MIN_BLOCK_TIME_S:g} s, or give the members idle CPUs and fast disks. "
+    "See docs/design/safety.md#one-block-per-height",
 )
 APPLICATION_DATA_ELSEWHERE = declare_rule(
     "application-data-elsewhere",

@@ -28,7 +28,7 @@ class Need(t.NamedTuple):
 
 _SYSTEMD = Need(("busctl", "journalctl", "systemctl", "systemd-run"), "to manage the node's units")
 _BASE = Need(
-    ("cat", "dd", "env", "findmnt", "grep", "ip", "readlink", "rm", "sh", "sleep", "sync", "timeout"),
+    ("cat", "date", "dd", "env", "findmnt", "grep", "ip", "readlink", "rm", "sh", "sleep", "sync", "timeout"),
     "on every member",
 )
 _ACCOUNT = Need(("groupadd", "useradd"), "to create the service account")

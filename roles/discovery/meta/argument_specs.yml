@@ -110,8 +110,9 @@ argument_specs:
         type: int
         default: 60
       evnode_rollback_trust:
-        description: Forces a rollback from this member's block store, if the other members are unreachable or have a
-          different history. It must be the host in C(evnode_sequencer). Blocks that only other members have are lost.
+        description: Forces a rollback from this member's block store, if the other members are unreachable, keep crashing
+          or have a different history, or if no store has the last committed blocks. It must be the host in
+          C(evnode_sequencer). Blocks that its store lacks are lost, and their heights are signed again.
         type: str
         default: ""
       evnode_wiped:
@@ -130,8 +131,8 @@ argument_specs:
         type: bool
         default: false
       evnode_watch_port:
-        description: TCP port on which every member serves C(/leader) for load balancers and C(/metrics) for Prometheus.
-          V(0) disables both.
+        description: TCP port on which every member serves C(/leader) for load balancers, C(/metrics) for Prometheus and
+          C(/in-sync) for the other members. V(0) disables all three.
         type: int
         default: 0
       evnode_fail_on_degraded:

@@ -127,7 +127,8 @@ def count(state: str, since_s: float | None, journal: str = "") -> int:
     [
         (2, "activating", 1, 0),
         (3, "activating", 25, 3),
-        (12, "failed", 25, 12),
+        (12, "activating", 25, 12),
+        (12, "failed", 25, 0),
         (3, "active", 19.9, 3),
         (3, "active", None, 3),
         (3, "active", 20, 0),
