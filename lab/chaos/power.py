@@ -36,7 +36,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         fleet.down(lab)
         chain.up(lab, {"node.block_time": f"{options.block_ms}ms"})
         ledger = Ledger(lab)
-        migrated = runner.play("migration")
+        migrated = runner.play("migration", "--skip-tags", "preflight,plan", "-e", "evnode_follow_timeout=0")
         if migrated.code != 0:
             raise LabError(f"there is no cluster: {migrated.errors()}")
 
