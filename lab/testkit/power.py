@@ -24,7 +24,8 @@ from lab.testkit.ledger import Ledger
 DA_PAUSE_S = 6.0
 """Blocks that the DA layer has would hide a loss."""
 _TRANSACTIONS_PER_S = 10
-_RECOVERY_TIMEOUT_S = 180.0
+_RECOVERY_TIMEOUT_S = 600.0
+"""geth falls back to its last flushed state, from which the node replays a few blocks per second."""
 
 
 class PowerLoss(NamedTuple):
