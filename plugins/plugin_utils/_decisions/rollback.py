@@ -31,7 +31,7 @@ if t.TYPE_CHECKING:
 NOTHING_TO_DO: RollbackCheck = {
     "floor": 0,
     "behind": False,
-    "warning": None,
+    "heights_at_risk": None,
     "crashing": [],
     "is_sequencer_complete": False,
 }
@@ -93,7 +93,7 @@ def check_requested(inventory: Inventory, last_block: LastBlock) -> RollbackChec
         # If a store could not be read, the handover finds out whether any has the logged blocks, and aborts otherwise.
         "floor": floor if trust or has_complete_leader(cluster.members) else max(floor, committed_height(*cluster)),
         "behind": has_other_leader and lag > MAX_LAG,
-        "warning": _describe_risk(cluster, sequencer, floor) if trust else None,
+        "heights_at_risk": _describe_risk(cluster, sequencer, floor) if trust else None,
     }
 
 

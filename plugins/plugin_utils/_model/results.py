@@ -119,13 +119,13 @@ class RunSummary(_ClosingRequired, total=False):
 class RollbackCheck(t.TypedDict):
     """``floor``: the highest block that is known to exist. ``behind``: whether the sequencer's host has to catch up.
 
-    ``warning``: the heights that a forced rollback may sign again. ``crashing``: the joiners that are in a crash loop
+    ``heights_at_risk``: the warning of a forced rollback. ``crashing``: the joiners that are in a crash loop
     after a failed cutover. ``is_sequencer_complete``: whether no member can have a block that the sequencer lacks.
     """
 
     floor: int
     behind: bool
-    warning: str | None
+    heights_at_risk: str | None
     crashing: t.Sequence[str]
     is_sequencer_complete: bool
 

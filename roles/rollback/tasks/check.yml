@@ -23,9 +23,9 @@
 
 - name: Warn about the blocks that a forced rollback can lose
   ansible.builtin.debug:
-    msg: "{{ rollback_check.warning }}"
+    msg: "{{ rollback_check.heights_at_risk }}"
   run_once: true
-  when: rollback_check.warning | default('', true) | length > 0
+  when: rollback_check.heights_at_risk | default('', true) | length > 0
 
 - name: Check the settings for after the rollback
   ansible.builtin.include_tasks:

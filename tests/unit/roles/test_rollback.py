@@ -56,7 +56,7 @@ def test_only_a_requested_rollback_waits_for_the_stores(
     hosts, answers = synced_members(leader="node-1", **cutover)
     hosts["node-1"]["discovery_chain"]["sequencer"]["block_time_s"] = block_time_s
     hosts["node-1"]["discovery_chain"].update(state="single", endpoints={})  # skips the check of the settings
-    answers["decide"] = {"warning": "WARNING: It lacks block 21."}
+    answers["decide"] = {"heights_at_risk": "WARNING: It lacks block 21."}
     run = run_with_stubs(tmp_path, [role("rollback", "check")], hosts, answers)
     assert {float(call.arguments["store_timeout"]) for call in run.calls if call.module == "node_status_info"} == {
         timeout

@@ -89,7 +89,7 @@ def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
 Reading = dict[str, t.Any]
 UNREACHABLE: Reading = {"unreachable": True, "msg": "No route to host"}
 CANNOT_START = {"start": "invalid last app hash"}
-ACCEPTED = {"floor": 20, "behind": False, "warning": None, "crashing": [], "is_sequencer_complete": False}
+ACCEPTED = {"floor": 20, "behind": False, "heights_at_risk": None, "crashing": [], "is_sequencer_complete": False}
 
 
 def running(height: int, logged: int | None, **more: t.Any) -> Reading:
@@ -264,7 +264,7 @@ def test_trust_overrides_the_refusal_and_names_the_heights_at_risk(
         f"WARNING: evnode_rollback_trust continues the chain from the block store of node-1. {risk}. The single "
         "sequencer signs the missing heights again, which is a fork for every node that has those blocks."
     )
-    assert check(*readings, trust="node-1") == {**ACCEPTED, "floor": floor, "warning": warning}
+    assert check(*readings, trust="node-1") == {**ACCEPTED, "floor": floor, "heights_at_risk": warning}
 
 
 def test_trust_in_another_host_overrides_nothing() -> None:
