@@ -18,6 +18,7 @@
       evnode.sequencer_ha.member:
         state: following
         cluster: "{{ rollback_cluster }}"
+      register: rollback_withdrawn
       ignore_errors: true # the node may not start, and the next task reads the mode
       when: not evnode_is_sequencer
     - name: Read the members' blocks again
