@@ -19,7 +19,6 @@ import statistics
 import sys
 import time
 from collections.abc import Iterable, Sequence
-from pathlib import Path
 from typing import NamedTuple
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import election
@@ -30,7 +29,7 @@ from lab.chaos.runner import ChaosRunner, repeat
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Host, Settings
 from lab.shell import wait_for
-from lab.testkit import history
+from lab.testkit import history, ledger
 
 OUTPUT_DIR = CHECKOUT / "build" / "leaders"
 ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
@@ -99,7 +98,7 @@ def kill_leader(runner: ChaosRunner, round_trip_ms: float, rng: random.Random, k
     leader = lab.host(_wait_for_stable_leader(lab))
     with delay.between_hosts(lab, round_trip_ms / 2000), slow_disk.delay_fsync(lab, kill_options.disk_s):
         node = machine.pids(leader, unit)
-        logs = {host: _raft_log(lab, host) for host in lab.hosts if host != leader}
+        logs = {host: ledger.raft_log(lab, host) for host in lab.hosts if host != leader}
         interventions = _count_interventions(lab)
         height = _wait_for_next_block(list(logs.values()))
         time.sleep(rng.uniform(0, round_trip_ms / 2000 + kill_options.disk_s))
@@ -158,18 +157,14 @@ def _wait_for_stable_leader(lab: Settings) -> str:
     return leader
 
 
-def _raft_log(lab: Settings, host: Host) -> Path:
-    return next((machine.root(host) / lab.layout.home.lstrip("/")).rglob(raft_store.LOG))
-
-
-def _newest_block(log: Path) -> int:
+def _newest_block(log: TrustedPath) -> int:
     try:
-        return raft_store.newest_block(TrustedPath(str(log)))
+        return raft_store.newest_block(log)
     except raft_store.RaftStoreError:  # a page is being written
         return 0
 
 
-def _wait_for_next_block(logs: Sequence[Path]) -> int:
+def _wait_for_next_block(logs: Sequence[TrustedPath]) -> int:
     """Wait for the next block in one of these Raft logs, and return its height."""
 
     def newest() -> int:

@@ -50,6 +50,10 @@ def _read_cluster(inventory: Inventory) -> _Cluster:
     return _Cluster({name: statuses[name] for name in names if name in statuses}, len(names) + chain["away"])
 
 
+def _find_crashing(members: Mapping[str, Status]) -> list[str]:
+    return [name for name, status in members.items() if status["crashes"] or "start" in status["reasons"]]
+
+
 def check_automatic(inventory: Inventory, last_block: LastBlock) -> RollbackCheck:
     """Prepare the rollback after a failed cutover. It is never refused, because block production has stopped.
 
@@ -68,7 +72,7 @@ def check_automatic(inventory: Inventory, last_block: LastBlock) -> RollbackChec
     return {
         **NOTHING_TO_DO,
         "floor": floor,
-        "crashing": [name for name, status in joiners.items() if status["crashes"] or "start" in status["reasons"]],
+        "crashing": _find_crashing(joiners),
         "is_sequencer_complete": are_logs_final and own_height >= max(floor, committed_height(*cluster)),
     }
 
@@ -109,7 +113,7 @@ def _describe_stranded(cluster: _Cluster, sequencer: str) -> str:
 
 
 def _describe_crash_loop(inventory: Inventory, cluster: _Cluster) -> str:
-    crashing = [name for name, status in cluster.members.items() if status["crashes"] or "start" in status["reasons"]]
+    crashing = _find_crashing(cluster.members)
     if not crashing:
         return ""
     return (
