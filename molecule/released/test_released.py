@@ -23,10 +23,12 @@ from lab.testkit import archive, history
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
-# No released commit can migrate a host with systemd 255 or later, so their clusters run on Debian 12.
+# Only the newest released commit can migrate a host with systemd 255 or later, so all clusters run on Debian 12.
 DEBIAN = "12"
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
-NEWEST = "0b49b61"
+NEWEST = "06dca0a"
+# The last commit that did not record the original configuration.
+UNRECORDED = "0b49b61"
 # The settings that the collection generates differently than a released commit did.
 REGENERATED = re.compile(r"db_path|raft\.(\w+_timeout|snap_count|snapshot_threshold|trailing_logs)")
 
@@ -77,6 +79,12 @@ def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: 
     before = units(lab)
     source = export_tree(release)
     old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
+    today = Controller(lab, directory / "today", settings=settings)
+    if release == NEWEST:
+        plan = ("plan", "--tags", "plan", "--skip-tags", "preflight")
+        (approval,) = set(re.findall(r"evnode_approved_plan=\w+", old.run(*plan).text))
+        approved = today.run(*plan, "-e", approval)
+        assert approved.code == 0 and today.report()["plan"]["approved"], approved.errors()
     for name in ("migrate", "migrate-again", "migrate-once-more"):
         # The read-only stages are skipped, because they take minutes on a busy machine. There, the old code may also
         # report a member as lagging, and ask for another run.
@@ -84,7 +92,7 @@ def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: 
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()
-    return Cluster(release, Controller(lab, directory / "today", settings=settings), before)
+    return Cluster(release, today, before)
 
 
 def problems(lab: Settings) -> list[str]:
@@ -138,8 +146,9 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
     assert all(REGENERATED.fullmatch(key) for keys in changed.values() for key in keys), changed
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
-    assert cluster.release != NEWEST or restarted == []
-    assert "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
+    assert cluster.release not in (NEWEST, UNRECORDED) or restarted == []
+    warns = "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
+    assert warns == (cluster.release != NEWEST)
     for host in lab.hosts:
         assert archive.missing_from_home(lab, host) == []
     return outcome
@@ -165,6 +174,7 @@ COMMANDS = {
     "a86c42b": (run_without_tags, replace),
     "79788e7": (run_without_tags,),
     "0b49b61": (run_without_tags, restart),
+    "06dca0a": (run_without_tags, restart),
 }
 
 
@@ -211,7 +221,7 @@ def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster:
 
 @pytest.mark.extended
 def test_the_original_is_derived_from_a_member_if_the_first_sequencer_is_lost(lab: Settings, directory: Path) -> None:
-    cluster = create_cluster(NEWEST, lab, directory / "lost-sequencer", is_new_lab=False)
+    cluster = create_cluster(UNRECORDED, lab, directory / "lost-sequencer", is_new_lab=False)
     lost, source, other = lab.hosts
     before = effective_settings(lab, source)
     fleet.replace(lab, lost)

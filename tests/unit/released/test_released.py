@@ -83,21 +83,21 @@ def test_tags_and_playbooks_are_there(release: dict[str, t.Any]) -> None:
     assert [name for name in release["playbooks"] if not (CHECKOUT / "playbooks" / f"{name}.yml").exists()] == []
 
 
-def options(module: str) -> dict[str, t.Any]:
+def documentation(module: str, section: str) -> dict[str, t.Any]:
     tree = ast.parse((CHECKOUT / "plugins" / "modules" / f"{module}.py").read_text())
     (text,) = (
         ast.literal_eval(node.value)
         for node in tree.body
-        if isinstance(node, ast.Assign) and getattr(node.targets[0], "id", "") == "DOCUMENTATION"
+        if isinstance(node, ast.Assign) and getattr(node.targets[0], "id", "") == section
     )
-    documented: dict[str, t.Any] = yaml.safe_load(text)["options"]
+    documented: dict[str, t.Any] = yaml.safe_load(text)
     return documented
 
 
 @each_release
 def test_modules_take_the_same_options(release: dict[str, t.Any]) -> None:
     for module, released in release["modules"].items():
-        today = options(module)
+        today = documentation(module, "DOCUMENTATION")["options"]
         assert {name: today[name]["type"] for name in released} == {name: released[name]["type"] for name in released}
         for name, spec in released.items():
             assert set(spec.get("choices", [])) <= set(today[name].get("choices", [])), f"{module}.{name}"
