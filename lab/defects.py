@@ -76,33 +76,21 @@ TESTS_BY_FILE: dict[str, list[str]] = {
             "_system/as_account": "system/test_account_rights system/test_as_account member/test_new_member",
         }.items()
     },
-    "plugins/plugin_utils/_model/members.py": [
-        f"{_UNIT}/plugin_utils/model/test_members.py",
-        f"{_UNIT}/action/test_decide.py",
-        f"{_UNIT}/action/test_old_states.py",
-    ],
-    "plugins/plugin_utils/_decisions/decide.py": [
-        f"{_UNIT}/{test}.py"
-        for test in (
-            "plugin_utils/decisions/test_decisions",
-            "action/test_decide_back",
-            "action/test_decide",
-            "action/test_decide_closing",
-            "action/test_decide_da",
-            "action/test_decide_plan",
-            "action/test_long_lived_chains",
-            "action/test_old_states",
-            "plugin_utils/decisions/test_plan",
-        )
-    ],
     **{
-        f"plugins/plugin_utils/_decisions/{name}.py": [
-            f"{_UNIT}/action/test_decide_back.py",
-            f"{_UNIT}/action/test_decide.py",
+        f"plugins/plugin_utils/{name}.py": [
+            *(f"{_UNIT}/plugin_utils/{test}.py" for test in tests.split()),
+            *(f"{_UNIT}/action/test_{test}.py" for test in ("decide", "old_states", "long_lived_chains")),
         ]
-        for name in ("rollback", "stranded_blocks")
+        for name, tests in {
+            "_run/members": "run/test_members",
+            "_action/decisions": "action/test_decisions",
+            "_plan/approval": "action/test_decisions plan/test_text plan/test_plan operations/test_rollback",
+            "_health/stranded_blocks": "operations/test_rollback",
+            "_operations/handover": "operations/test_handover operations/test_rollback health/test_summary",
+            "_operations/rollback": "operations/test_rollback operations/test_handover operations/test_da",
+            "_operations/outage": "operations/test_outage action/test_decisions",
+        }.items()
     },
-    "plugins/plugin_utils/_decisions/revival.py": [f"{_UNIT}/plugin_utils/decisions/test_revival.py"],
 }
 """The files that are mutated, and the tests that have to detect it."""
 _MUTATED_OPERATORS: dict[type[ast.cmpop], type[ast.cmpop]] = {

@@ -13,9 +13,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import da_health, preflight, verify
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import OK, RULES, as_sentence
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, RULES, as_sentence
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import da as da_health
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import verify
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import preflight
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 
 DOCS = Path(__file__).parents[1] / "docs"
 _BEGIN, _END = re.compile(r"<!-- `make docs` writes .*? -->\n"), "<!-- end -->\n"

@@ -15,10 +15,10 @@ import functools
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, cast
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml as _node_yaml
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import timings as _timings
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import member_files as _member_files
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import node_yaml as _node_yaml
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import timings as _timings
 
 MEMBERS = _member_files.members_from(
     [

@@ -22,7 +22,7 @@ import itertools
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.revival import Report, revival
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.outage import Report, revival
 
 NAMES = ("node-1", "node-2", "node-3")
 QUORUM = 2

@@ -20,7 +20,7 @@ from typing import Any
 import pytest
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.plan import shorten
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan.plan import shorten
 from lab import fleet, machine, traffic
 from lab.settings import CHECKOUT, Host, Settings
 from lab.testkit import history

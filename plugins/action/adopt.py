@@ -12,9 +12,9 @@ from datetime import datetime, timezone
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt import plan as _adopt
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._adopt import plan as _adopt
+from ..plugin_utils._run.inventory import Inventory
 
 
 class ActionModule(ActionBase):

@@ -11,17 +11,15 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import CONFIG, SECRETS
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, MODE_FILES
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import backup_config, node_yaml
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.secret_files import sources
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-
-if t.TYPE_CHECKING:
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.backup import Manifest
+from ..module_utils._backup.manifest import CONFIG, SECRETS
+from ..module_utils._node import flags
+from ..module_utils._system import unit_file, unit_writer
+from ..module_utils._system.paths import CONFIG_DIR, MODE_FILES
+from ..module_utils._types.backup import Manifest
+from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._config import backup_config, node_yaml
+from ..plugin_utils._config.secret_files import sources
+from ..plugin_utils._run.inventory import Inventory
 
 
 class ActionModule(ActionBase):

@@ -8,7 +8,7 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call
+from ..plugin_utils._action.remote import call
 
 
 class ActionModule(ActionBase):

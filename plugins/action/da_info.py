@@ -12,14 +12,11 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.sources import (
-    desired_settings,
-    rollback_settings,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..module_utils._member.member import profile_of
+from ..module_utils._node.da_client import DaSettings
+from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._config.sources import desired_settings, rollback_settings
+from ..plugin_utils._run.inventory import Inventory
 
 _RETURNED = ("access", "current_access", "progress", "submission")
 

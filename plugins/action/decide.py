@@ -9,13 +9,13 @@ import typing as t
 from ansible import context
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import DECISIONS, decide
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.status_file import write_status_file
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.visible import visible_data
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..module_utils._system.errors import HaError
+from ..plugin_utils._action.decisions import DECISIONS, decide
+from ..plugin_utils._action.remote import secrets_hidden
+from ..plugin_utils._health.summary import write_status_file
+from ..plugin_utils._output.typed_command import typed_command
+from ..plugin_utils._output.visible import visible_data
+from ..plugin_utils._run.inventory import Inventory
 
 # Keys of a decision that are shown to the operator, so secrets in them are masked. Later tasks use the other keys.
 _SHOWN = {

@@ -12,8 +12,8 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import send
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output import live as _live
+from ..plugin_utils._action.remote import send
+from ..plugin_utils._output import live as _live
 
 # Seconds between two polls, and between two printed lines if there is no progress line.
 _INTERVAL, _SAY = 2.0, 30.0

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import ModuleWithSecrets
+from ..plugin_utils._action.remote import ModuleWithSecrets
 
 
 class ActionModule(ModuleWithSecrets):

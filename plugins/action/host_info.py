@@ -11,9 +11,9 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of, rewrite_for_member
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import execute
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..module_utils._member.member import profile_of, rewrite_for_member
+from ..plugin_utils._action.remote import execute
+from ..plugin_utils._run.inventory import Inventory
 
 
 class ActionModule(ActionBase):

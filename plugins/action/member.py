@@ -8,14 +8,14 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import addresses_of
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import mask_environment
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import execute
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import sources
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import has_own_unit
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..module_utils._member.member import addresses_of
+from ..module_utils._node.flags import mask_environment
+from ..module_utils._node.host_address import rewrite_for_host
+from ..module_utils._system.errors import HaError
+from ..plugin_utils._action.remote import execute
+from ..plugin_utils._config import sources
+from ..plugin_utils._config.original import has_own_unit
+from ..plugin_utils._run.inventory import Inventory
 
 
 class ActionModule(ActionBase):

@@ -10,10 +10,10 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import profile_of, rewrite_for_member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import execution_url
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..module_utils._member.member import profile_of, rewrite_for_member
+from ..module_utils._node.flags import execution_url
+from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._run.inventory import Inventory
 
 _NODE = ("unit", "user", "group", "home", "jwt_file")
 

@@ -11,10 +11,10 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import yaml_copy_path
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags import HIDDEN
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
+from ..module_utils._member.store import yaml_copy_path
+from ..module_utils._node.flags import HIDDEN
+from ..module_utils._system.errors import HaError
+from ..module_utils._system.paths import (
     APPLIED_CONFIG,
     CONFIG_DIR,
     ORIGINAL_CONFIG,
@@ -22,53 +22,22 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
     RESTART_DELAY,
     STATE_DIR,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import parse_environment_file
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import (
-    arguments_file,
-    environment_file,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import raft_state, sources
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.compare import (
-    expanded_values,
-    pending_keys,
-    restart_reason,
-    with_pending,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.desired import (
-    Applied,
-    Inputs,
-    single_arguments,
-    single_yaml,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.member_files import (
-    Hide,
-    Request,
-    build,
-    has_long_timeouts,
-    redacted,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import Original, has_own_unit
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import (
-    APPLICATION_FLAGS,
-    Snapshot,
-    differing_keys,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.timings import (
-    ELECTION,
-    FIRST_LEASE_MS,
-    KeptTimings,
-    duration_ms,
-    stable_rtt_ms,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
-
-if t.TYPE_CHECKING:
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import MemberFacts
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.config import ModeTexts, OnDisk
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
+from ..module_utils._system.unit_file import parse_environment_file
+from ..module_utils._system.unit_writer import arguments_file, environment_file
+from ..module_utils._types.config import ModeTexts, OnDisk
+from ..module_utils._types.profile import Profile
+from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._config import member_files as _member_files
+from ..plugin_utils._config import raft_state, sources
+from ..plugin_utils._config.compare import expanded_values, pending_keys, restart_reason, with_pending
+from ..plugin_utils._config.desired import Applied, Inputs, single_arguments, single_yaml
+from ..plugin_utils._config.member_files import Hide, Request, build, has_long_timeouts, redacted
+from ..plugin_utils._config.original import Original, has_own_unit
+from ..plugin_utils._config.snapshot import APPLICATION_FLAGS, Snapshot, differing_keys
+from ..plugin_utils._config.timings import ELECTION, FIRST_LEASE_MS, KeptTimings, duration_ms, stable_rtt_ms
+from ..plugin_utils._run.chain import MemberFacts
+from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.vault import Hider
 
 _SPEC: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "dict", "required": True},

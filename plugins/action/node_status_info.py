@@ -9,10 +9,10 @@ import typing as t
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import quiet, send
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.running_nodes import has_recent_block
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
+from ..module_utils._system.errors import HaError
+from ..plugin_utils._action.remote import quiet, send
+from ..plugin_utils._config.profile import Reading
+from ..plugin_utils._run.running_nodes import has_recent_block
 
 _MAX_LAZY_WAIT_S = 120.0
 

@@ -13,26 +13,23 @@ import base64
 import json
 import time
 import typing as t
+from collections.abc import Sequence
 
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import yaml_copy_path
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden, send
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.backup_config import file_names
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.secret_files import sources
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output import live
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import Source, from_backup, read_home
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.backup import Sync
+from ..module_utils._backup.manifest import BackupError
+from ..module_utils._member.store import yaml_copy_path
+from ..module_utils._types.backup import Sync
+from ..plugin_utils._action.remote import call, secrets_hidden, send
+from ..plugin_utils._config.backup_config import file_names
+from ..plugin_utils._config.secret_files import sources
+from ..plugin_utils._output import live
+from ..plugin_utils._output.typed_command import typed_command
+from ..plugin_utils._restore import gate
+from ..plugin_utils._restore.plan import Restore, build_restore
+from ..plugin_utils._restore.source import Source, from_backup, read_home
+from ..plugin_utils._run.inventory import Inventory
 
 _POLL_INTERVAL_S = 2.0
 

@@ -10,9 +10,9 @@ import typing as t
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.port import connect, targets
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import send
+from ..module_utils._facts.port import connect, targets
+from ..module_utils._system.errors import HaError
+from ..plugin_utils._action.remote import send
 
 # Short, because a port that is filtered, as it should be, must not delay the run.
 _TIMEOUT = 1.0

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import stat_fields
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import send
+from ..module_utils._system.procfs import stat_fields
+from ..plugin_utils._action.remote import send
 
 
 class ActionModule(ActionBase):

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import ModuleWithSecrets
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..plugin_utils._action.remote import ModuleWithSecrets
+from ..plugin_utils._run.inventory import Inventory
 
 
 class ActionModule(ModuleWithSecrets):

@@ -12,10 +12,10 @@ from pathlib import Path
 from ansible.parsing.vault import is_encrypted
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import call, secrets_hidden
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.signer_file import reencrypt, trim
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..module_utils._system.errors import HaError
+from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._config.signer_file import reencrypt, trim
+from ..plugin_utils._run.inventory import Inventory
 
 _MAX_BYTES = 1 << 16
 _JWT_SECRET = re.compile(rb"(0x)?[0-9a-fA-F]{64}")

@@ -10,17 +10,12 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.remote import (
-    call,
-    pipelining_problem,
-    secrets_hidden,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-
-if t.TYPE_CHECKING:
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import ProbeResult
+from ..module_utils._system.paths import CONFIG_DIR
+from ..module_utils._types.readings import ProbeResult
+from ..plugin_utils._action.remote import call, pipelining_problem, secrets_hidden
+from ..plugin_utils._config.profile import Reading
+from ..plugin_utils._preflight.sequencer_problems import checked_profile
+from ..plugin_utils._run.inventory import Inventory
 
 
 class ActionModule(ActionBase):
@@ -55,7 +50,9 @@ class ActionModule(ActionBase):
             probed: ProbeResult | None = {} if options["judge"] else None
             if options["judge"] and (raw["home"] or raw["binary"]):
                 probed = call(self, "sequencer_info", {**module_args, "probe": reading.request()}, variables)["probed"]
-            result.update(changed=False, sequencer=reading.profile(probed))
+            result.update(
+                changed=False, sequencer=reading.profile(None) if probed is None else checked_profile(reading, probed)
+            )
             result["addresses"] = answer.get("addresses") or []
             # Not part of the profile, because most later tasks get the profile as an argument.
             result["settings"] = (probed or {}).get("binary_settings")

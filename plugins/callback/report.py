@@ -38,12 +38,9 @@ from pathlib import Path
 from ansible import context
 from ansible.plugins.callback import CallbackBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import Commands, page, report
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages, TaskResult
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
-
-if t.TYPE_CHECKING:
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.results import Decisions
+from ..plugin_utils._output.report import Commands, Decisions, page, report
+from ..plugin_utils._output.stages import Stages, TaskResult
+from ..plugin_utils._output.typed_command import typed_command
 
 
 class CallbackModule(CallbackBase):

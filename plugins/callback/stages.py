@@ -35,15 +35,15 @@ from ansible.plugins.callback import CallbackBase
 from ansible.plugins.callback.default import CallbackModule as Default
 from ansible.utils.display import Display
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output import live as _live
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages, TaskResult
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.visible import visible, visible_data
+from ..plugin_utils._output import live as _live
+from ..plugin_utils._output.stages import Stages, TaskResult
+from ..plugin_utils._output.typed_command import typed_command
+from ..plugin_utils._output.visible import visible, visible_data
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stage
+    from ..plugin_utils._output.stages import Stage
 
 
 _NAME = "evnode.sequencer_ha.stages"

@@ -50,8 +50,8 @@ import typing as t
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.run_values import VALUES
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ..plugin_utils._action.run_values import VALUES
+from ..plugin_utils._run.inventory import Inventory
 
 
 class LookupModule(LookupBase):

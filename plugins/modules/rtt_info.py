@@ -123,13 +123,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.port import (
-    connect,
-    endpoint_targets,
-    find_used_ports,
-    request,
-    targets,
-)
+from ..module_utils._facts.port import connect, endpoint_targets, find_used_ports, request, targets
 from ..module_utils._facts.rtt import measure
 from ..module_utils._system.errors import HaError
 

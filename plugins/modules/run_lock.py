@@ -87,11 +87,7 @@ from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.lock import acquire, is_local_controller, release
-from ..module_utils._system.paths import (
-    CONFIG_DIR,
-    RUNTIME_DIR,
-    STATE_DIR,
-)
+from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR
 from ..module_utils._system.trusted_path import join
 
 

@@ -192,13 +192,7 @@ from ..module_utils._member.secret_files import (
 )
 from ..module_utils._member.store import ensure_member_path
 from ..module_utils._system import selinux
-from ..module_utils._system.as_account import (
-    account,
-    as_account,
-    read_file,
-    rights_for,
-    with_account,
-)
+from ..module_utils._system.as_account import account, as_account, read_file, rights_for, with_account
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account
 from ..module_utils._system.trusted_path import TrustedPath

@@ -14,16 +14,12 @@ from __future__ import annotations
 import contextlib
 import os
 import stat
-import typing as t
 
 from .._system import files
 from .._system.procfs import PROC
 from .._system.tree import open_parent
 from .._system.trusted_path import join
-from .record import AdoptError
-
-if t.TYPE_CHECKING:
-    from .record import Home
+from .record import AdoptError, Home
 
 BEFORE, AFTER = "before", "after"
 # The directory of every Btrfs subvolume has this number. Earlier versions moved homes that are one.

@@ -15,6 +15,7 @@ import dataclasses
 import os
 import sys
 import typing as t
+from collections.abc import Callable, Sequence
 
 from .._handover.node import holders
 from .._node.rpc import NodeClient, RpcError
@@ -25,19 +26,14 @@ from .._system.image_root import root_of
 from .._system.journal import append
 from .._system.packed import pack
 from .._system.paths import STATE_DIR, UNITS
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, from_unit, join
 from .._system.unit_writer import Command
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import client_move, old_process, port_forwards, unit_files
 from . import home as adopt_home
 from .record import ADOPTED, ADOPTING, RETURNED, RETURNING, AdoptError, Adoption, Block, load, save
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-    from .._system.process import Runner
-    from .._system.wait import Clock
 
 _ZIPAPP = "adopt.pyz"
 # How long to wait for a new block before the stop. Downtime is shortest right after a block.

@@ -13,15 +13,12 @@ import contextlib
 import json
 import os
 import sys
-import typing as t
+from collections.abc import Iterator, Sequence
 
 from .._system import files
 from .._system.image_root import root_of
 from .._system.trusted_path import TrustedPath, UntrustedPathError, join, require_trusted
 from .record import RECORD, RETURNED, AdoptError, load
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
 
 # Lists what a run is writing. If the run was killed, the next one removes it.
 _UNFINISHED = "unfinished.json"

@@ -14,16 +14,12 @@ import json
 import os
 import stat
 import typing as t
+from collections.abc import Iterator, Mapping
 
 from .._system import disk
 from .._system.errors import HaError
 from .._system.files import sha256_file, write_atomic
-from .._system.trusted_path import join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-
-    from .._system.trusted_path import TrustedPath
+from .._system.trusted_path import TrustedPath, join
 
 FORMAT = 1
 MANIFEST, CHECKSUMS = "manifest.json", "SHA256SUMS"

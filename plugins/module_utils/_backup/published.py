@@ -17,10 +17,7 @@ import functools
 import typing as t
 
 from .._node import da_client
-from .._system.wait import SYSTEM_CLOCK
-
-if t.TYPE_CHECKING:
-    from .._system.wait import Clock
+from .._system.wait import SYSTEM_CLOCK, Clock
 
 _PARALLEL_REQUESTS = 8
 _NO_BLOBS = "blob: not found"

@@ -11,6 +11,7 @@ import fcntl
 import json
 import os
 import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 
 from .._member import mode
 from .._member.member import Client, Member
@@ -20,9 +21,6 @@ from .._system.procfs import boot_id
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import wait_until
 from .manifest import BackupError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
 
 STARTED, COPIED, REBOOTED, DONE = "started", "copied", "rebooted", "done"
 _RECORD = "restore.json"

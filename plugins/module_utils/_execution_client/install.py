@@ -14,6 +14,7 @@ import functools
 import json
 import os
 import typing as t
+from collections.abc import Iterable, Iterator, Sequence
 
 from .._facts.host import find_listeners
 from .._member.incomplete_copy import list_directories
@@ -28,7 +29,7 @@ from .._system import as_account as _rights
 from .._system import image_root, paths, selinux, systemd, unit_writer
 from .._system.accounts import create_account
 from .._system.as_account import Account, Refusal, account, with_account
-from .._system.as_user import Outcome, temporary_home
+from .._system.as_user import Outcome, UserRunner, temporary_home
 from .._system.as_user import run_as as run_as_user
 from .._system.errors import HaError, printable
 from .._system.files import (
@@ -44,16 +45,11 @@ from .._system.files import (
     write_atomic,
 )
 from .._system.json_text import parse_json
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.trusted_path import TrustedPath, join, require_trusted, with_suffix
 from .source import SETTINGS, Helper, Source, exposed_to_root, with_client_rights_for
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
-    from .._system.as_user import UserRunner
-    from .._system.process import Runner
 
 _ALLOWED = "IPAddressAllow="
 # geth needs minutes to initialize the state of a large genesis.

@@ -9,31 +9,19 @@ from __future__ import annotations
 import base64
 import re
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._member import mode as _mode
 from .._node import flags
 from .._system import unit_file
-from .._system.as_account import read_file, with_rights_for
+from .._system.as_account import Account, read_file, with_rights_for
 from .._system.errors import HaError
 from .._system.files import read_bytes, read_link
-from .._system.paths import (
-    APPLIED_CONFIG,
-    CONFIG_DIR,
-    FIRST_DROP_IN,
-    MARK,
-    ORIGINAL_CONFIG,
-    STATE_DIR,
-    variables_path,
-)
+from .._system.paths import APPLIED_CONFIG, CONFIG_DIR, FIRST_DROP_IN, MARK, ORIGINAL_CONFIG, STATE_DIR, variables_path
 from .._system.procfs import is_replaced
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, join
 from . import discovery, wrapper
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._system.as_account import Account
 
 _MAX_FILE_BYTES = 1 << 20
 

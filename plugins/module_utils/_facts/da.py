@@ -16,10 +16,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system.as_account import NOBODY, as_account
 from .._system.errors import HaError
 from .._system.service_account import unit_account
-from .._system.wait import SYSTEM_CLOCK, wait_until
-
-if t.TYPE_CHECKING:
-    from .._system.wait import Clock
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
 _NODE_TIMEOUT_S = 10.0
 _POLL_INTERVAL_S = 0.5

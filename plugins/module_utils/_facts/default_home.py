@@ -13,16 +13,12 @@ from __future__ import annotations
 
 import os
 import re
-import typing as t
 
 from .._node import flags
 from .._system import unit_file
-from .._system.as_user import AsUserError, temporary_home
+from .._system.as_user import AsUserError, UserRunner, temporary_home
 from .._system.files import read_bytes
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from .._system.as_user import UserRunner
 
 # '      --home string   Root directory for application data (default "/home/chain/.evm")'
 _DEFAULT = re.compile(r'^\s*--home string\s.*\(default "(/[\w./-]{1,255})"\)$', re.MULTILINE | re.ASCII)

@@ -21,6 +21,7 @@ import re
 import secrets
 import time
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._member import crash_loop
 from .._member import mode as _mode
@@ -42,7 +43,7 @@ from .._system.as_account import (
     with_account,
     with_rights_for,
 )
-from .._system.as_user import AsUserError, run_as, temporary_home
+from .._system.as_user import AsUserError, Outcome, UserRunner, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
@@ -57,20 +58,14 @@ from .._system.paths import (
     is_managed_unit,
     variables_path,
 )
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import PROC, credentials, executable, listening_sockets_of, stat_fields
 from .._system.service_account import service_account, with_groups
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, from_unit, join, parent
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import default_home, wrapper
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._system.as_user import Outcome, UserRunner
-    from .._system.process import Runner
-    from .._system.wait import Clock
 
 # "      --evnode.node.block_time duration   time between two blocks". A boolean flag has no type.
 _SETTING = re.compile(r"^\s*--evnode\.([a-z0-9_.]+)(?: ([a-z0-9]+)(?=\s\s|$))?", re.MULTILINE)

@@ -19,6 +19,7 @@ import secrets
 import socket
 import types
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._member import new_member
 from .._member.incomplete_copy import list_directories
@@ -34,6 +35,7 @@ from .._system.errors import HaError
 from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, is_managed_unit
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import PROC, find_socket_holders, listening_sockets, status
 from .._system.selinux import missing_rules
@@ -43,11 +45,6 @@ from .._system.trusted_path import TrustedPath, from_unit, join
 from . import client_unit as _client_unit
 from . import kernel, strays
 from .wrapper import node_process
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._system.process import Runner
 
 _HOME = (
     "home_chain_id", "home_genesis_sha256", "home_has_blocks", "store_bytes", "store_databases", "checkpoint_bytes",

@@ -9,15 +9,12 @@ from __future__ import annotations
 import contextlib
 import os
 import socket
-import typing as t
 
 from .._member.store import EXCHANGE_UNSUPPORTED, exchange
 from .._system.errors import HaError
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
 
 _TIMEOUT_S = 5.0
 # Fixed names, so that the next probe removes the links of one that was killed.

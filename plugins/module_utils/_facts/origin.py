@@ -15,22 +15,18 @@ import os
 import pwd
 import re
 import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 
 from .._node import flags
-from .._system.as_user import run_engine_as
+from .._system.as_user import UserRunner, run_engine_as
 from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
 from .._system.json_text import parse_json
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import PROC, credentials, executable, stat_fields
 from .._system.systemd import show
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from .._system.as_user import UserRunner
-    from .._system.process import Runner
 
 # How a node was started.
 UNIT = "unit"

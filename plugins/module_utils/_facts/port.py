@@ -14,22 +14,19 @@ import re
 import socket
 import time
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._node.http_client import resolve_host
 from .._system import root_port
 from .._system.errors import HaError
 from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR, MODE_FILES, STATE_DIR
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets
 from .._system.systemd import TransientUnit, launch, log_summary, show, stop_and_reset
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._system.process import Runner
 
 # Host names come from a configuration that the service account can write.
 _RESOLVE_TIMEOUT_S = 10.0

@@ -17,14 +17,11 @@ from .._system.as_account import Account
 from .._system.files import read_bytes, read_link
 from .._system.nftables import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR
-from .._system.process import ProcessError
+from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
 from .._system.service_names import GUARD, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .kernel import can_destroy_sockets
-
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
 
 RERUN = "run the playbook without tags"
 

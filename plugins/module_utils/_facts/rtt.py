@@ -10,16 +10,11 @@ import concurrent.futures
 import socket
 import time
 import typing as t
+from collections.abc import Sequence
 
-from .._system.process import ProcessError
+from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
-from .port import connect
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._system.process import Runner
-    from .port import Target
+from .port import Target, connect
 
 # The kernel retransmits a lost SYN after one second, so a connect that takes longer counts as lost.
 _TIMEOUT_S = 0.9

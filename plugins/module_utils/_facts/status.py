@@ -12,6 +12,7 @@ import json
 import time
 import types
 import typing as t
+from collections.abc import Callable, Mapping, Sequence
 
 from .._member import crash_loop, seal
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
@@ -25,21 +26,16 @@ from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets_of
 from .._system.systemd import active_state, show
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import discovery, protections, strays, unrecoverable
 from .da import read_da_status
 from .discovery import start_arguments
 from .service_versions import read_service_versions
 from .wrapper import node_process
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
-
-    from .._system.process import Runner
-    from .._system.wait import Clock
 
 # The chain advances between two requests. This many attempts suffice to get a head on which both responses agree.
 _HEAD_ATTEMPTS = 5

@@ -6,15 +6,11 @@
 
 from __future__ import annotations
 
-import typing as t
+from collections.abc import Sequence
 
 from .._system import systemd
+from .._system.process import Runner
 from .._system.process import run as _run
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._system.process import Runner
 
 _APP_HASH_MISMATCH = "invalid last app hash"
 """ev-node logs this on every start if the application's state differs from what the next block expects."""

@@ -16,21 +16,17 @@ import os
 import re
 import secrets
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._node import flags
 from .._system import trust
-from .._system.as_account import with_rights_for
+from .._system.as_account import Account, with_rights_for
 from .._system.errors import HaError, printable
 from .._system.files import open_regular, read_bytes, read_link
 from .._system.procfs import PROC, children_of, credentials, executable, walk_process_tree
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_file import VARIABLE_NAME
 from .origin import ENGINE_CLIENTS, read_cgroup
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._system.as_account import Account
 
 _SEARCH_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
 _MAX_SCRIPT_BYTES = 64 << 10

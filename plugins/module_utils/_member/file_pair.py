@@ -15,14 +15,12 @@ import os
 import shutil
 import stat
 import typing as t
+from collections.abc import Callable, Mapping, Sequence
 
 from .._system.as_account import Account, rights_in, with_account
 from .._system.errors import HaError
 from .._system.files import fsync_dir, make_dirs, read_bytes, read_link, switch_link, write_atomic
 from .._system.trusted_path import TrustedPath, join, parent
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
 
 STAGING = ".evnode-rotation"
 

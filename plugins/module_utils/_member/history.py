@@ -14,6 +14,7 @@ from __future__ import annotations
 import json
 import time
 import typing as t
+from collections.abc import Callable
 
 from .._node.header_hash import header_hash
 from .._node.rpc import NodeClient, RpcError
@@ -22,9 +23,6 @@ from .._system.files import FileError, read_bytes, write_atomic
 from .._system.json_text import parse_json
 from .._system.trusted_path import TrustedPath, join
 from .raft_record import STATE_DIRECTORIES, state_directory
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
 
 _NAME = "history.json"
 _MAX_RECORD_BYTES = 1 << 20

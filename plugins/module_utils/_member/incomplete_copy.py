@@ -7,17 +7,14 @@
 from __future__ import annotations
 
 import json
-import typing as t
 from pathlib import Path
 
 from .._system import systemd
 from .._system.errors import HaError
 from .._system.files import fsync_dir, make_dirs, read_bytes, remove_files, write_atomic
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
 
 _MARKER = ".copying"
 CLEANUP = ".cleanup"

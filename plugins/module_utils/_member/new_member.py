@@ -14,14 +14,12 @@ import os
 import stat
 import time
 import typing as t
+from collections.abc import Mapping
 
 from .._system import tree
 from .._system.as_account import Account, Refusal, as_account, dir_refusal, named, rights_for
 from .._system.trust import exposure
 from .store import locate
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping
 
 # Time limit for scanning a home, whose block store may have many files. A wrong owner usually affects whole
 # directories, so it is found early.

@@ -10,16 +10,13 @@ Raft would elect any member with a complete log, even one whose node crash-loops
 from __future__ import annotations
 
 import math
-import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._node.http_client import HttpError, request
 from .._node.raft_probe import query_member
 from .._system.errors import HaError
 from .._system.host_port import host_of, join_address
 from .._system.wait import SYSTEM_CLOCK, Clock
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
 
 POLL_INTERVAL_S = 1.0  # shorter than the unit's restart delay, so that no restart is missed
 MAX_LAG = 5

@@ -9,18 +9,13 @@ from __future__ import annotations
 import contextlib
 import re
 import statistics
-import typing as t
+from collections.abc import Sequence
 
 from .._system.json_text import parse_json
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.systemd import show
-from .rpc import RpcError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._system.process import Runner
-    from .rpc import NodeClient
+from .rpc import NodeClient, RpcError
 
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _HEIGHT = re.compile(r"\bheight=([0-9]{1,20})")

@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import re
 import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable
+from collections.abc import Iterable
 
 JWT_FLAG = "authrpc.jwtsecret"
 COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")

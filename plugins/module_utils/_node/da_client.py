@@ -15,15 +15,13 @@ import json
 import re
 import typing as t
 import urllib.parse
+from collections.abc import Mapping, Sequence
 
 from .._system.errors import HaError, printable
 from .._system.host_port import join_address
 from .._system.json_text import parse_json
 from . import http_client
 from .flags import HIDDEN
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
 
 OK = "ok"
 UNCHECKED = "unchecked"

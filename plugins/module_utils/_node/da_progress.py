@@ -8,10 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .rpc import RpcError
-
-if t.TYPE_CHECKING:
-    from .rpc import NodeClient
+from .rpc import NodeClient, RpcError
 
 
 def included_height(node: NodeClient) -> int:
@@ -25,7 +22,7 @@ def submitted_height(node: NodeClient) -> int:
 
 
 def read_progress(node: NodeClient) -> dict[str, t.Any]:
-    """Return the fields of ``DaProgress``, see ``plugin_utils/_model/da.py``."""
+    """Return the fields of ``DaProgress``, see ``plugin_utils/module_utils/_types/da.py``."""
     # In this order, so that none of them can overtake the next one between two requests.
     included, submitted, height = included_height(node), submitted_height(node), node.state()["height"]
     da_heights = [node.metadata(f"rhb/{included}/{part}") for part in "hd"] if included else []

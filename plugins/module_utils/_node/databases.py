@@ -8,10 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
+from collections.abc import Iterator
 
 _BLOCK_STORES = ("testapp", "evm-single", "standin")
 """The names that ev-node's own applications and the lab's stand-in give their block store."""

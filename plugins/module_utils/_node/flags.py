@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import re
 import typing as t
+from collections.abc import Iterable, Mapping, Sequence
 
 from .._system.errors import HaError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
 
 # Shown in place of a secret. Not a checksum, from which a weak secret could be guessed.
 HIDDEN = "<hidden>"

@@ -13,9 +13,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping
+from collections.abc import Mapping
 
 _VERSION, _HEIGHT, _TIME, _CHAIN_ID = 1, 2, 3, 12
 _BLOCK_VERSION, _APP_VERSION = 1, 2

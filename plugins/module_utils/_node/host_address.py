@@ -11,10 +11,7 @@ hosts may share.
 from __future__ import annotations
 
 import re
-import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 _CLIENT_URLS = ("--evm.eth-url", "--evm.engine-url")
 

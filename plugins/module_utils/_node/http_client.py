@@ -22,12 +22,10 @@ import threading
 import time
 import typing as t
 import urllib.parse
+from collections.abc import Callable, Iterator, Mapping
 
 from .._system.errors import HaError, printable
 from .flags import mask_setting as without_secrets
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
 
 MAX_BYTES = 32 << 20
 """Maximum size of a reply, including headers. A block of 20 MB is 27 MB of JSON."""

@@ -14,12 +14,10 @@ import socket
 import struct
 import time
 import typing as t
+from collections.abc import Callable
 
 from .._system.errors import HaError, printable
 from .._system.host_port import host_of, port_number
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
 
 _APPEND_ENTRIES, _REQUEST_VOTE, _TIMEOUT_NOW, _PRE_VOTE = 0, 1, 3, 4
 _HUGE_TERM = 1 << 62

@@ -16,13 +16,11 @@ import re
 import struct
 import time
 import typing as t
+from collections.abc import Iterator, Mapping
 
 from .._system.errors import HaError
 from .._system.files import FileError, open_regular
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
 
 LOG = "raft-log.db"
 STABLE = "raft-stable.db"

@@ -11,15 +11,11 @@ import mmap
 import re
 import typing as t
 
-from .._system.as_account import with_account
-from .._system.as_user import AsUserError, run_as, temporary_home
+from .._system.as_account import Account, with_account
+from .._system.as_user import AsUserError, UserRunner, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.files import open_regular
 from .._system.trusted_path import TrustedPath
-
-if t.TYPE_CHECKING:
-    from .._system.as_account import Account
-    from .._system.as_user import UserRunner
 
 OLDEST_TESTED, NEWEST_TESTED = "1.1.1", "1.2.3"
 TESTED = f"ev-node {OLDEST_TESTED} to {NEWEST_TESTED}"

@@ -19,14 +19,11 @@ import tarfile
 import tempfile
 import typing as t
 
-from .._system.as_account import with_account
+from .._system.as_account import Account, with_account
 from .._system.errors import HaError
 from .._system.files import MAX_BINARY_BYTES, open_regular, remove_files, sha256_file, write_atomic
 from .._system.trust import exposure
 from .._system.trusted_path import TrustedPath, join, require_trusted
-
-if t.TYPE_CHECKING:
-    from .._system.as_account import Account
 
 EXPORT_DIR = TrustedPath("/var/tmp")
 _UPLOAD_DIR = TrustedPath("/var/lib")

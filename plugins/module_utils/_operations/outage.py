@@ -12,6 +12,7 @@ from __future__ import annotations
 import json
 import os
 import typing as t
+from collections.abc import Iterator
 
 from .._handover.settings import under_way
 from .._member import mode as _mode
@@ -23,13 +24,9 @@ from .._system import systemd
 from .._system.as_account import Account, with_account
 from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, fence_path
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from .._system.process import Runner
 
 _STOPPED = ("inactive", "failed")
 
@@ -42,7 +39,7 @@ def report(
     run_dir: TrustedPath = RUNTIME_DIR,
     run: Runner = _run,
 ) -> dict[str, t.Any]:
-    """Return this host's fields of the ``Report`` in ``_decisions.revival``. ``recorded`` is keyed by node ID."""
+    """Return this host's fields of the controller's outage ``Report``. ``recorded`` is keyed by node ID."""
     facts = systemd.show(f"{unit}.service", ["ActiveState", "LoadState"], run=run)
     exists = facts.get("LoadState") != "not-found"
     return {

@@ -17,16 +17,12 @@ import resource
 import select
 import tarfile
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._system import as_account
 from .._system.errors import HaError
 from .._system.service_account import service_account
-from .._system.wait import SYSTEM_CLOCK
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._system.wait import Clock
+from .._system.wait import SYSTEM_CLOCK, Clock
 
 CHECKPOINT_DIR = ".evnode-checkpoint"
 """The checkpoint's directory inside the store: on the same disk, and writable by the account."""

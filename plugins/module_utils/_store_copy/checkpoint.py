@@ -20,6 +20,7 @@ import stat
 import sys
 import time
 import typing as t
+from collections.abc import Iterator, Sequence
 
 from .._member import incomplete_copy, pause
 from .._member.member import Client
@@ -27,14 +28,10 @@ from .._system import as_account, disk, systemd
 from .._system.errors import HaError
 from .._system.files import read_bytes, remove_files, write_atomic
 from .._system.packed import pack
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, from_unit, join, with_suffix
 from .archive import CHECKPOINT_DIR, FILE_LIST, Directory, StoreError, is_kept
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from .._system.process import Runner
 
 _STOPPED = ("inactive", "failed")
 # Disk space to leave free for the node, which keeps writing.

@@ -16,11 +16,9 @@ import socket
 import subprocess
 import sys
 import typing as t
+from collections.abc import Sequence
 
 from .._system import root_port
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
 
 
 def connect(address: str, port: int, source_address: str, *, timeout: float = 10) -> socket.socket:

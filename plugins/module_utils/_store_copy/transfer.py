@@ -23,6 +23,7 @@ import subprocess
 import sys
 import tempfile
 import typing as t
+from collections.abc import Sequence
 
 from .._facts import client_unit as _client_unit
 from .._member import incomplete_copy
@@ -31,18 +32,12 @@ from .._system import as_account, systemd
 from .._system.errors import HaError
 from .._system.files import make_dirs, read_bytes, remove_files, write_atomic
 from .._system.packed import pack
-from .._system.process import MAX_OUTPUT
+from .._system.process import MAX_OUTPUT, Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join, parent, with_suffix
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import archive, listener
 from .archive import CHECKPOINT_DIR, Directory, StoreError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._system.process import Runner
-    from .._system.wait import Clock
 
 RUN_DIR = TrustedPath("/run")
 _STOPPED = ("inactive", "failed")

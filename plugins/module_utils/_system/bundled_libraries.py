@@ -14,18 +14,14 @@ import mmap
 import os
 import struct
 import typing as t
+from collections.abc import Iterator
 
 from . import files, image_root
-from .as_account import read_inside
+from .as_account import Account, read_inside
 from .errors import HaError
 from .procfs import PROC
 from .trust import exposure
 from .trusted_path import TrustedPath, join, parent, require_trusted
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from .as_account import Account
 
 _LIBRARY_DIR = "evnode-libs"
 _RPATH = f"$ORIGIN/{_LIBRARY_DIR}".encode()

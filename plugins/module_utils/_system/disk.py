@@ -10,12 +10,9 @@ import contextlib
 import fcntl
 import os
 import time
-import typing as t
 
+from .process import Runner
 from .process import run as _run
-
-if t.TYPE_CHECKING:
-    from .process import Runner
 
 # ioctl_ficlone(2)
 _FICLONE = 0x40049409

@@ -17,13 +17,10 @@ import re
 import shutil
 import stat
 import typing as t
+from collections.abc import Iterable, Iterator
 
 from .errors import HaError
 from .trusted_path import TrustedPath, join, parent
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
-
 
 MAX_FILE_BYTES = 64 << 20
 """Size limit for a file that is read into memory. Configurations, keys and /proc tables are far smaller."""

@@ -11,12 +11,10 @@ import errno
 import json
 import os
 import typing as t
+from collections.abc import Mapping
 
 from .files import FileError, fsync_dir, make_dirs
 from .trusted_path import TrustedPath, parent
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping
 
 _RESERVED = frozenset({"at", "run", "event"})
 

@@ -15,15 +15,13 @@ import fcntl
 import json
 import os
 import typing as t
+from collections.abc import Iterator, Mapping
 
 from .errors import HaError
 from .files import make_dirs, read_bytes, remove_files, write_atomic
 from .procfs import ESTABLISHED, PROC, boot_id, stat_fields, status, tcp_sockets
 from .trusted_path import TrustedPath, join, parent
 from .wait import SYSTEM_CLOCK, Clock, wait_until
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
 
 _FLOCK_TIMEOUT_S = 30
 """How long to wait for another process that is using the lock file. That normally takes milliseconds."""

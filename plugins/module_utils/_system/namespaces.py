@@ -9,12 +9,9 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
-import typing as t
+from collections.abc import Iterator
 
 from .errors import HaError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
 
 _FLAGS = {"net": 0x40000000, "pid": 0x20000000}
 

@@ -8,18 +8,12 @@ from __future__ import annotations
 
 import hashlib
 import re
-import typing as t
+from collections.abc import Sequence
 from urllib.parse import urlsplit
 
 from .errors import HaError
-from .process import ProcessError
+from .process import ProcessError, Runner
 from .process import run as _run
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .process import Runner
-
 
 _PREFIX = "evnode_ha_"
 # What nft prints if the table does not exist, or if the kernel has no nftables.

@@ -14,14 +14,11 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import typing as t
+from collections.abc import Iterable, Iterator
 
 from .files import FileError, read_bytes
 from .procfs import PROC
 from .trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
 
 _MOUNT_ID = re.compile(rb"^mnt_id:\s*(\d+)", re.MULTILINE)
 

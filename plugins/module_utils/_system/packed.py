@@ -13,9 +13,7 @@ import os
 import sys
 import typing as t
 import zipfile
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
+from collections.abc import Iterator
 
 RELEASE = "1.0.0"
 """The version in galaxy.yml, which Ansible does not send to hosts."""

@@ -14,13 +14,11 @@ import signal
 import subprocess
 import time
 import typing as t
+from collections.abc import Iterator, Sequence
 
 from . import namespaces
 from .errors import HaError
 from .tools import SEARCH_PATH
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
 
 MAX_OUTPUT = 16 << 20
 """Maximum bytes of output, stdout and stderr together."""

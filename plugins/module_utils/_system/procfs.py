@@ -10,12 +10,10 @@ import ipaddress
 import os
 import sys
 import typing as t
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from .files import FileError, read_bytes, read_link
 from .trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Iterator, Mapping, Sequence
 
 PROC = TrustedPath("/proc")
 ESTABLISHED, LISTEN = "01", "0A"

@@ -17,14 +17,10 @@ import errno
 import os
 import stat
 import typing as t
+from collections.abc import Iterable
 
-from .as_account import as_account, rights_for
+from .as_account import Account, as_account, rights_for
 from .errors import HaError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from .as_account import Account
 
 ENFORCE_FILE = "/sys/fs/selinux/enforce"
 _XATTR = "security.selinux"

@@ -12,15 +12,12 @@ from __future__ import annotations
 
 import os
 import typing as t
+from collections.abc import Mapping
 
 from .as_account import NOBODY, Account, account, group_ids
+from .process import Runner
 from .process import run as _run
 from .systemd import show
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from .process import Runner
 
 # Exists only if systemd is the init system (sd_booted(3)). Otherwise no unit adds any groups.
 _BOOTED = "/run/systemd/system"

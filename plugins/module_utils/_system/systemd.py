@@ -10,17 +10,13 @@ import contextlib
 import json
 import re
 import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 
 from . import namespaces
 from .errors import HaError, printable
+from .process import Runner
 from .process import run as _run
 from .unit_writer import transient_command, transient_properties
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from .process import Runner
-
 
 # systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5

@@ -9,9 +9,7 @@ from __future__ import annotations
 import contextlib
 import shutil
 import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable
+from collections.abc import Iterable
 
 # The search path of systemd units. sudo's secure_path has the same directories, or some of them.
 SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

@@ -18,14 +18,12 @@ import os
 import re
 import stat
 import typing as t
+from collections.abc import Collection, Iterator
 
 from .errors import HaError
 from .files import read_bytes
 from .trust import user_name
 from .trusted_path import TrustedPath
-
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Iterator
 
 _MAX_DEPTH = 100
 # With these flags, opening needs no read permission and has no effect on a device or a pipe.

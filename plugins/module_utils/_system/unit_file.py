@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import re
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .errors import HaError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
 
 ARGUMENTS_VARIABLE = "EVNODE_HA_ARGS"
 

@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import time
 import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
+from collections.abc import Callable
 
 T = t.TypeVar("T")
 

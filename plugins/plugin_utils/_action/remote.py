@@ -8,16 +8,13 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
+from collections.abc import Iterator, Mapping
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-
-    from .._settings.inventory import Inventory
+from ...module_utils._system.errors import HaError
+from .._run.inventory import Inventory
 
 
 @contextlib.contextmanager

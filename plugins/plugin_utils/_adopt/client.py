@@ -10,28 +10,16 @@ import os
 import re
 import types
 import typing as t
+from collections.abc import Mapping, Sequence
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import (
-    JWT_FLAG,
-    LISTENERS,
-    PEERS_PORT,
-    Flag,
-    parse_flags,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import image_root, unit_writer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Command, Units, Words
-
+from ...module_utils._node.client_flags import JWT_FLAG, LISTENERS, PEERS_PORT, Flag, parse_flags
+from ...module_utils._system import image_root, unit_writer
+from ...module_utils._system.errors import HaError
+from ...module_utils._system.host_port import split_address
+from ...module_utils._system.unit_writer import Command, Units, Value, Variable, Words
+from ...module_utils._types.adoption import ClientFacts, HelperFacts
 from .network import Network
 from .secret_arguments import replace_secrets
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Value, Variable
-
-    from .._model.adoption import ClientFacts, HelperFacts
 
 _SECRET_VARIABLE = "CLIENT_SECRET"
 _LOG_DIRECTORY = "logs"  # below the data directory; geth and reth create it

@@ -12,17 +12,10 @@ from __future__ import annotations
 
 import os
 import typing as t
+from collections.abc import Collection, Mapping, Sequence
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.compose import (
-    DEFAULT_NAMES,
-    absolute_files,
-    is_default,
-)
-
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Mapping, Sequence
-
-    from .._model.strays import Container
+from ...module_utils._adopt.compose import DEFAULT_NAMES, absolute_files, is_default
+from ...module_utils._types.strays import Container
 
 
 class Override(t.NamedTuple):

@@ -13,12 +13,10 @@ from __future__ import annotations
 import re
 import types
 import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from .._model.adoption import NetworkFacts
-    from .._model.strays import Container, PublishedPort
+from ...module_utils._types.adoption import NetworkFacts
+from ...module_utils._types.strays import Container, PublishedPort
 
 # "http://user:pass@name:8551/path", "name:8551", ":8551", "[::]:8551"; settings may list several.
 _ITEM = re.compile(r"[^,\s]+")

@@ -13,36 +13,26 @@ import os
 import re
 import types
 import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 from urllib.parse import urlsplit
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin as _origin
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import member_path
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError, printable
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import UnitFileError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import (
-    Command,
-    Units,
-    Words,
-)
-
-from .._checks.evidence import host_and_port
-from .._node_config import effective as _effective
-from .._node_config import node_yaml as _node_yaml
+from ...module_utils._facts import origin as _origin
+from ...module_utils._member.store import member_path
+from ...module_utils._node import flags
+from ...module_utils._system import unit_writer
+from ...module_utils._system.errors import HaError, printable
+from ...module_utils._system.unit_file import UnitFileError
+from ...module_utils._system.unit_writer import Command, Units, Variable, Words
+from ...module_utils._types.adoption import AdoptFacts, MoveEnd, NetworkFacts, OtherContainer
+from ...module_utils._types.strays import Container, Origin
+from .._config import effective as _effective
+from .._config import node_yaml as _node_yaml
+from .._config.effective import Setting
+from .._run.addresses import host_and_port
 from .client import Client, ClientStaysError, plan_client
 from .compose import Override, override
 from .network import Network
 from .secret_arguments import replace_secrets
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Variable
-
-    from .._model.adoption import AdoptFacts, MoveEnd, NetworkFacts, OtherContainer
-    from .._model.strays import Container, Origin
-    from .._node_config.effective import Setting
 
 # Settings whose relative paths are resolved against the working directory.
 _FILE_FLAGS = (flags.PASSPHRASE_FLAG, "signer.signer_path")

@@ -6,13 +6,10 @@
 
 from __future__ import annotations
 
-import typing as t
+from collections.abc import Collection, Sequence
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import Variable
-
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Sequence
+from ...module_utils._node import flags
+from ...module_utils._system.unit_writer import Variable
 
 
 def replace_secrets(

@@ -6,12 +6,9 @@
 
 from __future__ import annotations
 
-import typing as t
+from ansible.utils.display import Display
 
 from .visible import visible
-
-if t.TYPE_CHECKING:
-    from ansible.utils.display import Display
 
 # Set by the stdout callback. Ansible's workers inherit it by fork.
 on = False

@@ -8,24 +8,24 @@ from __future__ import annotations
 
 import math
 import typing as t
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from jinja2 import Environment, FileSystemLoader
 
-from .._decisions.outcome import split_downtime
-from .._model.chain import StatusRow
-from .._model.check_results import as_sentence
-from .._model.health import DOWN
+from ...module_utils._types.profile import Profile
+from .._findings.finding import DOWN, as_sentence
+from .._health.health import Health
+from .._health.protections import MissingProtection
+from .._health.summary import RunSummary
+from .._health.verification import VerifyResult
+from .._operations.drill import DrillResult, Fault
+from .._operations.handover import HandoverResult, split_downtime
+from .._plan.approval import PlanResult
+from .._preflight.preflight import Preflight
+from .._run.chain import ChainFacts, StatusRow
+from .stages import Stages
 from .visible import visible_data
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._model.chain import ChainFacts
-    from .._model.health import Health
-    from .._model.profile import Profile
-    from .._model.results import Decisions, Fault, HandoverResult, MissingProtection, RunSummary
-    from .stages import Stages
 
 # The keys of ``parts`` in the JSON report, by their names in the receipt. Scripts read them, so they are not reworded.
 _PARTS = {
@@ -131,6 +131,19 @@ class Commands(t.NamedTuple):
     rollback: str = f"{own} --tags rollback"
     drill: str = f"{own} --tags drill"
     started_by: str = ""
+
+
+class Decisions(t.TypedDict, total=False):
+    """Results by the name of their decision, for the report."""
+
+    chain: ChainFacts
+    preflight: Preflight
+    plan: PlanResult
+    cutover: HandoverResult
+    back: HandoverResult
+    verify: VerifyResult
+    health: RunSummary
+    drill: DrillResult
 
 
 def report(

@@ -11,8 +11,8 @@ import typing as t
 
 from ansible.playbook.task_include import TaskInclude
 
-from .._settings.connection_errors import simplify_error
-from .._settings.request import STAGES
+from .._run.connection_errors import simplify_error
+from .._run.request import STAGES
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence

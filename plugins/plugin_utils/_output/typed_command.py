@@ -8,13 +8,10 @@ from __future__ import annotations
 
 import os
 import shlex
-import typing as t
+from collections.abc import Iterator
 from pathlib import Path
 
 from ansible import context
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
 
 _PLAYBOOK = "migrate.yml"
 _INSTALLED = "evnode.sequencer_ha."

@@ -6,15 +6,9 @@
 
 from __future__ import annotations
 
-import typing as t
-
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
-
-from .._settings.inventory import reason_of
-
-if t.TYPE_CHECKING:
-    from .._model.backup import DaScan, Sync
-    from .._settings.inventory import Inventory
+from ...module_utils._backup.manifest import BackupError
+from ...module_utils._types.backup import DaScan, Sync
+from .._run.inventory import Inventory, reason_of
 
 SURVEY = "restore_survey"
 """The variable in which the role registers the survey of each host."""

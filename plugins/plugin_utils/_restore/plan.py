@@ -10,35 +10,29 @@ import base64
 import hashlib
 import os
 import typing as t
+from collections.abc import Mapping
 from pathlib import Path
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restore_plan import Plan
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.secret_files import MAX_FILE_BYTES
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags, signer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.host_address import rewrite_for_host
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import host_of
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.json_text import parse_json
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import CONFIG_DIR, MARK
-
-from .._node_config import effective, member_files
-from .._node_config.backup_config import GENESIS, SIGNER, VARIABLES, file_names
-from .._node_config.desired import carried_overrides
-from .._node_config.original import Original, without_generated
-from .._node_config.secret_files import secret_files
-from .._node_config.snapshot import APPLICATION_FLAGS, Snapshot
-from .._node_config.sources import inventory_inputs
-from .._settings.inventory import cluster_suffix
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping
-
-    from .._model.profile import Profile
-    from .._node_config.secret_files import SecretFile
-    from .._settings.inventory import Inventory
-    from .source import Source
+from ...module_utils._backup.manifest import BackupError
+from ...module_utils._backup.restore_plan import Plan
+from ...module_utils._member.secret_files import MAX_FILE_BYTES
+from ...module_utils._node import flags, signer
+from ...module_utils._node.da_client import DaSettings
+from ...module_utils._node.host_address import rewrite_for_host
+from ...module_utils._system import unit_file, unit_writer
+from ...module_utils._system.host_port import host_of
+from ...module_utils._system.json_text import parse_json
+from ...module_utils._system.paths import CONFIG_DIR, MARK
+from ...module_utils._types.profile import Profile
+from .._config import effective, member_files
+from .._config.backup_config import GENESIS, SIGNER, VARIABLES, file_names
+from .._config.desired import carried_overrides
+from .._config.original import Original, without_generated
+from .._config.secret_files import SecretFile, secret_files
+from .._config.snapshot import APPLICATION_FLAGS, Snapshot
+from .._config.sources import inventory_inputs
+from .._run.inventory import Inventory, cluster_suffix
+from .source import Source
 
 _MAX_COPY_TIMEOUT_S = 10**6
 _MAX_MEMBERS = 16

@@ -15,29 +15,19 @@ import hashlib
 import posixpath
 import re
 import typing as t
+from collections.abc import Mapping, Sequence
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import (
-    CONFIG,
-    FORMAT,
-    MANIFEST,
-    SECRETS,
-    BackupError,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import is_system_dir
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.json_text import parse_json
-
-from .._node_config import node_yaml
-from .._node_config.backup_config import GENESIS, VARIABLES, unit_profile
-from .._node_config.profile import Reading
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._model.backup import Manifest
-    from .._model.profile import Profile
-    from .._model.readings import Raw
+from ...module_utils._backup.manifest import CONFIG, FORMAT, MANIFEST, SECRETS, BackupError
+from ...module_utils._node import flags
+from ...module_utils._system import unit_file, unit_writer
+from ...module_utils._system.as_account import is_system_dir
+from ...module_utils._system.json_text import parse_json
+from ...module_utils._types.backup import Manifest
+from ...module_utils._types.profile import Profile
+from ...module_utils._types.readings import Raw
+from .._config import node_yaml
+from .._config.backup_config import GENESIS, VARIABLES, unit_profile
+from .._config.profile import Reading
 
 _PATH = r"(/(?!\.\.?(/|$))[^/\x00-\x1f\x7f]{1,255}){1,32}"
 _ACCOUNT = r"[A-Za-z_][A-Za-z0-9_.-]{0,31}"

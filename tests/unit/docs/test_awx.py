@@ -9,7 +9,7 @@ from pathlib import Path
 
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import ACTIONS, STAGES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import ACTIONS, STAGES
 
 CHECKOUT = Path(__file__).parents[3]
 OBJECTS = yaml.safe_load((CHECKOUT / "awx" / "controller.yml").read_text(encoding="utf-8"))

@@ -14,8 +14,8 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.modules import sequencer_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import ACTIONS, STAGES
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import ACTIONS, STAGES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 
 CHECKOUT = Path(__file__).parents[3]
 DOCS = CHECKOUT / "docs"

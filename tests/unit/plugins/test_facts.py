@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The results of the real modules match the types in ``plugin_utils/_model``.
+"""The results of the real modules match the types in ``module_utils/_types``.
 
 The type checker sees only the controller, because modules return JSON. The controller indexes required keys, so one
 that is missing on a failure path would be a KeyError in the middle of a run.
@@ -18,18 +18,19 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, da, discovery
-from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, node_status_info, rtt_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.config import OnDisk
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import DaAccess
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import (
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.config import OnDisk
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.da import DaAccess
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.host_facts import (
     HostFacts,
     PortProbe,
     RttMeasurement,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.readings import ProbeResult, Raw
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.readings import ProbeResult, Raw
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, node_status_info, rtt_info
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
 from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
 from tests.unit.plugins.typed_facts import alternatives, fields
 
@@ -125,7 +126,10 @@ def test_sequencer_info_and_config_info(tmp_path: Path, state: str) -> None:
     probed: t.Any = discovery.probe({**reading.request(), "rpc_address": "", "settings": False})
     assert list(mismatches(probed, ProbeResult)) == []
     for result in (None, {}, probed):
-        assert list(mismatches(Reading(t.cast("Raw", raw), {}).profile(result), Profile)) == []
+        assert (
+            list(mismatches(reading.profile(None) if result is None else checked_profile(reading, result), Profile))
+            == []
+        )
     on_disk = config.read(
         raw["unit"], config_dir=str(tmp_path / "etc"), state_dir=str(tmp_path / "state"), host=fake.host
     )

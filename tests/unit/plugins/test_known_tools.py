@@ -4,7 +4,7 @@
 
 """Preflight knows every external tool that the code runs on a host.
 
-If this fails, add the tool to ``_system/tools.py``, and to the need in ``_checks/tools.py`` that it belongs to.
+If this fails, add the tool to ``_system/tools.py``, and to the need in ``_preflight/tools.py`` that it belongs to.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.tools import PACKAGES
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks import tools
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import tools
 
 ROOT = Path(__file__).parents[3]
 # Used only if the sequencer uses them already (container engines), or checked with their credentials (KMS clients).

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ast
+import graphlib
 import re
 from pathlib import Path
 
@@ -22,7 +23,7 @@ def imported_packages(path: Path) -> set[str]:
     """Return the packages that a file imports from, for type checks as well: Ansible sends these to the host too."""
     packages = set()
     for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
-        if isinstance(node, ast.ImportFrom) and node.level > 1:
+        if isinstance(node, ast.ImportFrom) and node.level == 2:
             packages.update([node.module.split(".")[0]] if node.module else [alias.name for alias in node.names])
     return packages
 
@@ -40,3 +41,19 @@ def test_a_package_imports_only_from_those_below_it(tree: str, package: str) -> 
     below = set(FROM_TOP[tree][FROM_TOP[tree].index(package) + 1 :])
     for path in (ROOT / "plugins" / tree / package).glob("*.py"):
         assert imported_packages(path) <= below, path.name
+
+
+@pytest.mark.parametrize(
+    "package", [*(f"plugin_utils/{name}" for name in FROM_TOP["plugin_utils"]), "module_utils/_types"]
+)
+def test_the_files_of_a_package_have_no_import_cycle(package: str) -> None:
+    imports = {
+        path.stem: {
+            node.module or alias.name
+            for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+            if isinstance(node, ast.ImportFrom) and node.level == 1
+            for alias in node.names
+        }
+        for path in (ROOT / "plugins" / package).glob("*.py")
+    }
+    assert set(graphlib.TopologicalSorter(imports).static_order()) == set(imports)

@@ -25,10 +25,10 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import p
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account, lock
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import fence_path
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.preflight import run_preflight
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.check_results import OK
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import member_files as _member_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import timings as _timings
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import member_files as _member_files
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import timings as _timings
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.preflight import run_preflight
 from tests.unit.plugins.conftest import GROUP, USER, Commands
 from tests.unit.plugins.typed_facts import make_evidence
 

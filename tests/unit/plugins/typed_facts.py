@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Build complete module results from the few values that a test is about, using the types in ``_model``."""
+"""Build complete module results from the few values that a test is about, using ``module_utils/_types``."""
 
 from __future__ import annotations
 
@@ -11,31 +11,31 @@ import functools
 import types
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.client import Clients
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._checks.evidence import Evidence, Options
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import (
-    ChainFacts,
-    MemberFacts,
-    OutdatedSequencer,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.da import (
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.da import (
     DaAccess,
     DaProgress,
     DaReading,
     DaStatus,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import (
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.host_facts import (
     Clock,
     HostFacts,
     PortProbe,
     RttMeasurement,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.hosts import UnreadableHost
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.strays import Stray
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.raft_log import RaftLogEstimate
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.strays import Stray
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.raft_log import RaftLogEstimate
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.client import Clients
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.evidence import Evidence, Options
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.chain import (
+    ChainFacts,
+    MemberFacts,
+    OutdatedSequencer,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.hosts import UnreadableHost
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
 
 # For the keys whose empty value would describe an unusual host.
 _DEFAULTS: dict[t.Any, dict[str, t.Any]] = {

@@ -15,14 +15,23 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.unit_text import drop_in_texts, unit_text
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
 from ansible_collections.evnode.sequencer_ha.plugins.modules import node_status_info, rtt_info, run_lock, secret_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import report
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
 from tests.unit.plugins.action.test_decide import PROFILE, chain_of, discovered_hosts, run_decision
-from tests.unit.plugins.action.test_decide_health import NO_NFT, UNREACHABLE, closing, cluster, member, single, stopped
 from tests.unit.plugins.conftest import recorded_node, run_module  # noqa: F401
 from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
+from tests.unit.plugins.plugin_utils.health.test_health import (
+    NO_NFT,
+    UNREACHABLE,
+    closing,
+    cluster,
+    member,
+    single,
+    stopped,
+)
 from tests.unit.plugins.plugin_utils.output.test_report import HANDOVER, stages
 from tests.unit.plugins.typed_facts import complete
 from tests.unit.released.test_released import RELEASES, documentation
@@ -131,7 +140,7 @@ def test_return_values(request, tmp_path):
         "rtt_info": run(rtt_info, {"peers": [{"name": "a", "address": "127.0.0.1"}], "count": 1, "port": port}),
         "run_lock": run(run_lock, {"unit": "chain", "run": "r"}, check=True),
         "secret_files": run(secret_files, {"files": [{"path": str(tmp_path / "key"), "content": "YQ=="}]}, check=True),
-        "sequencer_info": {"sequencer": reading.profile({}), "material": reading.material()},
+        "sequencer_info": {"sequencer": checked_profile(reading, {}), "material": reading.material()},
     }
     # Whether ping is installed decides which of these are None.
     results["rtt_info"]["rtt"] = [dict.fromkeys(peer) for peer in results["rtt_info"]["rtt"]]

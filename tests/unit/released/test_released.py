@@ -17,9 +17,9 @@ import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.http_server import _ROUTES
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.metrics import HELP
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings import request as _request
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import request as _request
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 
 CHECKOUT = Path(__file__).parents[3]
 RELEASES = {path.stem: json.loads(path.read_text()) for path in Path(__file__).parent.glob("*.json")}

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import ChainFacts
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.chain import ChainFacts
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.typed_facts import complete

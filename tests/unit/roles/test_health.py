@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from tests.unit import playbook
-from tests.unit.plugins.action.test_decide_health import NO_NFT, cluster, member
+from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, cluster, member
 
 from .runs import CHECKOUT, role
 from .stub_modules import run_with_stubs

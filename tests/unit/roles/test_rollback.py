@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
 from tests.unit.plugins.typed_facts import complete
 
 from .runs import role, synced_members

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.secret_files import secret_files
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.secret_files import secret_files
 
 from .runs import play, role
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.chain import ChainFacts
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.chain import ChainFacts
 from tests.unit.plugins.typed_facts import complete
 
 from .runs import CHECKOUT, play

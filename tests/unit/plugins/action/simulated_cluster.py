@@ -14,9 +14,9 @@ import types
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_config
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import decide
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import Snapshot
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import decide
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import Snapshot
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
 from tests.unit.plugins.typed_facts import complete_variables
 
 YAML = b"""\

@@ -20,11 +20,11 @@ from jinja2 import ChainableUndefined
 from jinja2.nativetypes import NativeEnvironment
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import decide, host_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions import plan as planning
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.decide import DECISIONS
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import DECISIONS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.rules import RULES
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.specs import specs
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan import approval
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.rules import RULES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 from tests.unit.plugins.typed_facts import complete_variables
 
 ROOT = Path(__file__).parents[4]
@@ -624,8 +624,8 @@ def test_plan_counts_the_data_of_a_copied_client(
     preflight_hosts: t.Any, monkeypatch: pytest.MonkeyPatch, unit: str, bytes_to_copy: int
 ) -> None:
     options: list[t.Any] = []
-    plan = planning.plan
-    monkeypatch.setattr(planning, "plan", lambda *given: options.append(given[2]) or plan(*given))
+    plan = approval.build_plan
+    monkeypatch.setattr(approval, "build_plan", lambda *given: options.append(given[2]) or plan(*given))
     host = {"clock": {}, "store_bytes": 5, "checkpoint_bytes": 3, "client": {"bytes": 60, "checkpoint_bytes": 40}}
     preflight_hosts["node-1"]["preflight_host"] = {"host": host}
     execution = {"eth_url": "http://127.0.0.1:8545", "engine_url": "http://127.0.0.1:8551"}

@@ -16,12 +16,12 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import member, member_config
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._decisions.config import config_states
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config import node_yaml, sources
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.original import Original
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.snapshot import is_generated
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import node_yaml, sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.changes import config_states
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import is_generated
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, CONFIG, RECORD, YAML, Cluster
 
 # The files that each released commit builds from YAML and ARGUMENTS, with the settings of ``released``.

@@ -10,10 +10,10 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._node_config.raft_log import estimate_raft_log
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.raft_log import estimate_raft_log
 from tests.unit.plugins.action.test_decide import PROFILE, discovered_hosts, run_decision
-from tests.unit.plugins.plugin_utils.checks.test_preflight_causes import Chain
-from tests.unit.plugins.plugin_utils.decisions.test_plan import plan, rows
+from tests.unit.plugins.plugin_utils.plan.test_plan import plan, rows
+from tests.unit.plugins.plugin_utils.preflight.test_preflight_causes import Chain
 
 PRUNED = {"node": {"height": 100, "pruned_height": 80}}
 GIB = 1 << 30

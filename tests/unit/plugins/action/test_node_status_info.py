@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import node_status_info
 from tests.unit.plugins.action.test_decide import action
-from tests.unit.plugins.action.test_decide_health import node
+from tests.unit.plugins.plugin_utils.health.test_health import node
 
 
 def run(answer: dict[str, t.Any], interval_s: float = 1.0) -> tuple[dict[str, t.Any], list[dict[str, t.Any]]]:

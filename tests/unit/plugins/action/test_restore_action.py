@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import restore
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
 
 DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None}
 

@@ -10,7 +10,7 @@ import pytest
 from ansible.errors import AnsibleActionFail
 
 from tests.unit.plugins.action.simulated_cluster import RECORD, Cluster
-from tests.unit.plugins.action.test_decide_restart import chain, cluster, decide
+from tests.unit.plugins.plugin_utils.operations.test_restart import chain, cluster, decide
 
 
 def test_a_rollback_knows_the_peer_id_of_an_unreachable_member() -> None:

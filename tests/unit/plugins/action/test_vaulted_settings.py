@@ -17,8 +17,8 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.host_facts import HostFacts
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.profile import Profile
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.host_facts import HostFacts
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
 from tests.unit import playbook
 from tests.unit.plugins.typed_facts import complete
 

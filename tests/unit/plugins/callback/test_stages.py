@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.callback import stages
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.typed_facts import complete

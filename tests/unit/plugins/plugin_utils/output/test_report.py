@@ -14,8 +14,12 @@ import pytest
 from ansible import context
 
 from ansible_collections.evnode.sequencer_ha.plugins.callback.report import CallbackModule
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._model.results import Decisions
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import Commands, page, report
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import (
+    Commands,
+    Decisions,
+    page,
+    report,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
 from tests.unit.plugins.typed_facts import complete
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import read_home
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
 from tests.unit.plugins.module_utils.backup.test_restore_in_systemd import BLOCKS, HOME, NODE, PROFILE, boot
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
 

@@ -18,9 +18,9 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manife
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import from_backup
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.inventory import Inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.request import RequestError, request
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._settings.vault import Hider
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import RequestError, request
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 
 HOME = "/home/chain/.node"
 ADDRESS = base64.b64encode(hashlib.sha256(bytes(32)).digest()).decode()

@@ -1,0 +1,67 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the modules da_info and node_status_info return about the DA layer."""
+
+from __future__ import annotations
+
+import typing as t
+
+
+class _DaAccessRequired(t.TypedDict):
+    node: str
+    result: str
+    reason: str
+
+
+class DaAccess(_DaAccessRequired, total=False):
+    """The result of probing a DA node from a member; see ``module_utils/_node/da_client.py``.
+
+    ``account`` is the DA node's default account, and ``payer`` the paying account with the lowest ``balance``.
+    ``start_served`` is missing if it is unknown. ``tail`` is the oldest height that the DA node serves.
+    """
+
+    has_token: bool
+    network: str
+    account: str
+    signers: t.Sequence[str]
+    payer: str
+    balance: int
+    start_height: int
+    start_served: bool
+    start_error: str
+    tail: int
+    websocket: bool
+
+
+class DaProgress(t.TypedDict):
+    """The heights up to which a node's blocks were ``submitted`` to the DA layer, and seen ``included`` there.
+
+    ``submit_lag_s`` is the time span of the blocks that are not submitted yet, and ``include_lag_s`` that of the
+    submitted ones that are not included yet; None if the node lacks one of them. ``first_da_height`` and
+    ``included_da_height`` are the DA heights of the chain's first block and of the block ``included``.
+    """
+
+    height: int
+    submitted: int
+    included: int
+    submit_lag_s: float | None
+    include_lag_s: float | None
+    first_da_height: int | None
+    included_da_height: int | None
+
+
+class DaStatus(DaProgress, total=False):
+    """Only cluster members have ``access``."""
+
+    access: DaAccess
+
+
+class DaReading(t.TypedDict, total=False):
+    """The result of da_info. ``msg`` says why there is no ``access``."""
+
+    access: DaAccess
+    current_access: DaAccess
+    progress: DaProgress
+    msg: str

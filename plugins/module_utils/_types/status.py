@@ -1,0 +1,122 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The result of the module node_status_info: a member's status, and the receipt of its last handover."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .da import DaStatus
+from .profile import Namespaces, Profile
+from .strays import Stray
+
+
+class Header(t.TypedDict):
+    """A block header. ``hash`` can be None for the latest block, because it is read from the next one."""
+
+    hash: str | None
+    parent: str
+    time_ns: int
+    header_digest: str
+
+
+class Fork(t.TypedDict):
+    height: int
+    block_hash: str
+    parent_hash: str
+
+
+class History(t.TypedDict):
+    """The range of blocks that was compared with the parent hash in the next block, and the mismatches."""
+
+    lowest: int
+    highest: int
+    forks: t.Sequence[Fork]
+
+
+class ClientStatus(t.TypedDict):
+    """The latest block of an execution client, and its hashes by height."""
+
+    height: int
+    hash: str
+    syncing: bool
+    hashes: t.Mapping[str, str | None]
+
+
+class ProtectionProblem(t.TypedDict):
+    """Why a protection is not in effect. ``protection`` is its id, such as ``raft-firewall``."""
+
+    protection: str
+    reason: str
+    remedy: str
+
+
+class _StatusRequired(t.TypedDict):
+    read_at: float
+    chain_id: str | None
+    strays: t.Sequence[Stray] | None
+    height: int | None
+    next_proposer: str | None
+    head_hash: str | None
+    headers: t.Mapping[str, Header]
+    namespaces: Namespaces | None
+    leader: bool | None
+    node_id: str | None
+    raft: bool | None
+    raft_index: int | None
+    p2p_head: t.Mapping[str, object] | None
+    peer_id: str | None
+    p2p_address: str | None
+    mode: str | None
+    unit_active: bool | None
+    unit_since_s: float | None
+    execution: ClientStatus | None
+    history: History | None
+    da: DaStatus | None
+    version: str | None
+    services: t.Mapping[str, str] | None
+    ready: bool | None
+    crashes: int | None
+    logged_height: int | None
+    stored_height: int | None
+    missing_protections: t.Sequence[ProtectionProblem] | None
+    reasons: t.Mapping[str, str]
+
+
+class Status(_StatusRequired, total=False):
+    """A member's node, execution client and unit, as node_status_info has read them.
+
+    A value is None if it was not requested or could not be read. In the second case ``reasons`` has the error under the
+    same key. ``reasons["start"]`` says why the node can never start again. The action plugin adds ``profile`` for a
+    health check.
+    """
+
+    profile: Profile | None
+
+
+class LastBlock(t.TypedDict, total=False):
+    """Block ``n``, the last one before a handover."""
+
+    n: int
+    hash: str
+
+
+class Receipt(LastBlock, total=False):
+    """The result of a handover as recorded on a host; see ``module_utils/_handover/program.py``.
+
+    No key is required: the file may be missing, incomplete, or written by an earlier release.
+    """
+
+    run: str
+    outcome: str
+    reason: str
+    problem: str
+    healthy: bool
+    height: int
+    hash_next: str
+    gap_s: float
+    repeats: int
+    parts: t.Mapping[str, float]
+    block_time_ns: t.Mapping[str, int]

@@ -1,0 +1,93 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The decisions that a task can request. Each is a function of what the run knows, and returns plain data."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from ...module_utils._system.errors import HaError
+from .._config.changes import check_config, report_restarts, rollback_check
+from .._discovery.chain import describe_chain
+from .._health.summary import summarize_run
+from .._health.verification import verify_cluster
+from .._operations.backup import backup_member
+from .._operations.drill import after_fault, before_drill, measure_drill
+from .._operations.gates import (
+    check_leadership_transfer,
+    check_replacement,
+    require_peers_in_sync,
+    require_spare_member,
+)
+from .._operations.handover import cutover_outcome, rollback_outcome
+from .._operations.outage import recover_from_outage
+from .._operations.raft_firewall import raft_ports
+from .._operations.rebuild import rebuild
+from .._operations.restart import require_access, restart_order, restart_report, restart_scope
+from .._operations.rollback import check_rollback, rollback_warnings
+from .._plan.approval import check_start, plan_run
+from .._plan.downtime import rollback_steps
+from .._preflight.preflight import preflight
+from .._run.inventory import Inventory, Registered
+from .._run.request import request
+
+DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
+    "back": rollback_outcome,
+    "backup": backup_member,
+    "chain": describe_chain,
+    "config": check_config,
+    "config_applied": report_restarts,
+    "cutover": cutover_outcome,
+    "da_access": require_access,
+    "da_drill": before_drill,
+    "da_published": after_fault,
+    "da_rollback": rollback_warnings,
+    "drill": measure_drill,
+    "health": summarize_run,
+    "lead": check_leadership_transfer,
+    "margin": require_spare_member,
+    "others": require_peers_in_sync,
+    "outage": recover_from_outage,
+    "plan": plan_run,
+    "preflight": preflight,
+    "raft_ports": raft_ports,
+    "rebuild": rebuild,
+    "replace": check_replacement,
+    "request": request,
+    "rollback": check_rollback,
+    "rollback_config": rollback_check,
+    "restart_steps": restart_order,
+    "restart_scope": restart_scope,
+    "restarted": restart_report,
+    "rollback_steps": lambda inventory: {"steps": rollback_steps(inventory)},
+    "start": check_start,
+    "verify": verify_cluster,
+}
+
+
+def decide(about: str, inventory: Inventory) -> dict[str, object]:
+    """Return a decision. Raises HaError if a task that it needs has not run.
+
+    A result that is missing on some members only is no error here: each decision handles that itself.
+    """
+    # A host that discovery could not reach runs no further tasks.
+    reached = [name for name, result in inventory.readings.items() if not _is_unreachable(result)]
+    missing = [
+        variable
+        for variable in inventory.needs.values()
+        if inventory.variable(variable) is None
+        and reached
+        and all(inventory.registered(variable, name) is None for name in reached)
+    ]
+    if missing:
+        raise HaError(
+            f"This task ({about}) needs the results of earlier tasks, but no member has {', '.join(missing)}. Select "
+            "stages with --tags instead of --start-at-task. This task changed nothing."
+        )
+    return dict(DECISIONS[about](inventory) or {})
+
+
+def _is_unreachable(result: Registered | None) -> bool:
+    return bool((result or {}).get("unreachable"))

@@ -1,0 +1,242 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Report the configuration of a cluster: what a run will change, drift, pending restarts and invalid overrides."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._system.errors import HaError
+from .._findings.finding import BLOCK, as_sentence, merge_equal
+from .._run.inventory import Inventory, reason_of
+from . import sources
+from .compare import ConfigState, config_state, rollback_changes
+from .desired import Applied, carried_overrides
+from .original import Original
+from .overrides import check_inputs
+from .snapshot import Snapshot
+
+
+class ConfigError(HaError):
+    """The inventory's settings cannot be applied."""
+
+
+class ConfigCheck(t.TypedDict):
+    """``invalid``: the inventory's settings cannot be applied, so this run keeps those that were applied last."""
+
+    invalid: bool
+    lines: t.Sequence[str]
+    states: t.Mapping[str, ConfigState]
+
+
+def by_member(inventory: Inventory, setting: str) -> dict[str, dict[str, object]]:
+    return {name: inventory.setting(setting, name) for name in inventory.names}
+
+
+def planned_choices(inventory: Inventory) -> dict[str, object]:
+    """Return the per-host values for the fingerprint of a plan. Variables count by name: any may be a secret."""
+    choices: dict[str, object] = {
+        "environment": {name: sorted(values) for name, values in by_member(inventory, "evnode_environment").items()}
+    }
+    shared = inventory.setting("evnode_config_overrides")
+    overrides = by_member(inventory, "evnode_config_overrides")
+    if differing := {name: values for name, values in overrides.items() if values != shared}:
+        choices["member_config"] = differing
+    return choices
+
+
+def override_errors(inventory: Inventory) -> list[str]:
+    """Return a message with its remedy for each invalid override or variable in the inventory."""
+    original, settings = _find_original(inventory), None
+    if original:
+        with contextlib.suppress(HaError):
+            settings = Snapshot(original.yaml, original.arguments, {}).settings()
+    # A new binary may have settings that the installed one lacks.
+    readings = [] if inventory.setting("evnode_program") else sources.readings_of(inventory).values()
+    types = {key: kind for on_disk in readings for key, kind in (on_disk["setting_types"] or {}).items()}
+    profile = inventory.find_sequencer_profile()
+    results = check_inputs(
+        by_member(inventory, "evnode_config_overrides"),
+        by_member(inventory, "evnode_environment"),
+        types,
+        settings,
+        profile["namespaces"]["header"] if profile else None,
+        profile["round_trip_ms"] if profile else None,
+    )
+    messages = [
+        f"{'' if result.member == 'all' else f'{result.member}: '}{result.message} {as_sentence(result.remedy)}"
+        for result in merge_equal(results)
+        if result.severity == BLOCK
+    ]
+    return list(inventory.hide(messages))
+
+
+def config_states(
+    inventory: Inventory, *, is_invalid: bool | None = None, addresses: Mapping[str, str] | None = None
+) -> dict[str, ConfigState]:
+    """Return the state of each member that was read. An invalid inventory counts as no change."""
+    is_invalid = bool(override_errors(inventory)) if is_invalid is None else is_invalid
+    original, states = _find_original(inventory), {}
+    for name, on_disk in sources.cluster_readings(inventory).items():
+        if on_disk["mode"] != "raft":
+            continue
+        inputs = sources.inventory_inputs(inventory, name)
+        address = (addresses or {}).get(name) or inventory.addresses[name]
+        try:
+            if original:
+                inputs = sources.inputs_of(inventory, name, original, is_invalid=is_invalid)
+            states[name] = config_state(original, inputs, address, on_disk)
+        except HaError:
+            # The message may quote a flag with its secret.
+            states[name] = config_state(None, inputs, address, on_disk)
+            states[name]["drift"] = [f"A flag in {on_disk['unit']}.service or args.env has an invalid value."]
+    return dict(inventory.hide(states))
+
+
+def check_config(inventory: Inventory) -> ConfigCheck:
+    """Return what applying the inventory changes. Raises ConfigError if it is invalid and ``strict`` is set."""
+    errors = override_errors(inventory)
+    if errors and inventory.values["strict"]:
+        raise ConfigError("\n".join([*errors, "The configuration was not changed."]))
+    states = config_states(inventory, is_invalid=bool(errors))
+    lines = _format_warnings(errors)
+    try:
+        lines += _derivation_note(inventory, sources.original_of(inventory))
+    except HaError as exc:
+        if inventory.values["strict"]:
+            raise
+        lines.append(f"WARNING: {exc.message}")
+    for name, result in inventory.results("node_config_on_disk").items():
+        if result and (reason := reason_of(result)):
+            lines.append(f"WARNING: The configuration of {name} could not be read: {reason}")
+    lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
+    lines += _section("Drift (manual edits):", {name: state["drift"] for name, state in states.items()})
+    lines += _section("Restart pending:", _pending_restarts(states))
+    restarts = [
+        name for name, state in states.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))
+    ]
+    if restarts and "restart" in inventory.run_tags:
+        lines.append(f"This takes a restart of {', '.join(restarts)}.")
+    elif restarts:
+        lines.append(
+            f"This takes a restart of {', '.join(restarts)}. A run without tags restarts only followers, without "
+            f"downtime. To restart the leader too, run: {inventory.values['commands']['restart']}"
+        )
+    if states and not lines:
+        lines = [f"The configuration of {', '.join(states)} matches the inventory."]
+    lines += _earlier_version_note(inventory)
+    return {"invalid": bool(errors), "lines": lines, "states": states}
+
+
+def report_restarts(inventory: Inventory) -> dict[str, list[str]]:
+    """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
+    before: Mapping[str, ConfigState] = inventory.variable("node_config_checked").get("states") or {}
+    after = config_states(inventory)
+    reasons = {
+        name: str((result or {}).get("restart_reason") or "")
+        for name, result in inventory.results("node_config_written").items()
+    }
+    restarted = {
+        name: [reasons[name]]
+        for name, state in after.items()
+        if reasons[name] and name in before and before[name]["process"] != state["process"]
+    }
+    lines = _section("Restarted:", restarted) + _section("Restart pending:", _pending_restarts(after))
+    if _pending_restarts(after):
+        lines.append(f"To complete the change with a rolling restart, run: {inventory.values['commands']['restart']}")
+    return {"lines": lines}
+
+
+def rollback_check(inventory: Inventory) -> ConfigCheck:
+    """Return what a rollback does to the settings. Never raises, because a rollback is the emergency exit."""
+    errors, name = override_errors(inventory), inventory.sequencer
+    lines = _format_warnings(errors)
+    try:
+        original = sources.original_of(inventory)
+        inputs = sources.inputs_of(inventory, name, original, is_invalid=bool(errors))
+        on_disk = sources.readings_of(inventory).get(name)
+        if not on_disk:
+            raise ConfigError(f"the configuration of {name} could not be read")
+        changes = rollback_changes(
+            sources.after_rollback(inventory, is_invalid=bool(errors)), original, inputs, on_disk
+        )
+    except HaError as exc:
+        lines.append(f"WARNING: The rollback may revert settings, because they could not be compared: {exc.message}")
+        return {"invalid": bool(errors), "lines": lines, "states": {}}
+    lines += _derivation_note(inventory, original)
+    kept = [key for key in carried_overrides(inputs.overrides) if key not in changes]
+    if kept:
+        lines.append(f"The single sequencer on {name} keeps these overrides: {', '.join(kept)}.")
+    if changes:
+        until = ", until the new cluster starts" if inventory.chain["state"] == "regroup" else ""
+        lines.append(f"WARNING: These settings change when {name} becomes the single sequencer{until}:")
+        lines += [f"  {change}" for change in changes.values()]
+    return {"invalid": bool(errors), "lines": lines, "states": {}}
+
+
+def _find_original(inventory: Inventory) -> Original | None:
+    try:
+        return sources.original_of(inventory)
+    except HaError:
+        return None
+
+
+def _format_warnings(errors: Sequence[str]) -> list[str]:
+    if not errors:
+        return []
+    heading = "WARNING: The inventory's settings are invalid, so this run keeps the ones that were applied last."
+    return [heading, *(f"  {error}" for error in errors)]
+
+
+def _derivation_note(inventory: Inventory, original: Original) -> list[str]:
+    if not original.derived or any(on_disk["original"] for on_disk in sources.cluster_readings(inventory).values()):
+        return []
+    keys = carried_overrides(inventory.setting("evnode_config_overrides", original.host))
+    note = (
+        "The first sequencer's configuration is not available, so the original configuration is derived from the "
+        f"member {original.host}. It includes the overrides that were applied to that member."
+    )
+    return [
+        note + (f" Removing {', '.join(keys)} from the inventory does not restore an earlier value." if keys else "")
+    ]
+
+
+def _earlier_version_note(inventory: Inventory) -> list[str]:
+    """Announce what the comparison does not show: changes to the generated settings, and the store link."""
+    readings = sources.cluster_readings(inventory)
+    names = [name for name, on_disk in readings.items() if on_disk["mode"] == "raft" and not Applied.of(on_disk)]
+    note = (
+        f"An earlier version of the collection configured {', '.join(names)}. If the settings that the collection "
+        "generates have changed since (such as the block store path), updating them takes a restart."
+    )
+    path = (inventory.chain.get("sequencer") or {}).get("db_path")
+    warning = (
+        f"WARNING: With this version, {path} is a symlink on every member, so a backup of it contains no blocks. Add "
+        f"{path}.store to your backup jobs. See docs/operate/backup.md#existing-backup-jobs."
+    )
+    return [note, warning] if names else []
+
+
+def _is_minor(state: ConfigState) -> bool:
+    return state["restart_optional"] and not state["drift"]
+
+
+def _pending_restarts(states: Mapping[str, ConfigState]) -> dict[str, list[str]]:
+    return {
+        name: [state["restart_reason"]]
+        for name, state in states.items()
+        if state["restart_reason"] and not state["restart_optional"]
+    }
+
+
+def _section(heading: str, by_member: Mapping[str, Sequence[str]]) -> list[str]:
+    """Return a heading and each distinct line with the members that it applies to; nothing if there is no line."""
+    members: dict[str, list[str]] = {}
+    for name, lines in by_member.items():
+        for line in lines:
+            members.setdefault(line, []).append(name)
+    return [heading, *(f"  {', '.join(names)}: {line}" for line, names in members.items())] if members else []

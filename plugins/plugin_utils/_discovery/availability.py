@@ -1,0 +1,120 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decide whether an action on a running cluster can do without members that are down.
+
+The quorum is that of the Raft membership, which is fixed when the cluster is created. The inventory does not change it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from collections.abc import Set as AbstractSet
+
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.profile import Profile
+from .._run.inventory import Inventory
+from .._run.members import Host, quorum
+
+REPLACE_HINT = "If a host is lost for good, see docs/operate/members.md#replace-a-lost-host"
+
+_CLUSTER_ACTIONS = frozenset({"drill", "lead", "rebuild", "restart", "rotate"})
+_WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "restart"})
+
+
+class AvailabilityError(HaError):
+    """The action could cost the cluster its quorum. Nothing was changed."""
+
+
+def tolerated_members(
+    inventory: Inventory, stages: AbstractSet[str], hosts: Mapping[str, Host], unread: Mapping[str, str]
+) -> list[str]:
+    """Return the unreadable members that this run works without; none if it needs all of them.
+
+    Raises AvailabilityError if restarting one more member would leave no quorum.
+    """
+    size = _cluster_size(hosts)
+    if not unread or not size or not stages or not stages <= _WORK_WITH_MEMBERS_DOWN:
+        return []
+    reasons = "; ".join(f"{name}: {reason.rstrip('.')}" for name, reason in unread.items())
+    if size - len(unread) <= quorum(size):
+        raise AvailabilityError(
+            f"Some members could not be queried: {reasons}. {describe_quorum(size, size - len(unread))} Nothing was "
+            f"changed. Bring back {', '.join(unread)} and run the same command again. {REPLACE_HINT}"
+        )
+    if inventory.sequencer in unread:
+        raise AvailabilityError(
+            f"Some members could not be queried: {reasons}. The cluster has enough other members, but this run reads "
+            f"the node's settings from the host in evnode_sequencer. Move {inventory.sequencer} to evnode_joiners and "
+            "a running member to evnode_sequencer, then run the same command again. Nothing was changed."
+        )
+    return list(unread)
+
+
+def require_membership(
+    inventory: Inventory, stages: AbstractSet[str], hosts: Mapping[str, Host], missing: Sequence[str], differences: str
+) -> None:
+    """Refuse an action on a cluster whose members are not those of the inventory.
+
+    Such a run would count a smaller quorum, and write Raft peers that are not the cluster's. ``missing``: node ids of
+    members that the inventory lacks. ``differences``: sentences about all differences, empty if there is none.
+    """
+    action = min(stages & _CLUSTER_ACTIONS, default=None)
+    if action is None or not differences:
+        return
+    remedy = f"To change the members to those of the inventory, run {inventory.values['commands']['migrate']}"
+    if missing:
+        size, names = _cluster_size(hosts), ", ".join(missing)
+        remedy = f"Put {names} back into the inventory, even if the host is down."
+        if size - len(missing) <= quorum(size):
+            remedy = f"{describe_quorum(size, size - len(missing))} Put {names} back into the inventory."
+        remedy = f"Removing a host from the inventory does not remove its vote. {remedy} {REPLACE_HINT}"
+    raise AvailabilityError(
+        f"--tags {action} needs an inventory that matches the Raft membership. {differences} Nothing was changed. "
+        f"{remedy}"
+    )
+
+
+def describe_quorum(size: int, available: int) -> str:
+    """Return why a cluster of ``size`` members, of which ``available`` are up, cannot spare one of them."""
+    return (
+        f"The cluster has {size} members and needs {quorum(size)} for a quorum. With {available} available, "
+        "restarting one would stop block production."
+    )
+
+
+def recorded_peer_id(address: str, profiles: Mapping[str, Profile]) -> str:
+    """Return the peer ID under which the other members dial the member at ``address``; empty if none does."""
+    for profile in profiles.values():
+        for peer in profile["p2p_peers"]:
+            parts = peer.split("/")
+            # Members are listed before any full node on the same host.
+            if parts[2:3] == [address] and parts[-2] == "p2p":
+                return parts[-1]
+    return ""
+
+
+def require_recorded_settings(profiles: Mapping[str, Profile], peer_ids: Mapping[str, str]) -> None:
+    """Refuse to write a configuration without the values that it takes from the current files of the members.
+
+    ``peer_ids``: the recorded peer ID of each unreadable member.
+    """
+    missing = [f"the peer ID of {name}" for name, peer_id in peer_ids.items() if not peer_id]
+    missing += [
+        f"the Raft timeouts of {name}"
+        for name, profile in profiles.items()
+        if not all(profile["raft_timings"].values())
+    ]
+    if missing:
+        raise AvailabilityError(
+            f"Cannot write the configuration while {', '.join(peer_ids)} is unreachable, because the members' "
+            f"evnode.yaml files lack {' and '.join(missing)}. Nothing was changed. Bring the host back and run the "
+            f"same command again. {REPLACE_HINT}"
+        )
+
+
+def _cluster_size(hosts: Mapping[str, Host]) -> int:
+    """Return the number of members in the newest cluster that any host runs in, 0 if there is none."""
+    sizes = [(host.cluster, len(host.membership)) for host in hosts.values() if host.mode == "raft"]
+    return max(sizes, default=(0, 0))[1]

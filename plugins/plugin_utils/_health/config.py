@@ -1,0 +1,65 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Report pending restarts, outdated members, drift and invalid overrides in the health of the chain."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from ...module_utils._system.host_port import host_of
+from ...module_utils._types.status import Status
+from .._config.changes import config_states, override_errors
+from .._config.compare import ConfigState
+from .._findings.finding import DEGRADED, NOTICE, Reason, reason
+from .._run.inventory import Inventory, reason_of
+from .._run.running_nodes import profiles_of
+
+RESTART_PENDING = "restart-pending"
+
+
+def config_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    """Yield the reasons of the Raft members. Other runs than ``status`` have listed drift and changes themselves."""
+    members = {name: status for name, status in statuses.items() if status["mode"] == "raft"}
+    if not members:
+        return
+    errors = override_errors(inventory)
+    states = config_states(inventory, is_invalid=bool(errors), addresses=_raft_addresses(members))
+    states = {name: state for name, state in states.items() if name in members}
+    restart = f"Run {inventory.values['commands']['restart']}"
+    is_status = "status" in inventory.run_tags
+    # A member that was down during a change differs from the others. A change that no member has is only pending.
+    is_partly_applied = any(not state["changes"] for state in states.values())
+    for name, state in states.items():
+        changes = "; ".join(state["changes"])
+        if changes and is_partly_applied:
+            message = f"{name} lacks changes from the inventory, while other members are up to date: {changes}."
+            yield reason("config-outdated", DEGRADED, name, message, restart)
+        elif changes and is_status:
+            message = f"Changes from the inventory are not applied yet: {changes}."
+            yield reason("config-not-applied", NOTICE, name, message, restart)
+    for name, status in members.items():
+        yield from _pending_restart(name, status, states.get(name), restart)
+    if not is_status:
+        return
+    for name, state in states.items():
+        yield from (reason("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
+    yield from (reason("config-invalid", NOTICE, None, error, "") for error in errors)
+    for name, result in inventory.results("node_config_on_disk", list(members)).items():
+        if result and (why := reason_of(result)):
+            yield reason("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
+
+
+def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Reason]:
+    profile = status.get("profile")
+    why = state["restart_reason"] if state else profile["restart"] if profile else None
+    if why and status["unit_active"]:
+        optional = " This is not urgent." if state and state["restart_optional"] else ""
+        yield reason(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy)
+
+
+def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:
+    """Return each member's IP address. ``status`` runs no discovery, so the inventory may only know its host name."""
+    memberships = {name: profile["membership"] for name, profile in profiles_of(members).items()}
+    return {name: host_of(next(iter(membership.values()))) for name, membership in memberships.items() if membership}

@@ -1,0 +1,196 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check that a running chain is published to the DA layer, and that every member could take that over."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Mapping
+
+from ...module_utils._node import da_client
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.da import DaProgress, DaReading, DaStatus
+from ...module_utils._types.profile import Profile
+from ...module_utils._types.status import Status
+from .._config.effective import SettingError, seconds
+from .._findings.finding import DEGRADED, NOTICE, OK, WARN, CheckResult, Reason, as_sentence, declare_rule, reason
+from .._run.inventory import Inventory, reason_of
+from .da_access import DA_ACCESS, MANUAL, access_problem
+
+MIN_SUBMIT_TIMEOUT_S = 60.0
+# For a node that lacks the blocks whose times would give the lag.
+_MAX_LAG_BLOCKS = 600
+_APPLY = "in this member's evnode_config_overrides, then run --tags restart"
+
+DA_NOT_PUBLISHING = declare_rule(
+    "da-not-publishing",
+    WARN,
+    why="ev-node only logs a failed submission, and keeps producing blocks.",
+    evidence="the time span of the blocks that the leader has not submitted. The limit is the largest of "
+    f"{MIN_SUBMIT_TIMEOUT_S:g} s, ten times `da.block_time` and three times `da.batch_max_delay`. There is none with "
+    "`da.batching_strategy: size`.",
+    remedy="search the node's journal for 'failed to submit', and check the DA node, its token and its funds. See "
+    f"{MANUAL}#nothing-is-published",
+)
+DA_PUBLISHING = declare_rule(
+    "da-publishing", OK, why="The leader has submitted all but the latest blocks to the DA layer."
+)
+DA_INCLUDED_BEHIND = declare_rule(
+    "da-included-behind",
+    WARN,
+    why="A member prunes and finalizes blocks only up to its DA-included height, which ev-node can stop advancing.",
+    evidence="the time span of the submitted blocks that the member has not seen included. The limit is twice that "
+    "of `da-not-publishing`.",
+    remedy=f"see {MANUAL}#frozen-included-height",
+)
+DA_UNREAD = declare_rule(
+    "da-unread",
+    WARN,
+    why="Without these heights it is unknown whether blocks are published.",
+    evidence="the node's RPC.",
+    message="The node's DA heights could not be read: {found}",
+    remedy="run --tags status again. If the error persists, check the node's journal",
+)
+
+
+def submit_timeout_s(settings: Mapping[str, object]) -> float | None:
+    """Return how long a block may wait for its submission, None if ev-node's settings put no limit on that."""
+    if settings.get("da.batching_strategy") == "size":
+        return None
+    timeout_s = MIN_SUBMIT_TIMEOUT_S
+    for key, factor in (("da.block_time", 10), ("da.batch_max_delay", 3)):
+        with contextlib.suppress(SettingError):
+            timeout_s = max(timeout_s, factor * seconds(settings.get(key), key))
+    return timeout_s
+
+
+def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[CheckResult]:
+    """Return the results for all members of a cluster. ``settings`` are the node's."""
+    return [
+        result
+        for name, status in statuses.items()
+        for result in check_node(name, status, settings, is_producer=bool(status["leader"]))
+    ]
+
+
+def check_node(
+    name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool
+) -> Iterator[CheckResult]:
+    """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
+    if status["height"] is None or not (status["raft"] or is_producer):
+        return
+    da = status["da"]
+    if not da:
+        if reason := status["reasons"].get("da"):
+            yield DA_UNREAD(name, "the node's DA heights", reason)
+        return
+    is_stalled = is_producer and is_submission_stalled(da, settings)
+    stall = f"Blocks {da['submitted'] + 1} to {da['height']}{_span(da['submit_lag_s'])} have not been submitted"
+    access = da.get("access")
+    if is_producer:
+        consequence = stall if is_stalled else "This member is the leader, so blocks are not being published"
+        problem = access_problem(name, access, WARN, consequence=consequence, where=_APPLY)
+    else:
+        problem = access_problem(name, access, WARN, where=_APPLY)
+    if problem:
+        yield problem
+        return
+    if access and access["result"] == da_client.OK:
+        yield DA_ACCESS(name, "write permission and funds", f"{access.get('payer')} has {access.get('balance')} utia")
+    if is_stalled:
+        message = f"Nothing is being published to the DA layer. {stall}"
+        yield DA_NOT_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}", message=message)
+    elif is_producer:
+        yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
+    if is_inclusion_behind(da, settings):
+        yield _included_behind(name, status, da)
+
+
+def is_submission_stalled(progress: DaProgress, settings: Mapping[str, object]) -> bool:
+    timeout_s, pending = submit_timeout_s(settings), progress["height"] - progress["submitted"]
+    batch_items = str(settings.get("da.batch_min_items"))
+    if timeout_s is None or (batch_items.isdigit() and pending <= int(batch_items)):
+        return False
+    return _exceeds(progress["submit_lag_s"], pending, timeout_s)
+
+
+def is_inclusion_behind(progress: DaProgress, settings: Mapping[str, object]) -> bool:
+    timeout_s = 2 * (submit_timeout_s(settings) or MIN_SUBMIT_TIMEOUT_S)
+    return _exceeds(progress["include_lag_s"], progress["submitted"] - progress["included"], timeout_s)
+
+
+def _exceeds(lag_s: float | None, blocks: int, timeout_s: float) -> bool:
+    return blocks > _MAX_LAG_BLOCKS if lag_s is None else lag_s > timeout_s
+
+
+def describe_inclusion_lag(progress: DaProgress) -> str:
+    behind = progress["submitted"] - progress["included"]
+    return (
+        f"DA-included height is {progress['included']}, {behind} blocks{_span(progress['include_lag_s'])} behind the "
+        "submitted ones"
+    )
+
+
+def _included_behind(name: str, status: Status, da: DaStatus) -> CheckResult:
+    message = f"This member's {describe_inclusion_lag(da)}. It neither prunes nor finalizes the blocks after it"
+    see = f"See {MANUAL}#frozen-included-height"
+    if not status["raft"]:
+        remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
+    else:
+        # Only a follower reads the DA layer, and the leader restarts as one.
+        start = da["included_da_height"]
+        # Without a start height, the node may resume after the DA height that it has missed.
+        repair = f"set da.start_height: {start} {_APPLY}" if start else f"run --tags restart -e evnode_restart={name}"
+        remedy = f"if that height is not advancing, {repair}. {see}"
+    expected = f"a DA-included height near {da['submitted']}"
+    return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)
+
+
+def _span(lag_s: float | None) -> str:
+    if lag_s is None:
+        return ""
+    return f" ({lag_s:.0f} s)" if lag_s < 120 else f" ({lag_s / 60:.0f} min)"
+
+
+def node_settings(inventory: Inventory, profile: Profile | None) -> dict[str, object]:
+    """Return the members' settings, from which the checks take their thresholds."""
+    settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
+    return {**settings, **_overrides(inventory, inventory.sequencer)}
+
+
+def _overrides(inventory: Inventory, name: str) -> dict[str, object]:
+    try:
+        return dict(inventory.setting("evnode_config_overrides", name))
+    except HaError:  # status works with an invalid inventory too
+        return {}
+
+
+def da_readings(inventory: Inventory) -> dict[str, DaReading]:
+    """Return the result of da_info on each member on which it has run."""
+    return {
+        name: {"msg": error} if (error := reason_of(result)) else result
+        for name, result in inventory.results("da").items()
+        if result and not result.get("skipped")
+    }
+
+
+def health_reasons(inventory: Inventory, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Reason]:
+    """Yield a reason for each DA problem of a running node."""
+    caught_up = []
+    for name, status in statuses.items():
+        settings = node_settings(inventory, status.get("profile"))
+        for result in check_node(name, status, settings, is_producer=name == producer):
+            if result.severity == WARN:
+                yield reason(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
+        da = status["da"]
+        if status["raft"] and da and da["included"] and not is_inclusion_behind(da, settings):
+            caught_up.append(name)
+    if pinned := [name for name in caught_up if _overrides(inventory, name).get("da.start_height")]:
+        message = (
+            f"da.start_height is still set for {', '.join(pinned)}. A follower reads the DA layer from that height at "
+            "every restart, and its DA-included height freezes once the DA node has pruned it."
+        )
+        remedy = f"Remove it from evnode_config_overrides, and run {inventory.values['commands']['restart']}"
+        yield reason("da-start-height-set", NOTICE, None, message, remedy)

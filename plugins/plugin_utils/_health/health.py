@@ -1,0 +1,201 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Compute the health of the chain. ``status``, the end of every run, the report and the statistics all show this."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from datetime import datetime, timezone
+
+from ...module_utils._types.profile import Profile
+from ...module_utils._types.status import Status
+from .._findings.finding import DEGRADED, DOWN, HEALTHY, NOTICE, Reason, reason
+from .._run.chain import StatusRow
+from .._run.hosts import UnreadableHost
+from .._run.inventory import Inventory, cluster_suffix, failure_of
+from .._run.members import quorum
+from .._run.running_nodes import block_age_s, height_of, profiles_of
+from . import table as status_table
+from .config import RESTART_PENDING, config_reasons
+from .da import health_reasons
+from .member import NOT_RESPONDING, STOPPED, member_problem, other_hosts
+from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, Hosts, Production, production
+from .protections import protection_reasons
+
+Source = Callable[[Inventory, Mapping[str, Status], str | None], Iterable[Reason]]
+
+_LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
+
+
+class Health(t.TypedDict):
+    """The health as scripts read it. The keys are described in docs/operate/status.md."""
+
+    state: str
+    summary: str
+    checked_at: str
+    producer: str | None
+    height: int | None
+    block_age_s: float | None
+    raft_members: t.Sequence[str]
+    in_sync: t.Sequence[str]
+    fault_tolerance: int
+    reasons: t.Sequence[Reason]
+    members: t.Sequence[StatusRow]
+
+
+def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    for name, status in statuses.items():
+        if status["history"] and (forks := status["history"]["forks"]):
+            message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
+            remedy = f"For details, run {inventory.values['commands']['verify']}"
+            yield reason("second-history", DEGRADED, name, message, remedy)
+
+
+def backup_jobs(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    """Remind the operator of the changed paths, in the run that has migrated the chain."""
+    chain = inventory.find_chain()
+    if chain and chain["state"] == "single" and any(status["mode"] == "raft" for status in statuses.values()):
+        path = inventory.sequencer_profile["db_path"]
+        message = f"{path} is now a symlink, so a backup of it contains no blocks."
+        yield reason("backup-jobs", NOTICE, None, message, f"Add {path}.store to your backup jobs.")
+
+
+SOURCES: tuple[Source, ...] = (
+    orphaned_blocks,
+    backup_jobs,
+    protection_reasons,
+    health_reasons,
+    config_reasons,
+)
+"""Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
+
+
+def read_hosts(inventory: Inventory) -> Hosts:
+    """Return the results of the task that has read the health of each host."""
+    statuses: dict[str, Status] = {}
+    unread = {}
+    for name, result in inventory.results("status").items():
+        if (result or {}).get("status"):
+            statuses[name] = result["status"]
+        elif not result:
+            unread[name] = UnreadableHost("an earlier task failed on it")
+        else:
+            # A host that discovery could not reach is skipped, to save another timeout.
+            failure = failure_of(inventory.readings[name] if result.get("skipped") else result)
+            unread[name] = failure if failure and failure.reason else UnreadableHost("no answer")
+    members = raft_members(inventory, profiles_of(statuses))
+    if not members and any(status["mode"] in ("raft", "lost") for status in statuses.values()):
+        members = inventory.names  # no host has its Raft configuration any more
+    return Hosts(statuses, inventory.earlier_statuses("status"), unread, inventory.sequencer, members)
+
+
+def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Health:
+    """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
+    migrate = inventory.values["commands"]["migrate"]
+    blocks = production(hosts, migrate)
+    problems = {name: member_problem(hosts, name, inventory.values["commands"]) for name in blocks.members}
+    in_sync = [name for name, problem in problems.items() if not problem]
+    # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
+    is_leaderless = any(entry["id"] in ("no-quorum", "no-leader") for entry in blocks.reasons)
+    # While blocks are stranded, the guards kill one leader after another.
+    consequences = (NOT_RESPONDING, STOPPED) if any(entry["id"] == STRANDED for entry in blocks.reasons) else ()
+    reasons = [
+        *blocks.reasons,
+        *(
+            problem
+            for name, problem in problems.items()
+            if problem
+            and problem["id"] not in consequences
+            and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
+        ),
+        *other_hosts(hosts, blocks.members, blocks.producer, migrate),
+        *(entry for source in SOURCES for entry in source(inventory, hosts.statuses, blocks.producer)),
+    ]
+    reasons.sort(key=lambda entry: list(_LABELS).index(entry["severity"]))
+    state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
+    tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
+    newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
+    sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
+    if blocks.is_running and blocks.members:
+        margin = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
+        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are in sync, and {margin}.")
+    rows = status_table.member_rows({name: hosts.statuses.get(name) or hosts.unread[name] for name in inventory.names})
+    for row in rows:
+        own = [entry for entry in reasons if entry["member"] == row["member"]]
+        row["trouble"] = [entry["message"] for entry in own]
+        row["restart_pending"] = any(entry["id"] == RESTART_PENDING for entry in own)
+    return {
+        "state": state,
+        "summary": " ".join(sentences),
+        "checked_at": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "producer": blocks.producer,
+        "height": newest["height"] if newest else None,
+        "block_age_s": status_table.rounded_age_s(newest) if newest else None,
+        "raft_members": list(blocks.members),
+        "in_sync": in_sync,
+        "fault_tolerance": tolerance,
+        "reasons": reasons,
+        "members": rows,
+    }
+
+
+def _waits_for_leader(problem: Reason, status: Status | None) -> bool:
+    return problem["id"] == NOT_RESPONDING and status is not None and status["raft_index"] is not None
+
+
+def _describe_production(blocks: Production, newest: Status | None, *, was_down: bool) -> str:
+    causes = {entry["id"] for entry in blocks.reasons}
+    if SPLIT_BRAIN in causes:
+        return "More than one node produces blocks (split brain)."
+    if UNKNOWN in causes:
+        return "It is unknown whether blocks are being produced."
+    height, age_s = (newest["height"], block_age_s(newest)) if newest else (None, None)
+    block = f"height {height}" + ("" if age_s is None else f", {max(age_s, 0):.0f} s old")
+    if not blocks.is_running:
+        return "Block production has stopped" + ("." if height is None else f" (newest block: {block}).")
+    resumed = "Block production has resumed. " if was_down else ""
+    if blocks.producer is None:
+        return f"{resumed}Blocks are being produced ({block})."
+    role = "the leader" if blocks.members else "the single sequencer"
+    return f"{resumed}{blocks.producer} is producing blocks as {role} ({block})."
+
+
+def format_reasons(reasons: Sequence[Reason]) -> list[str]:
+    """Return a line for each reason, and below it one for its remedy. Consecutive reasons may share a remedy."""
+    lines = []
+    for position, entry in enumerate(reasons, 1):
+        member, message = entry["member"], entry["message"]
+        subject = f"{member}: " if member and not message.startswith(f"{member} ") else ""
+        lines.append(f"{_LABELS[entry['severity']]}: {subject}{message}")
+        if entry["remedy"] and (position == len(reasons) or reasons[position]["remedy"] != entry["remedy"]):
+            lines.append(f"  {entry['remedy']}")
+    return lines
+
+
+def raft_members(inventory: Inventory, profiles: Mapping[str, Profile]) -> list[str]:
+    """Return the members of the newest cluster that a host is configured for, or an empty list if there is none.
+
+    Each is given by its inventory name, or by its node id if it is not in the inventory.
+    """
+    configured = {name: profile for name, profile in profiles.items() if profile["membership"]}
+    if not configured:
+        return []
+    newest = max(configured.values(), key=lambda profile: profile["cluster"] or 1)
+    number = int(newest["cluster"] or 1)
+    names = {f"{node_id}{cluster_suffix(number)}": name for name, node_id in inventory.ids.items()}
+    # A member lists itself first, whatever evnode_node_id is by now.
+    names |= {
+        next(iter(profile["membership"])): name
+        for name, profile in configured.items()
+        if (profile["cluster"] or 1) == number
+    }
+    members = [names.get(node_id, node_id) for node_id in newest["membership"]]
+    return [name for name in inventory.names if name in members] + sorted(set(members) - set(inventory.names))
+
+
+def fault_tolerance(size: int, in_sync: int) -> int:
+    """Return how many more members of a cluster of this size can fail without a loss of the quorum."""
+    return max(0, in_sync - quorum(size))

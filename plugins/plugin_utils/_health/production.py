@@ -1,0 +1,258 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Determine whether blocks are being produced, by which host, and if not, why."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Iterator, Mapping, Sequence
+
+from ...module_utils._types.status import Status
+from .._findings.finding import DEGRADED, DOWN, NOTICE, Reason, reason
+from .._run.hosts import UnreadableHost
+from .._run.members import quorum
+from .._run.running_nodes import block_age_s, has_recent_block, is_aggregator, profiles_of
+from . import stranded_blocks
+from .strays import describe_process, describe_strays, possible_producers
+
+SPLIT_BRAIN, UNKNOWN, STRANDED = "split-brain", "production-unknown", "blocks-stranded"
+_OUTAGE = "docs/troubleshoot/outage.md"
+
+
+class Hosts(t.NamedTuple):
+    """``statuses``: the hosts that were read. ``unread``: the other hosts.
+
+    ``earlier``: the first of two readings. ``sequencer``: the host in evnode_sequencer. ``raft_members``: see
+    ``membership.raft_members``.
+    """
+
+    statuses: Mapping[str, Status]
+    earlier: Mapping[str, Status]
+    unread: Mapping[str, UnreadableHost]
+    sequencer: str
+    raft_members: Sequence[str]
+
+
+class Production(t.NamedTuple):
+    """``producer``: the host that is producing blocks, None if there is none or only its blocks were seen.
+
+    ``members``: the Raft members, empty if the chain has a single sequencer.
+    """
+
+    is_running: bool
+    producer: str | None
+    members: Sequence[str]
+    reasons: Sequence[Reason]
+
+
+def production(hosts: Hosts, migrate: str) -> Production:
+    """Judge block production by the blocks themselves. ``migrate``: the command that starts stopped members."""
+    without_unit = sequencer_without_unit(hosts.statuses)
+    alone = sorted({*_single_sequencers(hosts), *filter(None, [without_unit])})
+    members = [] if alone else hosts.raft_members
+    leaders = [name for name, status in hosts.statuses.items() if status["leader"]]
+    reasons = [*_split_brain(hosts, alone, leaders), *_processes_outside_units(hosts.statuses, without_unit)]
+    if any(entry["id"] == SPLIT_BRAIN for entry in reasons):
+        return Production(False, None, hosts.raft_members, reasons)
+    if candidates := alone or leaders:
+        # Members are not read at the same moment, so both sides of a leader change may report that they lead.
+        producer = max(candidates, key=lambda name: hosts.statuses[name]["height"] or 0)
+        if _is_producing(hosts, producer):
+            return Production(True, producer, members, reasons)
+        if producer == without_unit and hosts.statuses[producer]["height"] is None:
+            message = "Its node runs outside the unit and cannot be queried, as in a container without an RPC port."
+            unknown = reason(UNKNOWN, DEGRADED, producer, message, "Check in the node's log that it produces blocks.")
+            return Production(False, None, members, [unknown, *reasons])
+        cause = _stranded(hosts, members) or _stalled(producer, hosts.statuses[producer])
+        return Production(False, None, members, [cause, *reasons])
+    if _may_have_unseen_producer(hosts) and any(_has_recent_block(hosts, name) for name in hosts.statuses):
+        message = "New blocks arrive, but none of the hosts that were read produces them."
+        remedy = "Check that the inventory lists every member, and that all of them are reachable."
+        return Production(True, None, members, [reason("producer-unknown", DEGRADED, None, message, remedy), *reasons])
+    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, migrate), *reasons])
+
+
+def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
+    """Return the only host with a node that may produce blocks, if no member's unit runs one; None otherwise."""
+    for status in statuses.values():
+        # A unit that only starts a container is active too, but has no node that responds.
+        is_member = status["unit_active"] and status["mode"] in ("raft", "lost")
+        if is_member or (_signs_alone(status) and status["height"] is not None):
+            return None
+    hosts = [name for name, status in statuses.items() if possible_producers(status)]
+    return hosts[0] if len(hosts) == 1 and statuses[hosts[0]]["mode"] != "raft" else None
+
+
+def _chain_id(status: Status) -> str | None:
+    profile = status.get("profile")
+    return status["chain_id"] or (profile["chain_id"] if profile else None)
+
+
+def _single_sequencers(hosts: Hosts) -> list[str]:
+    """Return the hosts whose unit runs a node that signs blocks of this chain without Raft."""
+    chain_id = _chain_id(hosts.statuses[hosts.sequencer]) if hosts.sequencer in hosts.statuses else None
+    return [
+        name
+        for name, status in hosts.statuses.items()
+        if _signs_alone(status) and (not chain_id or _chain_id(status) in (None, chain_id))
+    ]
+
+
+def _signs_alone(status: Status) -> bool:
+    if not status["unit_active"] or status["raft"] or status["mode"] == "follower":
+        return False
+    if status["mode"] in ("raft", "lost"):
+        return status["raft"] is False
+    aggregator = is_aggregator(status.get("profile"))
+    return status["height"] is not None if aggregator is None else aggregator
+
+
+def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> Iterator[Reason]:
+    if len(alone) > 1:
+        message = (
+            f"SPLIT BRAIN: {' and '.join(alone)} each run as a single sequencer of this chain, and sign different "
+            "blocks at the same heights."
+        )
+        remedy = (
+            "Find out which one your clients and full nodes follow, then stop and disable the unit on the other hosts "
+            "immediately. See docs/troubleshoot/fork.md#fork"
+        )
+        yield reason(SPLIT_BRAIN, DOWN, None, message, remedy)
+    elif alone:
+        followers = [name for name, status in hosts.statuses.items() if status["raft"]]
+        if leaders or (followers and _may_have_quorum(hosts, without=alone[0])):
+            message = f"SPLIT BRAIN: it runs as a single sequencer next to the cluster ({', '.join(followers)})."
+            remedy = "Stop its unit immediately, then run --tags preflight to see how to make it a member again."
+            yield reason(SPLIT_BRAIN, DOWN, alone[0], message, remedy)
+    elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
+        message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
+        remedy = "Stop the units of the older cluster immediately. See docs/operate/backup.md#restored-hosts"
+        yield reason(SPLIT_BRAIN, DOWN, None, message, remedy)
+
+
+def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str | None) -> Iterator[Reason]:
+    """Report the nodes that no member's unit has started. One that is known to sign this chain is a second producer."""
+    chain_ids = {chain_id for status in statuses.values() if (chain_id := _chain_id(status))}
+    remedy = "Find out which node produces the chain's blocks, then stop the other and disable whatever started it."
+    for name, status in statuses.items():
+        strays = status["strays"] or []
+        if name == without_unit:
+            sequencer, *_others = possible_producers(status)
+            strays = [stray for stray in strays if stray is not sequencer]
+            advice = "Run --tags preflight to see how to move it to a systemd unit."
+            yield reason("no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice)
+        for stray in strays:
+            if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:
+                continue
+            for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=True).get(name, []):
+                if stray["aggregator"] and stray["chain_id"]:
+                    message = f"SPLIT BRAIN: a sequencer of this chain runs outside the unit: {process}."
+                    yield reason(SPLIT_BRAIN, DOWN, name, message, remedy)
+                else:
+                    yield reason("second-node", DEGRADED, name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
+            for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=False).get(name, []):
+                message = f"Another process looks like a node, but cannot read the signing key: {process}."
+                yield reason("second-node", NOTICE, name, message, "Find out who started it.")
+
+
+def _has_recent_block(hosts: Hosts, name: str) -> bool:
+    profiles = profiles_of(hosts.statuses)
+    # The first sequencer reports its original settings, so the longest interval of all members counts.
+    intervals = [
+        profile["longest_interval_s"]
+        for host, profile in profiles.items()
+        if profile["settings_known"] and (host == name or profile["mode"] == "raft")
+    ]
+    status = hosts.statuses[name]
+    # A node outside of its unit, or with a pending restart, may be in lazy mode whatever the files say. It reports that
+    # it is ready as long as it keeps its own schedule.
+    is_uncertain = not any(intervals) or (name in profiles and profiles[name]["restart"]) or not status["unit_active"]
+    return has_recent_block(status, max(intervals, default=1.0)) or bool(is_uncertain and status["ready"])
+
+
+def _is_producing(hosts: Hosts, name: str) -> bool:
+    height, before = (
+        hosts.statuses[name]["height"],
+        hosts.earlier[name]["height"] if name in hosts.earlier else None,
+    )
+    return height is not None and ((before is not None and height > before) or _has_recent_block(hosts, name))
+
+
+def _stalled(name: str, status: Status) -> Reason:
+    role = "the leader" if status["leader"] else "the single sequencer"
+    if status["height"] is None:
+        finding = f"its node does not respond: {status['reasons'].get('height', 'no answer')}"
+    else:
+        age_s = block_age_s(status)
+        age = "" if age_s is None else f", which is {age_s:.0f} s old"
+        finding = f"it has produced no block after {status['height']}{age}"
+    remedy = f"Check the node's journal. See {_OUTAGE}#leader-produces-no-blocks"
+    return reason("no-block", DOWN, name, f"{name} is {role}, but {finding}.", remedy)
+
+
+def _stranded(hosts: Hosts, members: Sequence[str]) -> Reason | None:
+    """Return why no member may lead, if that is because every store lacks blocks. A node recovers a single one."""
+    statuses = {name: hosts.statuses[name] for name in members if name in hosts.statuses}
+    heights = stranded_blocks.find_stranded(statuses, len(members))
+    if len(heights) < 2 or len(statuses) < quorum(len(members)):
+        return None
+    unseen = " and ".join(_unseen_members(hosts))
+    message = (
+        f"The Raft logs have {stranded_blocks.describe_heights(heights)}, which no {'reachable ' if unseen else ''}"
+        "member's block store has. The guards keep every member from signing these heights again."
+    )
+    first = (
+        f"Bring {unseen} back, which may have them."
+        if unseen
+        else "The members need them from a full node or the DA layer."
+    )
+    return reason(STRANDED, DOWN, None, message, f"{first} Do not stop the guards. See {stranded_blocks.MANUAL}")
+
+
+def _running_members(hosts: Hosts) -> list[str]:
+    statuses = {name: hosts.statuses[name] for name in hosts.raft_members if name in hosts.statuses}
+    return [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != "follower"]
+
+
+def _unseen_members(hosts: Hosts) -> list[str]:
+    return [name for name in hosts.raft_members if name not in hosts.statuses]
+
+
+def _may_have_quorum(hosts: Hosts, without: str | None = None) -> bool:
+    voters = {*_running_members(hosts), *_unseen_members(hosts)} - {without}
+    return len(voters) >= quorum(len(hosts.raft_members))
+
+
+def _may_have_unseen_producer(hosts: Hosts) -> bool:
+    """Return whether a recent block can stand for a producer. On a lazy chain it may also outlast the last one."""
+    if not hosts.raft_members:
+        sequencer = hosts.statuses.get(hosts.sequencer)
+        return sequencer is None or sequencer["height"] is not None
+    has_unknown_role = any(hosts.statuses[name]["leader"] is None for name in _running_members(hosts))
+    return _may_have_quorum(hosts) and (has_unknown_role or bool(_unseen_members(hosts)))
+
+
+def _why_stopped(hosts: Hosts, migrate: str) -> Reason:
+    size, running = len(hosts.raft_members), len(_running_members(hosts))
+    has_node = any(status["unit_active"] for status in hosts.statuses.values())
+    if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
+        message = "No running node could be queried, so it is unknown whether blocks are being produced."
+        return reason(UNKNOWN, DOWN, None, message, "Make the hosts reachable.")
+    if not size:
+        if hosts.sequencer in hosts.unread:
+            remedy = f"Bring {hosts.sequencer} back, and check its node."
+            return reason("no-block", DOWN, None, "The full nodes receive no new blocks.", remedy)
+        remedy = f"Check that evnode_service is the sequencer's unit, and start it on {hosts.sequencer}."
+        return reason("sequencer-stopped", DOWN, None, "No sequencer is running on any reachable host.", remedy)
+    if running >= quorum(size):
+        message = f"There is no leader, although {running} of {size} members are running."
+        remedy = f"Check that the members reach each other on the Raft port. See {_OUTAGE}#no-leader"
+        return reason("no-leader", DOWN, None, message, remedy)
+    message = f"Only {running} of {size} members {'is' if running == 1 else 'are'} known to run, and a quorum is "
+    if any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
+        remedy = f"To start the stopped members and restore files that another tool has changed, run {migrate}"
+    else:
+        remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"
+    return reason("no-quorum", DOWN, None, f"{message}{quorum(size)}.", remedy)

@@ -1,0 +1,66 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""List the protections that members lack, for the closing summary, the report and ``status``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from ...module_utils._types.status import ProtectionProblem, Status
+from .._findings.finding import DEGRADED, Reason, reason
+from .._run.inventory import Inventory
+
+# By id: the name for the operator, and what can happen without it.
+_PROTECTIONS = {
+    "raft-firewall": ("Raft firewall", "Any host can reach the Raft port, which has no authentication."),
+    "store-link": ("store link", "An old configuration could open the block store and double-sign."),
+    "dead-connections": (
+        "way to close connections to a dead leader",
+        "A failover can take 8 s longer than usual, because the new leader waits for the dead one.",
+    ),
+    "guard": ("running guard service", "After a failover, this member could sign a height twice."),
+    "guard-raft-log": (
+        "guard that can read its Raft log",
+        "After a failover, this member could sign a height twice.",
+    ),
+    "store-flush": ("guard that can flush its block store", "A power loss of all members could lose blocks."),
+    "watch": ("running watch service", "A failover can take longer, and this member's orphaned blocks go unnoticed."),
+}
+_OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_close_raft_ports: false"
+
+
+class MissingProtection(ProtectionProblem):
+    """A protection that a member lacks. ``risk``: what can happen without it."""
+
+    member: str
+    risk: str
+
+
+def missing_protections(inventory: Inventory, statuses: Mapping[str, Status]) -> list[MissingProtection]:
+    wants_firewall = inventory.setting("evnode_close_raft_ports")
+    return [
+        {
+            "member": name,
+            "protection": entry["protection"],
+            "risk": _PROTECTIONS[entry["protection"]][1],
+            "reason": " ".join(inventory.hide(entry["reason"]).split()),
+            "remedy": entry["remedy"] + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
+        }
+        for name, status in statuses.items()
+        for entry in status["missing_protections"] or []
+        if wants_firewall or entry["protection"] != "raft-firewall"
+    ]
+
+
+def protection_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    for entry in missing_protections(inventory, statuses):
+        member, label = entry["member"], _PROTECTIONS[entry["protection"]][0]
+        message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
+        yield reason(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
+    for name, status in statuses.items():
+        if why := status["reasons"].get("missing_protections"):
+            message = f"Its Raft firewall and store link could not be checked: {why}."
+            remedy = f"To check again, run {inventory.values['commands']['status']}"
+            yield reason("protections-unknown", DEGRADED, name, message, remedy)

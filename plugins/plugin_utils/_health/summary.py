@@ -1,0 +1,183 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The last lines of a run, its statistics and its exit status, derived from the health of the chain."""
+
+from __future__ import annotations
+
+import json
+import os
+import typing as t
+from pathlib import Path
+
+from ...module_utils._system.errors import HaError
+from .._findings.finding import DEGRADED, DOWN
+from .._run.chain import Statistics, StatusRow
+from .._run.inventory import Inventory
+from . import table as status_table
+from .health import Health, format_reasons, health, read_hosts
+from .production import SPLIT_BRAIN, Hosts
+from .protections import MissingProtection, missing_protections
+
+
+class _ClosingRequired(t.TypedDict):
+    lines: t.Sequence[str]
+    failure: str
+
+
+class RunSummary(_ClosingRequired, total=False):
+    """The health of the chain at the end of a run. ``lines`` are printed last, and ``failure`` is empty for success.
+
+    ``resumed``: whether this run has ended an outage. Only ``status`` has ``status_table`` and ``status_file``.
+    """
+
+    health: Health
+    resumed: bool
+    producing: str
+    members: t.Sequence[StatusRow]
+    missing_protections: t.Sequence[MissingProtection]
+    status_table: t.Sequence[str]
+    status_file: str
+    stats: Statistics
+
+
+def summarize_run(inventory: Inventory) -> RunSummary:
+    """Return the ``health``, its ``lines``, the ``status_table``, and the ``failure`` with which the run has to end."""
+    hosts = read_hosts(inventory)
+    is_status = "status" in inventory.run_tags
+    if inventory.variable("ansible_limit"):
+        return _summarize_with_limit(inventory, hosts)
+    if inventory.values.get("others_continue") and not all(inventory.results("status").values()):
+        return {"lines": [], "failure": ""}  # they show the health at the end of the run
+    resumed = _began_in_outage(inventory)
+    state = health(inventory, hosts, was_down=resumed)
+    if state["state"] == DOWN and not _has_split_brain(state) and not all(inventory.results("status").values()):
+        # After a failure, Ansible leaves some hosts out, and the producer may be among them.
+        skipped = ", ".join(name for name, result in inventory.results("status").items() if not result)
+        unknown = f"No host was seen producing blocks, but {skipped} could not be queried after the failure."
+        return {"lines": [unknown], "producing": unknown, "failure": ""}
+    summary = " ".join(filter(None, [state["summary"], _handover_note(inventory)]))
+    peers = "" if _has_split_brain(state) else status_table.full_node_peers(hosts.statuses, inventory.addresses)
+    missing = missing_protections(inventory, hosts.statuses)
+    result: RunSummary = {
+        "health": state,
+        "resumed": resumed and state["state"] != DOWN,
+        "lines": [*format_reasons(state["reasons"]), *_new_peers_note(inventory, peers), summary],
+        "producing": state["summary"],
+        "members": state["members"],
+        "missing_protections": missing,
+        "failure": _failure(inventory, state),
+        "stats": {**_statistics(inventory, state, summary), "evnode_missing_protections": missing},
+    }
+    if is_status:
+        result["status_table"] = status_table.table(state["members"]) + _peers_line(peers)
+        result["status_file"] = str(inventory.setting("evnode_status_file") or "")
+    return result
+
+
+def _summarize_with_limit(inventory: Inventory, hosts: Hosts) -> RunSummary:
+    """Return the rows of the hosts that --limit selects. They are not enough to compute the chain's health."""
+    if inventory.setting("evnode_fail_on_degraded") or inventory.setting("evnode_status_file"):
+        raise HaError(
+            "evnode_fail_on_degraded and evnode_status_file need the health of all members. Run again without --limit."
+        )
+    asked = [name for name, result in inventory.results("status").items() if result]
+    state = health(inventory, hosts)
+    reasons = [entry for entry in state["reasons"] if entry["member"] in asked or entry["id"] == SPLIT_BRAIN]
+    failure = state["summary"] if _has_split_brain(state) else ""
+    rows = [row for row in state["members"] if row["member"] in asked]
+    peers = "" if failure else status_table.full_node_peers(hosts.statuses, inventory.addresses)
+    return {
+        "members": rows,
+        "status_table": status_table.table(rows) + _peers_line(peers),
+        "lines": [*format_reasons(reasons), failure or "The health of the chain is not computed with --limit."],
+        "failure": failure,
+    }
+
+
+def _peers_line(peers: str) -> list[str]:
+    return [f"p2p.peers for other full nodes of the chain: {peers}"] if peers else []
+
+
+def _has_split_brain(state: Health) -> bool:
+    return any(entry["id"] == SPLIT_BRAIN for entry in state["reasons"])
+
+
+def _is_read_only(inventory: Inventory) -> bool:
+    return bool(inventory.variable("ansible_check_mode")) or inventory.run_tags <= {"plan", "preflight"}
+
+
+def _failure(inventory: Inventory, state: Health) -> str:
+    is_status = "status" in inventory.run_tags
+    # A plan or a dry run may precede the run that ends an outage, and must not block it in a workflow.
+    if state["state"] == DOWN and (is_status or _has_split_brain(state) or not _is_read_only(inventory)):
+        return state["summary"]
+    if state["state"] == DEGRADED and is_status and inventory.setting("evnode_fail_on_degraded"):
+        return "The chain is degraded, and evnode_fail_on_degraded is set."
+    return ""
+
+
+def _began_in_outage(inventory: Inventory) -> bool:
+    """Return whether the cluster had no quorum when this run began, and the run has acted on that."""
+    chain, values, sequencer = inventory.find_chain(), inventory.values, inventory.find_sequencer_profile()
+    is_leader = sequencer and sequencer["node"]["leads"]
+    had_cluster = any(profile["mode"] in ("raft", "lost") for profile in inventory.profiles.values())
+    # Hosts that are only unreachable for Ansible do not stop the chain.
+    if not chain or not chain["lacks_quorum"] or not had_cluster or chain["state"] == "single" or is_leader:
+        return False
+    has_started = (values.get("revival") or {}).get("start") or (chain["changes"] and chain["starting"])
+    has_rolled_back = (values.get("way_back") or {}).get("verdict") == "healthy"
+    return bool(has_started or has_rolled_back) and not _is_read_only(inventory)
+
+
+def _handover_note(inventory: Inventory) -> str:
+    """Return the downtime of this run's last handover, and what a rollback leaves behind."""
+    cutover, way_back = (inventory.values.get(name) or {} for name in ("cutover", "way_back"))
+    if cutover.get("verdict") == "healthy":
+        return str(cutover["short"])
+    return str(way_back.get("note") or "")
+
+
+def _new_peers_note(inventory: Inventory, peers: str) -> list[str]:
+    chain = inventory.find_chain()
+    if not chain or chain["state"] not in ("replace", "regroup") or not peers or _is_read_only(inventory):
+        return []
+    if "rebuild" in inventory.run_tags:  # the member keeps its node key
+        return []
+    return ["NOTE: A new host has a new peer ID. Update p2p.peers on your other full nodes:", f"  {peers}"]
+
+
+def _statistics(inventory: Inventory, state: Health, summary: str) -> Statistics:
+    statistics: dict[str, object] = {
+        "evnode_health": state["state"],
+        "evnode_health_summary": state["summary"],
+        "evnode_health_reasons": state["reasons"],
+        "evnode_fault_tolerance": state["fault_tolerance"],
+    }
+    # A later job of a workflow would take evnode_leader for its own setting, so other runs do not export it.
+    if inventory.values.get("verified") or "finalize" in inventory.run_tags or _handover_note(inventory):
+        leader = state["producer"] if state["raft_members"] else None
+        statistics |= {"evnode_leader": leader, "evnode_summary": summary}
+    return statistics
+
+
+def write_status_file(path: str, health: Health) -> None:
+    """Replace the file in one step, so that a reader never sees a part of it. Raises HaError."""
+    target = Path(os.path.expanduser(path)).resolve()
+    if target.exists() and not target.is_file():
+        raise HaError(f"evnode_status_file is {path}, which is not a regular file. Set it to the path of a file.")
+    temporary = target.with_name(f".{target.name}.{os.getpid()}")
+    try:
+        with temporary.open("x", encoding="utf-8") as file:
+            try:
+                file.write(json.dumps(health, indent=1) + "\n")
+                file.flush()
+                temporary.replace(target)
+            finally:
+                temporary.unlink(missing_ok=True)
+    except OSError as exc:
+        raise HaError(
+            f"The status could not be written to {target}: {exc.strerror}. Set evnode_status_file to a path in a "
+            "writable directory on the controller."
+        ) from exc

@@ -1,0 +1,131 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Measure the downtime of a failover drill, and check that publishing continues."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Mapping
+from itertools import pairwise
+
+from ...module_utils._system.errors import HaError
+from .._config.timings import HEARTBEAT, duration_ms, timings
+from .._findings.finding import BLOCK, WARN, format_table
+from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
+from .._health.da_access import MANUAL
+from .._run.inventory import Inventory
+from .._run.running_nodes import block_times, find_leaders
+
+
+class Fault(t.TypedDict):
+    """A fault injected by a drill. ``led``: the leader before it. ``leads``: the leader after it."""
+
+    kind: str
+    pause_s: float
+    led: str
+    leads: str
+
+
+class DrillResult(t.TypedDict):
+    faults: t.Sequence[Fault]
+    longest_s: float
+    lines: t.Sequence[str]
+    waits: str
+
+
+class DaDrill(t.TypedDict):
+    """How long a drill waits for a submission after each fault, 0 if it does not, and the ``sentence`` about that."""
+
+    timeout_s: float
+    sentence: str
+
+
+def measure_drill(inventory: Inventory) -> DrillResult:
+    """Return the downtime after each fault of this drill (``faults``, ``longest_s``), and ``lines`` to print.
+
+    ``waits`` describes how long followers wait for an unresponsive leader, which is usually most of the downtime.
+    Raises HaError if the blocks that were read do not reach back to the fault.
+    """
+    last = max((status["height"] or 0 for status in inventory.statuses("level").values()), default=0)
+    times = {int(height): time / 1e9 for height, time in block_times(inventory.statuses("after")).items()}
+    if last not in times:
+        raise HaError(
+            f"Cannot measure the downtime: the last block before the fault is {last}, but only the blocks from "
+            f"{min(times, default=0)} on were read. Run the drill again."
+        )
+    since = [time for height, time in times.items() if height >= last]
+    leaders = {variable: ", ".join(find_leaders(inventory.statuses(variable))) for variable in ("level", "after")}
+    fault: Fault = {
+        "kind": str(inventory.values["kind"]),
+        "pause_s": round(max((after - before for before, after in pairwise(since)), default=0.0), 1),
+        "led": leaders["level"],
+        "leads": leaders["after"],
+    }
+    faults = [*inventory.values["earlier"], fault]
+    lines = [
+        f"{one['led']} {one['kind']}: downtime {one['pause_s']:.1f} s, leader afterwards {one['leads']}"
+        for one in faults
+    ]
+    waits = _describe_election_delay(inventory)
+    return {
+        "faults": faults,
+        "longest_s": max(one["pause_s"] for one in faults),
+        "lines": [*lines, waits],
+        "waits": waits,
+    }
+
+
+def _describe_election_delay(inventory: Inventory) -> str:
+    profiles = inventory.profiles
+    now_ms = max((float(profile["heartbeat_ms"]) for profile in profiles.values()), default=0.0)
+    round_trip_ms = inventory.sequencer_profile["round_trip_ms"]
+    final = timings(round_trip_ms, inventory.setting("evnode_config_overrides"))
+    final_ms = duration_ms(final[HEARTBEAT])
+
+    def span(shortest_ms: float) -> str:
+        return f"{shortest_ms / 1000:g} to {shortest_ms / 500:g} s"
+
+    text = f"Followers waited {span(now_ms)} for an unresponsive leader before they started an election."
+    if now_ms <= final_ms:
+        return text
+    # The drill has stopped the node whose lease needed the longer timeouts.
+    return f"{text} To shorten this to {span(final_ms)}, run {inventory.values['commands']['migrate']}"
+
+
+def before_drill(inventory: Inventory) -> DaDrill:
+    """Return the ``timeout_s`` for a submission after each fault, 0 if there is none to wait for, and a ``sentence``.
+
+    Raises HaError if a member could not publish, because the drill may make it the leader.
+    """
+    statuses, settings = inventory.statuses("status"), node_settings(inventory, inventory.find_sequencer_profile())
+    problems = [
+        result._replace(severity=BLOCK)
+        for result in check_da_health(statuses, settings)
+        if result.severity == WARN and result.rule is not DA_INCLUDED_BEHIND
+    ]
+    if problems:
+        raise HaError(f"A drill needs members that can all publish. No failure was injected.\n{format_table(problems)}")
+    timeout_s = submit_timeout_s(settings)
+    if timeout_s is None or str(settings.get("da.batch_min_items", 1)) not in ("0", "1"):
+        return {"timeout_s": 0, "sentence": "Publishing was not checked, because the node waits for full batches."}
+    return {"timeout_s": timeout_s, "sentence": "Publishing to the DA layer continued after each failure."}
+
+
+def after_fault(inventory: Inventory) -> None:
+    """Raise HaError unless the leader after a fault has submitted a block that was produced since."""
+    submissions: Mapping[str, Mapping[str, object]] = inventory.parts("submission", "submission")
+    waited = {name: submission for name, submission in submissions.items() if submission}
+    if any(submission["done"] for submission in waited.values()):
+        return
+    seen = "; ".join(
+        f"{name} has submitted up to block {submission['submitted']} of {submission['height']}"
+        for name, submission in waited.items()
+        if submission["submitted"] is not None
+    )
+    raise HaError(
+        f"Blocks were not published to the DA layer within {float(inventory.values['timeout_s']):g} s after the leader "
+        f"was {inventory.values['kind']} ({seen or 'no member responded'}). Run --tags status, and see "
+        f"{MANUAL}#nothing-is-published."
+    )

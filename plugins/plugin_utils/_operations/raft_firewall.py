@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Determine who may connect to each member's Raft port, and which firewalls have other rules."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Mapping, Sequence
+
+from .._run.inventory import Inventory
+
+Addresses = Mapping[str, Sequence[str]]
+
+
+class RaftPorts(t.TypedDict):
+    """The source addresses for the Raft firewall.
+
+    ``addresses``: for each member, the source addresses of each other member, empty if unknown. ``differ``: the members
+    whose firewall rules are missing or outdated.
+    """
+
+    addresses: t.Mapping[str, t.Mapping[str, t.Sequence[str]]]
+    differ: t.Sequence[str]
+
+
+def raft_ports(inventory: Inventory) -> RaftPorts:
+    """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
+    connecting, accepted = inventory.parts("ports", "addresses"), inventory.parts("ports", "accepted")
+    acts = {name: (result or {}).get("acts", False) for name, result in inventory.results("ports").items()}
+    addresses = {
+        name: {other: connecting[other].get(name) or [] for other in inventory.names if other != name}
+        for name in inventory.names
+    }
+    return {
+        "addresses": addresses,
+        "differ": [name for name in inventory.names if acts[name] and _differ(accepted[name], addresses[name])],
+    }
+
+
+def _differ(accepted: Addresses, known: Addresses) -> bool:
+    """Return whether rules are missing or outdated. A member that could not be queried keeps its old addresses."""
+    return accepted.keys() != known.keys() or any(found and found != accepted[name] for name, found in known.items())

@@ -1,0 +1,104 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decide whether a member's data may be moved aside and synced again from the other members."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Iterator
+
+from ...module_utils._system.errors import HaError
+from .._findings.finding import BLOCK
+from .._run.inventory import Inventory
+from .._run.running_nodes import height_of
+from .gates import find_leader, require_quorum_without_joiners
+
+# Checks that fail if members have different histories, or if more than one node may be signing.
+_FORK_CHECKS = frozenset({"hash-differs", "raft-off", "seam", "second-node"})
+
+
+class RebuildPlan(t.TypedDict):
+    """``height`` and ``hash``: a block of the leader that the rebuilt member has to reach."""
+
+    height: int
+    hash: str
+    steps: t.Sequence[str]
+
+
+def rebuild(inventory: Inventory) -> RebuildPlan:
+    """Return the block that the member has to reach. Raises HaError if the cluster still needs its data.
+
+    A rebuilt member has forgotten its Raft log and its votes, like a new host, so the rules of a replacement apply.
+    """
+    (member,), quorum = inventory.chain["joining"], inventory.chain["cluster"]["quorum"]
+    _refuse_during_fork(inventory, member)
+
+    def refusal(needed: int, in_sync: int, lag: str) -> str:
+        return (
+            f"Cannot rebuild {member}: {needed} other members must have the complete Raft log, and the number that do "
+            f"is {in_sync}. Not in sync: {lag}. {member} may hold the only copy of some blocks. Nothing was changed. "
+            "Fix these members, and run again."
+        )
+
+    in_sync = require_quorum_without_joiners(inventory, refusal)
+    leader = find_leader(inventory)
+    if leader == member:
+        raise HaError(
+            f"Cannot rebuild {member}, because it is the leader. Nothing was changed. Transfer leadership first, with "
+            f"--tags lead -e evnode_leader={in_sync[0]}"
+        )
+    _check_copy(inventory, member, in_sync)
+    status = inventory.statuses("level")[leader]
+    steps = list(_steps(inventory, member, is_quorum_kept=len(in_sync) > quorum))
+    return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps}
+
+
+def _refuse_during_fork(inventory: Inventory, member: str) -> None:
+    # The continuity check also fails for a pruned or damaged block. Readable ones are still compared by hash-differs.
+    expected = [
+        ("seam", name)
+        for name, status in inventory.statuses("blocks").items()
+        if any(part.startswith("headers.") for part in status["reasons"])
+    ]
+    if member in inventory.profiles and inventory.profiles[member]["mode"] == "follower":
+        expected.append(("raft-off", member))  # an interrupted rebuild has left it running as a full node
+    errors = [
+        f"{check['member']} [{check['id']}] {check['message']}"
+        for check in inventory.variable("rebuild_verified")["verdicts"]
+        if check["severity"] == BLOCK and check["id"] in _FORK_CHECKS and (check["id"], check["member"]) not in expected
+    ]
+    if errors:
+        raise HaError(
+            f"Cannot rebuild {member} during an unresolved fork or split brain, because its blocks may be the "
+            f"canonical ones: {errors[0].rstrip('.')}. Nothing was changed. See docs/troubleshoot/fork.md#fork"
+        )
+
+
+def _check_copy(inventory: Inventory, member: str, in_sync: list[str]) -> None:
+    chain = inventory.chain
+    copies, source = chain["seed"] == "copy", chain["seed_from"]
+    if inventory.sequencer_profile["execution"] and not (copies and inventory.setting("evnode_execution_service")):
+        raise HaError(
+            f"Cannot rebuild {member} without replacing the data of its execution client, which a node without blocks "
+            "would roll back to genesis. Set evnode_execution_service to the client's unit, and run again with "
+            "-e evnode_seed=copy. Nothing was changed."
+        )
+    status = inventory.statuses("blocks").get(source)
+    if copies and (source not in in_sync or (status and status["history"] and status["history"]["forks"])):
+        raise HaError(
+            f"Cannot copy the block store from {source}: the source must be another member that is in sync and has no "
+            "orphaned block. Name such a member in evnode_seed_from. Nothing was changed."
+        )
+
+
+def _steps(inventory: Inventory, member: str, *, is_quorum_kept: bool) -> Iterator[str]:
+    chain = inventory.chain
+    yield f"Stop the node on {member}, and move its block store and Raft directory aside."
+    if chain["seed"] == "copy":
+        source = chain["seed_from"]
+        is_spare = is_quorum_kept and not inventory.statuses("level")[source]["leader"]
+        downtime = "without downtime" if is_spare else "which interrupts block production"
+        yield f"Copy the chain data from {source}. That member stops for a checkpoint, {downtime}."
+    yield f"Sync {member} as a full node, then start it as a cluster member."

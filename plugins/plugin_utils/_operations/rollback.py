@@ -1,0 +1,283 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check whether a rollback is possible without signing a height again. Nothing has been stopped at this point."""
+
+from __future__ import annotations
+
+import typing as t
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.status import LastBlock, Status
+from .._findings.finding import WARN, as_sentence
+from .._health.da import DA_INCLUDED_BEHIND, da_readings, describe_inclusion_lag, is_inclusion_behind, node_settings
+from .._health.da_access import MANUAL as DA_MANUAL
+from .._health.da_access import access_problem
+from .._health.stranded_blocks import (
+    MANUAL,
+    committed_height,
+    describe_heights,
+    find_stranded,
+    has_complete_leader,
+    stored_height,
+)
+from .._health.verification import recorded_last_block
+from .._plan.approval import check_start
+from .._run.inventory import Inventory, Registered, reason_of
+from .._run.members import quorum
+from .._run.running_nodes import MAX_LAG, height_of
+
+NOTHING_TO_DO: RollbackCheck = {
+    "floor": 0,
+    "behind": False,
+    "heights_at_risk": None,
+    "crashing": [],
+    "is_sequencer_complete": False,
+}
+
+
+class _Cluster(t.NamedTuple):
+    """The members of the running cluster that were read, and how many members it has."""
+
+    members: Mapping[str, Status]
+    size: int
+
+
+class DaWarnings(t.TypedDict):
+    lines: t.Sequence[str]
+
+
+class RollbackCheck(t.TypedDict):
+    """``floor``: the highest block that is known to exist. ``behind``: whether the sequencer's host has to catch up.
+
+    ``heights_at_risk``: the warning of a forced rollback. ``crashing``: the joiners that are in a crash loop
+    after a failed cutover. ``is_sequencer_complete``: whether no member can have a block that the sequencer lacks.
+    """
+
+    floor: int
+    behind: bool
+    heights_at_risk: str | None
+    crashing: t.Sequence[str]
+    is_sequencer_complete: bool
+
+
+def _read_cluster(inventory: Inventory) -> _Cluster:
+    chain, statuses = inventory.chain, inventory.statuses("status")
+    names = [*chain["raft_members"], *chain["waiting"]]
+    return _Cluster({name: statuses[name] for name in names if name in statuses}, len(names) + chain["away"])
+
+
+def _find_crashing(members: Mapping[str, Status]) -> list[str]:
+    return [name for name, status in members.items() if status["crashes"] or "start" in status["reasons"]]
+
+
+def check_automatic(inventory: Inventory, last_block: LastBlock) -> RollbackCheck:
+    """Prepare the rollback after a failed cutover. It is never refused, because block production has stopped.
+
+    This run has created the cluster, so its members were reachable a minute ago. The handover counts them itself.
+    """
+    cluster, statuses = _read_cluster(inventory), inventory.statuses("status")
+    joiners = {name: status for name, status in cluster.members.items() if name != inventory.sequencer}
+    floor = max_height(statuses, last_block)
+    own_height = max(
+        height_of(statuses[inventory.sequencer]) if inventory.sequencer in statuses else 0, last_block.get("n") or 0
+    )
+    # Once the joiners have left the cluster, no further block can be committed, and their logs are final.
+    are_logs_final = len(joiners) == cluster.size - 1 and all(
+        status["mode"] == "follower" and status["logged_height"] is not None for status in joiners.values()
+    )
+    return {
+        **NOTHING_TO_DO,
+        "floor": floor,
+        "crashing": _find_crashing(joiners),
+        "is_sequencer_complete": are_logs_final and own_height >= max(floor, committed_height(*cluster)),
+    }
+
+
+def check_requested(inventory: Inventory, last_block: LastBlock) -> RollbackCheck:
+    """Check a rollback that the operator has asked for, also as part of a membership change. Raise HaError."""
+    cluster, statuses, results = _read_cluster(inventory), inventory.statuses("status"), inventory.results("status")
+    sequencer, trust = inventory.sequencer, str(inventory.setting("evnode_rollback_trust") or "")
+    error = rollback_error(results, last_block, sequencer, trust, inventory.chain["missing"])
+    if not error and not trust:
+        error = _describe_stranded(cluster, sequencer) or _describe_crash_loop(inventory, cluster)
+    if error:
+        raise HaError(f"Cannot roll back. {error} Nothing was changed.")
+    hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
+    if hanging and not trust:
+        raise HaError(hanging)
+    floor = max_height(statuses, last_block)
+    has_other_leader = any(status["leader"] for name, status in statuses.items() if name != sequencer)
+    lag = floor - (height_of(statuses[sequencer]) if sequencer in statuses else 0)
+    return {
+        **NOTHING_TO_DO,
+        # If a store could not be read, the handover finds out whether any has the logged blocks, and aborts otherwise.
+        "floor": floor if trust or has_complete_leader(cluster.members) else max(floor, committed_height(*cluster)),
+        "behind": has_other_leader and lag > MAX_LAG,
+        "heights_at_risk": _describe_risk(cluster, sequencer, floor) if trust else None,
+    }
+
+
+def _describe_stranded(cluster: _Cluster, sequencer: str) -> str:
+    heights = find_stranded(*cluster)
+    if not heights:
+        return ""
+    return (
+        f"The Raft logs have {describe_heights(heights)}, which no member's block store has, so the single sequencer "
+        f"would sign {'that height' if len(heights) == 1 else 'these heights'} again. If the cluster is electing a "
+        f"leader, run the command again. Otherwise see {MANUAL} before you pass -e evnode_rollback_trust={sequencer}."
+    )
+
+
+def _describe_crash_loop(inventory: Inventory, cluster: _Cluster) -> str:
+    crashing = _find_crashing(cluster.members)
+    if not crashing:
+        return ""
+    return (
+        f"The node on {' and '.join(crashing)} keeps crashing, so it could not confirm the last block. Its journal has "
+        f"the cause. If its data is damaged, run {inventory.values['commands']['rebuild']} -e "
+        f"evnode_rebuild={crashing[0]} first. Or pass -e evnode_rollback_trust={inventory.sequencer} to continue from "
+        f"the block store of {inventory.sequencer}, at the risk of losing blocks that only other members have."
+    )
+
+
+def _describe_risk(cluster: _Cluster, sequencer: str, floor: int) -> str:
+    """Return the heights that a rollback from the sequencer's own store may sign again."""
+    own = stored_height(cluster.members[sequencer]) if sequencer in cluster.members else None
+    stores = [stored_height(status) or 0 for status in cluster.members.values()]
+    highest = max(floor, committed_height(*cluster), *stores)
+    if own is None:
+        risk = f"Its height is unknown. The chain has reached block {highest}, and any block that it lacks is lost"
+    elif own < highest and not has_complete_leader(cluster.members):
+        risk = f"It lacks {describe_heights(range(own + 1, highest + 1))}"
+    else:
+        risk = f"It has block {own}. Any later block that it has not stored when it leaves the cluster is lost"
+    return (
+        f"WARNING: evnode_rollback_trust continues the chain from the block store of {sequencer}. {risk}. The single "
+        "sequencer signs the missing heights again, which is a fork for every node that has those blocks."
+    )
+
+
+def rollback_warnings(inventory: Inventory) -> DaWarnings:
+    """Return warnings about the DA access of the single sequencer that a rollback will start. Never raises."""
+    name = inventory.sequencer
+    reading = da_readings(inventory).get(name, {})
+    access, progress = reading.get("access"), reading.get("progress")
+    problem = access_problem(
+        name,
+        access,
+        WARN,
+        consequence="After the rollback, blocks will be produced but not published",
+        where="in the single sequencer's configuration, then restart it",
+    )
+    lines = []
+    if problem:
+        lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {as_sentence(problem.remedy)}")
+    elif reading.get("msg"):
+        lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
+    if progress and is_inclusion_behind(progress, node_settings(inventory, inventory.find_sequencer_profile())):
+        lines.append(
+            f"WARNING: {name}: [{DA_INCLUDED_BEHIND.id}] Its {describe_inclusion_lag(progress)}. A "
+            "single sequencer does not catch up, so it will neither prune nor finalize later blocks. See "
+            f"{DA_MANUAL}#frozen-included-height."
+        )
+    return {"lines": lines}
+
+
+def rollback_error(
+    statuses: Mapping[str, Registered | None],
+    last_block: LastBlock | None,
+    sequencer: str,
+    trust: str = "",
+    left_out: Sequence[str] = (),
+) -> str:
+    """Return why a rollback is refused, empty if it is possible. Nothing has been stopped at this point.
+
+    ``left_out``: members of the cluster that are not in the inventory, so their blocks are unknown. Without a quorum
+    among them they cannot have produced a block alone. ``trust``: value of ``evnode_rollback_trust``, the host whose
+    block store is used whatever the other members hold.
+    """
+    if trust:
+        return (
+            ""
+            if trust == sequencer
+            else (
+                f"evnode_rollback_trust is {trust}, but the host in the group evnode_sequencer is {sequencer}. Set "
+                "both to the host whose block store you want to keep."
+            )
+        )
+    advice = (
+        f"Bring all members back and run again, or pass -e evnode_rollback_trust={sequencer} to continue from the "
+        f"block store of {sequencer}, at the risk of losing blocks that only other members have."
+    )
+    total = len(statuses) + len(left_out)
+    if len(left_out) >= quorum(total):
+        return (
+            f"{', '.join(left_out)} are missing from the inventory. They are a quorum of the cluster's {total} "
+            f"members, so they may have blocks that no other member has. {advice}"
+        )
+    silent = {name: reason for name, result in statuses.items() if (reason := reason_of(result))}
+    if silent:
+        reasons = "; ".join(f"{name} {why}" for name, why in sorted(silent.items()))
+        return f"A member that could not be queried may have blocks that no other member has: {reasons}. {advice}"
+    member_statuses: dict[str, Status | None] = {
+        name: (result or {}).get("status") for name, result in statuses.items()
+    }
+    differing = _describe_forks(member_statuses, last_block or {})
+    return (
+        f"The members have different blocks at the same height (a fork). {'; '.join(differing)}. {advice}"
+        if differing
+        else ""
+    )
+
+
+def _describe_forks(statuses: Mapping[str, Status | None], last_block: LastBlock) -> list[str]:
+    """Describe each block that was read and differs between members, or from the last block before the handover."""
+    differences = []
+    member_hashes = {name: _hashes(status) for name, status in statuses.items() if status}
+    for height in sorted({height for hashes in member_hashes.values() for height in hashes}):
+        hashes_at_height = {name: hashes[height] for name, hashes in member_hashes.items() if height in hashes}
+        expected_hash = str(last_block.get("hash") or "") if height == last_block.get("n") else ""
+        expected_hash = expected_hash or Counter(hashes_at_height.values()).most_common(1)[0][0]
+        source = (
+            "the cutover recorded" if height == last_block.get("n") and last_block.get("hash") else "other members have"
+        )
+        differences += [
+            f"{name}: block {height} has hash {block_hash}, but {source} {expected_hash}"
+            for name, block_hash in sorted(hashes_at_height.items())
+            if block_hash != expected_hash
+        ]
+    return differences
+
+
+def _hashes(store: Status) -> dict[int, str]:
+    """Return the hashes of the blocks that were read from a block store, by height."""
+    hashes = {int(height): str(header["hash"]) for height, header in store["headers"].items() if header["hash"]}
+    if store["height"] and store["head_hash"]:
+        hashes[store["height"]] = store["head_hash"]
+    return hashes
+
+
+def max_height(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
+    """Return the greatest height that a member reports, or that of the last handover if it is greater."""
+    heights = [status["height"] for status in statuses.values() if status["height"] is not None]
+    return max([*heights, int(last_block.get("n") or 0)])
+
+
+def check_rollback(inventory: Inventory) -> RollbackCheck:
+    """Return what the handover of a rollback has to know. Raises HaError if the rollback is refused."""
+    check_start(inventory)
+    chain, last_block = inventory.chain, recorded_last_block(inventory, "status")
+    if chain["state"] == "single":
+        return NOTHING_TO_DO
+    if chain["hosts_without_config"]:
+        lost = ", ".join(chain["hosts_without_config"])
+        raise HaError(
+            f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
+            f"run {inventory.values['commands']['migrate']}, then run --tags rollback again."
+        )
+    check = check_automatic if inventory.values.get("cutover") else check_requested
+    return check(inventory, last_block)

@@ -1,0 +1,67 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Estimate the downtime of a cutover, a rollback or a restart of the leader."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Sequence
+
+from ...module_utils._types.profile import Profile
+from .._run.inventory import Inventory
+from .._run.running_nodes import is_lazy
+
+# Seconds from the last block until the new producer leads, min and max, as measured on two cores (make bench).
+TO_CLUSTER = (0.7, 2.5)
+TO_SINGLE = (0.8, 4.0)
+# Seconds for which the node stops for a small checkpoint, and bytes per second that a slow disk copies.
+CHECKPOINT, SLOW_DISK_BYTES_PER_S = (0.3, 3.0), 100e6
+# If the journal does not show the last block, the node has to start once more to report it.
+TO_CLUSTER_UNLOGGED = (1.2, 5.0)
+
+
+class Downtime(t.NamedTuple):
+    """The minimum and maximum expected time without new blocks, in seconds."""
+
+    low: float
+    high: float
+
+
+def expected_downtime(profile: Profile, takes: tuple[float, float], rtt_max_ms: float = 0, starts: int = 1) -> Downtime:
+    """Return the expected downtime if the new producer is ready after ``takes`` seconds and ``starts`` unit starts.
+
+    ev-node waits until the last block is one block time old, and then for another block time.
+    """
+    # A sequencer that exceeds its block time will do so with the next block too.
+    late = 0.0 if is_lazy(profile) else float(profile["node"]["interval_s"] or 0)
+    block = max(float(profile["block_time_s"] or 1.0), late)
+    # Duration of the commands that the unit ran before the node at its last start.
+    start = starts * float(profile["start_s"])
+    # Members exchange a few messages between the stop and the first block.
+    low, high = takes[0] + 0.9 * start + 4 * rtt_max_ms / 1000, takes[1] + start + 12 * rtt_max_ms / 1000
+    return Downtime(round(max(low, block) + block, 1), round(max(high, block) + block, 1))
+
+
+# Seconds from the stop of a leader until another member leads, min and max, as measured on two cores.
+_LEADER_CHANGE_S = (0.3, 2.0)
+
+
+def leader_restart_downtime(inventory: Inventory) -> str:
+    """Return a sentence with the downtime to expect when the leader is restarted."""
+    return _describe_downtime(inventory, _LEADER_CHANGE_S)
+
+
+def rollback_steps(inventory: Inventory) -> list[str]:
+    """Return the steps of ``--tags rollback``, with the expected downtime."""
+    others = ", ".join(name for name in inventory.names if name != inventory.sequencer)
+    return [
+        f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
+        f"{inventory.sequencer} will continue as the single sequencer. {_describe_downtime(inventory, TO_SINGLE)}",
+    ]
+
+
+def _describe_downtime(inventory: Inventory, takes: Sequence[float]) -> str:
+    low, high = expected_downtime(inventory.sequencer_profile, (takes[0], takes[1]))
+    return f"Expected downtime: {low} to {high} s."

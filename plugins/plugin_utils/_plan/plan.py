@@ -1,0 +1,443 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The plan of a run: its steps, the expected downtime, and a fingerprint that an operator can approve."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import re
+import typing as t
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._node.flags import mask_arguments, mask_settings
+from ...module_utils._system.paths import CONFIG_DIR
+from ...module_utils._types.profile import Profile
+from .._config.raft_log import RaftLogEstimate
+from .._config.secret_files import secret_files
+from .._preflight.evidence import size
+from .._run.chain import MemberFacts
+from .._run.members import quorum
+from .._run.running_nodes import is_lazy
+from .downtime import (
+    CHECKPOINT,
+    SLOW_DISK_BYTES_PER_S,
+    TO_CLUSTER,
+    TO_CLUSTER_UNLOGGED,
+    TO_SINGLE,
+    Downtime,
+    expected_downtime,
+)
+
+
+class Choices(t.TypedDict, total=False):
+    """Settings that change what a run does, see ``Rules.planned``. Further keys only go into the fingerprint."""
+
+    application_flags: Mapping[str, Sequence[str]]
+    intake_ports: Sequence[int]
+    overrides: Mapping[str, str]
+
+
+class PlanInputs(t.TypedDict):
+    """Input of the plan, from discovery (see ``ChainFacts``), preflight and the inventory.
+
+    ``following``: the joiners that already follow the chain. ``new_clients``: the step that installs execution clients.
+    ``store_bytes`` and ``client_bytes``: the sizes of the copied data, None if unknown or not copied.
+    ``checkpoint_bytes``: the disk space that a copy needs on its source. ``changing_bytes``: what has to be copied
+    while the source is stopped. ``free_disk`` and ``free_memory``: the minimum of all joiners. ``node_memory``: what
+    the sequencer's node uses. ``choices``: all settings that change what the run does.
+    """
+
+    state: str
+    joining: Sequence[str]
+    hosts_without_config: Sequence[str]
+    waiting: Sequence[str]
+    membership_differences: Sequence[str]
+    following: Sequence[str]
+    new_clients: str
+    wiped: str
+    seed: str
+    seed_from: str
+    raft_dir: str
+    raft_port: int
+    timings: Mapping[str, str]
+    rtt_max_ms: float
+    raft_log: RaftLogEstimate
+    store_bytes: int | None
+    client_bytes: int | None
+    checkpoint_bytes: int
+    changing_bytes: int
+    bandwidth: float | None
+    free_disk: int | None
+    free_memory: int | None
+    node_memory: int | None
+    choices: Choices
+
+
+# Values that the cluster is built from, by part of the fingerprint. None of them changes as the chain grows.
+_PARTS = {
+    "chain": ("chain_id", "genesis_sha256", "proposer_address", "namespaces"),
+    "binary": ("binary", "binary_sha256"),
+    "service": ("unit", "user", "group", "home", "db_path", "environment_files", "limit_nofile", "timeout_stop_s"),
+    "settings": ("application_flags", "environment", "effective", "signer", "passphrase_file"),
+}
+_MEMBER = ("name", "node_id", "address", "sequencer")
+_SEPARATOR = "."
+
+
+# Blocks per second that a real node fetched on two idle cores, and bytes per second in a network of 1 Gbit/s.
+_BLOCKS_PER_S, _NETWORK_BYTES_PER_S = 700.0, 110e6
+# From this duration on, ``auto`` copies instead of fetching all blocks.
+_COPY_THRESHOLD_S = 120.0
+_UNITS = (("days", 86400), ("h", 3600), ("min", 60), ("s", 1))
+# What causes the downtime, by key of ``Plan.pauses``.
+_DOWNTIME_CAUSES = {
+    "to the single sequencer": "the rollback",
+    "to a checkpoint of the store": "the checkpoint",
+    "to the cluster": "the cutover",
+}
+
+
+class Plan(t.NamedTuple):
+    """``steps`` in order, one sentence each, ``pauses`` by their purpose, and ``fingerprint``.
+
+    ``failures``: what happens to the chain if something fails, in the order of the steps. ``headline``: sentences on
+    what the run does and its downtime. ``rows``: label and value of each row of the table.
+    """
+
+    headline: list[str]
+    rows: list[list[str]]
+    steps: list[str]
+    pauses: dict[str, Downtime]
+    failures: list[str]
+    fingerprint: str
+    idle_s: float = 0
+
+    @property
+    def expected(self) -> list[str]:
+        lines = [
+            f"Expected downtime for {_DOWNTIME_CAUSES[way]}: {low} to {high} s."
+            for way, (low, high) in self.pauses.items()
+        ]
+        return lines + _lazy_note(self.pauses, self.idle_s)
+
+
+def _lazy_note(pauses: Mapping[str, Downtime], idle_s: float) -> list[str]:
+    if not pauses or not idle_s:
+        return []
+    return [f"In lazy mode (node.lazy_mode), without transactions, the next block follows after {idle_s:g} s as usual."]
+
+
+def build_plan(profile: Profile, members: Sequence[MemberFacts], options: PlanInputs) -> Plan:
+    """Return the plan of a run."""
+    steps = migration_steps(profile, members, options)
+    pauses = {}
+    if options["state"] == "regroup":
+        pauses["to the single sequencer"] = expected_downtime(profile, TO_SINGLE)
+    source = next((member["name"] for member in members if member["sequencer"]), None)
+    stops = options["seed"] == "copy" and options["seed_from"] == source
+    if stops and options["state"] in ("regroup", "single") and not _is_prepared(options):
+        low, high = CHECKPOINT
+        slowest = high + float(options["changing_bytes"]) / SLOW_DISK_BYTES_PER_S
+        pauses["to a checkpoint of the store"] = expected_downtime(profile, (low, slowest))
+    if options["state"] in ("regroup", "single"):
+        takes, starts = (TO_CLUSTER, 1) if profile["logs_blocks"] else (TO_CLUSTER_UNLOGGED, 2)
+        pauses["to the cluster"] = expected_downtime(profile, takes, float(options["rtt_max_ms"]), starts)
+    idle_s = float(profile["longest_interval_s"]) if is_lazy(profile) else 0
+    return Plan(
+        headline=_headline(members, options, pauses) + _lazy_note(pauses, idle_s),
+        rows=_table_rows(profile, members, options),
+        steps=steps,
+        pauses=pauses,
+        failures=failures(members) if pauses else [],
+        fingerprint=fingerprint(profile, members, options),
+        idle_s=idle_s,
+    )
+
+
+def pruned_height(profile: Profile | None) -> int:
+    """Return the last block that the node has pruned, 0 if it has all blocks."""
+    return (profile["node"]["pruned_height"] if profile else None) or 0
+
+
+def chosen_seed(setting: str, profile: Profile | None, client_unit: str) -> str:
+    """Return ``follow`` or ``copy``, for ``auto`` the quicker one.
+
+    A short chain is fetched as quickly as it is copied, and without a stop. A joiner whose execution client is not
+    copied executes all blocks either way.
+    """
+    if setting != "auto":
+        return setting
+    if profile is None:
+        return "follow"
+    if pruned_height(profile):
+        return "copy"
+    executes_all = bool(profile["execution"]) and not client_unit
+    return "copy" if full_sync_s(profile) >= _COPY_THRESHOLD_S and not executes_all else "follow"
+
+
+def full_sync_s(profile: Profile) -> float:
+    """Return how long it takes at least to fetch all blocks, and to execute them as the sequencer does."""
+    node = profile["node"]
+    return float(node["height"] or 0) * max(1 / _BLOCKS_PER_S, float(node["work_s"] or 0))
+
+
+def _copy_s(profile: Profile, options: PlanInputs, joiners: int) -> float:
+    """Return how long a copy to all joiners takes, which share the source's network connection."""
+    size_each = float(options["store_bytes"] or 0) + float(options["client_bytes"] or 0)
+    rate = min(_NETWORK_BYTES_PER_S / max(joiners, 1), float(options["bandwidth"] or _NETWORK_BYTES_PER_S))
+    executes_all = profile["execution"] and options["client_bytes"] is None
+    return size_each / rate + (full_sync_s(profile) if executes_all else 0)
+
+
+def failures(members: Sequence[MemberFacts]) -> list[str]:
+    """Return what happens to the chain if a run fails or its controller dies, before, at and after the cutover."""
+    source, needed = _sequencer_name(members), quorum(len(members))
+    return [
+        f"If the run fails before the cutover, {source} keeps producing blocks. Run it again, or leave the new members "
+        "running as full nodes.",
+        f"If the cutover fails before its commit (the symlink switch), {source} resumes as the single sequencer by "
+        "itself, even if the controller and all other hosts are lost.",
+        f"After the commit, {needed} of {len(members)} members suffice. If they produce no block, this run rolls back.",
+        "Later, --tags rollback returns to a single sequencer. A rollback keeps every block.",
+    ]
+
+
+def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: PlanInputs) -> str:
+    """Return an identifier of this plan. It has a digest for each part, which shows where two plans differ."""
+    parts: dict[str, object] = {name: {key: profile.get(key) for key in keys} for name, keys in _PARTS.items()}
+    parts["members"] = [{key: member.get(key) for key in _MEMBER} for member in members]
+    # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from its digest by guessing.
+    choices = mask_settings(options["choices"])
+    flags = {name: mask_arguments(arguments) for name, arguments in (choices.get("application_flags") or {}).items()}
+    parts["choices"] = {"state": options["state"], **choices, "application_flags": flags}
+    return _SEPARATOR.join(f"{name}-{_digest(value)}" for name, value in sorted(parts.items()))
+
+
+def _digest(value: object) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True, default=str).encode()).hexdigest()[:10]
+
+
+def shorten(long_form: str) -> str:
+    """Return a fingerprint in a form that fits on a line of the plan: its digests in Base32, without their names."""
+    digests = "".join(part.rpartition("-")[2] for part in long_form.split(_SEPARATOR))
+    return base64.b32encode(bytes.fromhex(digests)).decode().lower()
+
+
+def expand(approved: str, current: str) -> str:
+    """Return the long form of an approved fingerprint, which may be in either form. ``current`` names its parts."""
+    names = [part.rpartition("-")[0] for part in current.split(_SEPARATOR)]
+    digests = re.findall("[a-z2-7]{8}", approved)
+    if "".join(digests) != approved or len(digests) != len(names):
+        return approved
+    parts = zip(names, digests, strict=True)
+    return _SEPARATOR.join(f"{name}-{base64.b32decode(digest.upper()).hex()}" for name, digest in parts)
+
+
+def changed_parts(approved: str, now: str) -> list[str]:
+    """Return the parts in which two fingerprints differ; all parts if the approved text is no fingerprint."""
+    digests = [dict(part.rsplit("-", 1) for part in text.split(_SEPARATOR) if "-" in part) for text in (approved, now)]
+    return sorted(
+        name for name in digests[0].keys() | digests[1].keys() if digests[0].get(name) != digests[1].get(name)
+    )
+
+
+def _duration(seconds: float) -> str:
+    unit, length = next(((unit, length) for unit, length in _UNITS if seconds >= 2 * length), _UNITS[-1])
+    return f"{max(1, round(seconds / length))} {unit}"
+
+
+def accepted_transactions(profile: Profile, source: str, intake_ports: Sequence[int]) -> str:
+    """Return what happens to transactions that the sequencer has accepted but not yet put into a block."""
+    closed = ", ".join(map(str, intake_ports or profile["client_ports"]))
+    if closed:
+        return (
+            f"Refused on TCP port {closed} of all members from a few blocks before the cutover, so that every "
+            f"transaction that {source} has accepted gets into a block."
+        )
+    if profile["execution"]:
+        return f"Pending transactions stay in the execution client on {source}, until {source} produces blocks again."
+    return (
+        f"Pending transactions on {source} are lost when it stops. To drain them first, list the client ports in "
+        "evnode_intake_ports."
+    )
+
+
+def _sequencer_name(members: Sequence[MemberFacts]) -> str:
+    return next((member["name"] for member in members if member["sequencer"]), "the sequencer")
+
+
+def _is_prepared(options: PlanInputs) -> bool:
+    """Return whether all new members already follow the chain."""
+    return {*options["joining"]} <= {*(options["following"])}
+
+
+def _headline(members: Sequence[MemberFacts], options: PlanInputs, pauses: Mapping[str, Downtime]) -> list[str]:
+    state, source = options["state"], _sequencer_name(members)
+    if state == "cluster":
+        return _cluster_steps(options)
+    if state == "committed":
+        return ["The cutover is already committed. Start the members that are not running in Raft mode."]
+    if state == "replace":
+        downtime = "No downtime is expected."
+        if options["seed"] == "copy":
+            downtime = (
+                f"Expect a short downtime only if {options['seed_from'] or source}, which stops briefly for the "
+                "copy, is the leader or is needed for a quorum."
+            )
+        return [f"Replace the lost host of {', '.join(options['joining'])}.", downtime]
+    action = f"Migrate {source} to a {len(members)}-member Raft cluster."
+    if state == "regroup":
+        action = f"Replace the running cluster with a new {len(members)}-member Raft cluster."
+    spans = [
+        f"{low} to {high} s" + (f" for {_DOWNTIME_CAUSES[way]}" if len(pauses) > 1 else "")
+        for way, (low, high) in pauses.items()
+    ]
+    return [action, f"Expected downtime: {', then '.join(spans)}."] if spans else [action]
+
+
+def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanInputs) -> list[list[str]]:
+    state, source, joining = options["state"], _sequencer_name(members), options["joining"]
+    if state in ("cluster", "committed"):
+        return []
+    hosts = {member["name"]: f"{member['name']} ({member['address']})" for member in members}
+    rows = {
+        "Sequencer" if state == "single" else "Members": ", ".join(
+            host for name, host in hosts.items() if name not in joining
+        ),
+        "New members": ", ".join(host for name, host in hosts.items() if name in joining),
+    }
+    if state == "regroup":
+        rows["Changes"] = " ".join(options["membership_differences"])
+    if overrides := options["choices"].get("overrides"):
+        rows["Confirmed"] = ", ".join(f"{key} {value}" for key, value in overrides.items()) + " (evnode_overrides)"
+    if not _is_prepared(options):
+        root_owns = " (environment files: root)" if profile["environment_files"] else ""
+        files = ", ".join(entry["path"] for entry in secret_files(profile))
+        rows["Service"] = (
+            f"{profile['unit']}.service, account {profile['user']}, binary {profile['binary']} as on {source}"
+        )
+        rows["Files"] = f"{files}; mode 0600, owner {profile['user']}{root_owns}"
+        rows |= _sync_rows(profile, source, len(joining), options)
+    if raft_log := options["raft_log"]:
+        rows["Raft log"] = (
+            f"keeps up to {raft_log.blocks} blocks: about {size(raft_log.size_bytes)} of disk on each member at the "
+            "current block size"
+        )
+    if state != "replace":
+        timings = "".join(f", {key} {value}" for key, value in options["timings"].items())
+        rows["Raft"] = f"port {options['raft_port']}{timings} (timeouts apply once a member has restarted)"
+        rows["Directories"] = f"{CONFIG_DIR}/{profile['unit']}/raft, {options['raft_dir']}"
+        intake_ports = options["choices"].get("intake_ports") or []
+        rows["Clients"] = accepted_transactions(profile, source, intake_ports)
+        rows["Backups"] = (
+            f"on a member, {profile['db_path']} is a symlink, so a backup of it contains no blocks. Add "
+            f"{profile['db_path']}.store to your backup jobs; see docs/operate/backup.md"
+        )
+        rows["DA layer"] = (
+            "a cutover or a failover can freeze a member's DA-included height. Blocks are still published, but that "
+            "member stops pruning and finalizing them. status reports it; see docs/operate/data-availability.md"
+        )
+    return [[label, value] for label, value in rows.items() if value]
+
+
+def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs) -> dict[str, str]:
+    """Return how the new members get the chain data, how long the other method would take, and their resources."""
+    stored, clients = options["store_bytes"], options["client_bytes"]
+    store_size = f" ({size(float(stored))} each)" if stored else ""
+    following = f"at least {_duration(full_sync_s(profile))}"
+    copying = f"about {_duration(_copy_s(profile, options, joiners))}"
+    if options["seed"] == "copy":
+        client_data = f" and the execution client's data ({size(float(clients))} each)" if clients else ""
+        rows = {
+            "Sync": f"copy the block store{store_size}{client_data}, {copying}",
+            "Checkpoint": f"{size(float(options['checkpoint_bytes']))} of disk on "
+            f"{options['seed_from'] or source}, until all new members have the data",
+            "Alternative": f"fetch all blocks, {following} (evnode_seed: follow)",
+        }
+        if pruned_height(profile):
+            rows["Alternative"] = f"none, because {source} has pruned its blocks up to {pruned_height(profile)}"
+    else:
+        setting = "evnode_seed: copy"
+        if options["state"] == "replace":
+            setting = "-e evnode_seed=copy -e evnode_seed_from=FOLLOWER; causes downtime in a 3-member cluster"
+        rows = {
+            "Sync": f"fetch all blocks{store_size}, {following}, no downtime",
+            "Alternative": f"copy the block store, {copying} ({setting})",
+        }
+    disk, memory, used = options["free_disk"], options["free_memory"], options["node_memory"]
+    if disk and memory and used:
+        rows["Resources"] = (
+            f"{size(disk)} of disk and {size(memory)} of memory free on each new member; the node on {source} uses "
+            f"{size(used)} of memory"
+        )
+    return rows
+
+
+def _cluster_steps(options: PlanInputs) -> list[str]:
+    steps = ["Already migrated: all members run in Raft mode. Only changed settings are applied."]
+    if options["wiped"]:
+        steps.append(
+            f"{options['wiped']} is a member again. Stop passing evnode_wiped, or it will also apply to the next host "
+            "with that name."
+        )
+    return steps
+
+
+def _preparation_steps(members: Sequence[MemberFacts], options: PlanInputs) -> list[str]:
+    if not options["joining"]:
+        return []
+    if _is_prepared(options):
+        return ["Update the new members. They are already prepared and follow the chain."]
+    sync = "Sync the new members as full nodes. Block production continues."
+    if options["seed"] == "copy":
+        sync = (
+            "Copy the block store to the new members while block production continues. Stop "
+            f"{options['seed_from'] or _sequencer_name(members)} once for a checkpoint of the latest changes, then "
+            "start the new members as full nodes."
+        )
+    return [
+        "Install the account, the binary and the unit on the new members (no start yet).",
+        *filter(None, [options["new_clients"]]),
+        "Copy the keys, the genesis and the other files listed above to the new members.",
+        sync,
+    ]
+
+
+def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: PlanInputs) -> list[str]:
+    """Return what a run will do, in order."""
+    if options["state"] == "cluster":
+        return _cluster_steps(options)
+    if options["state"] == "committed":
+        for_members = {
+            "restore the configuration that another tool has removed, and start the node": options[
+                "hosts_without_config"
+            ],
+            "start as a member of the existing cluster": options["waiting"],
+        }
+        return [f"{', '.join(members)}: {step}." for step, members in for_members.items() if members]
+    source, steps = _sequencer_name(members), _preparation_steps(members, options)
+    if options["state"] == "replace":
+        steps.append(
+            f"Rejoin {', '.join(options['joining'])} to the cluster, once a quorum of the other members has "
+            "the complete Raft log. Block production continues."
+        )
+        return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]
+    if options["state"] == "regroup":
+        steps.append(
+            f"Roll back to {source} as the single sequencer after one last block; the other members become full "
+            "nodes. The membership of a running cluster cannot be changed."
+        )
+    steps += [
+        "Write the Raft configuration and membership on all members (not active yet).",
+        f"Add a systemd drop-in to {profile['unit']}.service on {source} (no restart). With it, a symlink selects "
+        "whether the node starts as the single sequencer or as a Raft member.",
+        f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "
+        "the symlink in one rename.",
+        "Start all members together, wait for the next block, and compare block hashes.",
+        "Restart the followers one at a time.",
+    ]
+    return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]

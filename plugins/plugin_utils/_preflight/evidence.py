@@ -1,0 +1,182 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Input of the preflight checks, and formatting helpers."""
+
+from __future__ import annotations
+
+import math
+import typing as t
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from types import MappingProxyType
+
+from ...module_utils._types.da import DaReading
+from ...module_utils._types.host_facts import HostFacts, PortProbe, RttMeasurement
+from ...module_utils._types.profile import Profile
+from .._config.timings import max_rtt_ms, timings
+from .._findings.finding import CheckResult
+from .._run.chain import MemberFacts, OutdatedSequencer
+from .._run.hosts import UnreadableHost, only_readable
+from .._run.inventory import Inventory, host_facts_of
+from .client import Clients
+
+# The name of the chain's DA node among the peers whose ports were tried.
+DA = "DA"
+
+# Stop and start of a node; it then waits until its last block is one block time old, and for the next one.
+_RESTART_S = 1.5
+
+# In these states no host has to be prepared any more, so leftovers on hosts are not checked.
+_CLUSTER = ("committed", "cluster")
+
+
+class Options(t.TypedDict):
+    """Settings from the inventory, and results of discovery; see ``ChainFacts``.
+
+    ``unknown``: variables that look like settings but are not. ``unread``: why the sequencer's host could not be read.
+    ``settings``: the type of each setting in the ``--help`` of the node's binary. ``numbers``: settings with a range.
+    ``clients``: the execution clients that new hosts get. ``application_flags``: by member.
+    """
+
+    unknown: Sequence[str]
+    unread: str | None
+    seed: str
+    seed_from: str
+    raft_port: int
+    handover_port: int
+    raft_dir: str
+    state: str
+    outdated: OutdatedSequencer | None
+    joining: Sequence[str]
+    profiles: Mapping[str, Profile]
+    overrides: Mapping[str, object]
+    member_overrides: Mapping[str, Mapping[str, object]]
+    environments: Mapping[str, Mapping[str, object]]
+    starts_members: bool
+    settings: Mapping[str, str] | None
+    numbers: Mapping[str, float]
+    intake_ports: Sequence[int]
+    close_raft_ports: bool
+    forks: int
+    execution_service: str
+    clients: Clients
+    application_flags: Mapping[str, Sequence[object]]
+
+
+class Evidence(t.NamedTuple):
+    """Input of the preflight checks.
+
+    ``sequencer``: its profile, None if it could not be read. ``hosts``: the result of ``host_info`` on each member.
+    ``sequencers`` and ``joiners``: the names in the two groups. ``rtt`` and ``ports``: the measurements of each member;
+    a port has ``opened`` if a listener was started there for the probe. ``unmeasured``: why a member has no
+    measurements. ``outside``: the ports as probed from the controller. ``da``: the results of ``da_info``.
+    """
+
+    sequencer: Profile | None
+    hosts: Mapping[str, HostFacts | UnreadableHost]
+    members: Sequence[MemberFacts]
+    sequencers: Sequence[str]
+    joiners: Sequence[str]
+    rtt: Mapping[str, Sequence[RttMeasurement]]
+    ports: Mapping[str, Sequence[PortProbe]]
+    options: Options
+    outside: Sequence[PortProbe] = ()
+    unmeasured: Mapping[str, str] = MappingProxyType({})
+    da: Mapping[str, DaReading] = MappingProxyType({})
+
+    @property
+    def migrated(self) -> bool:
+        """Whether the sequencer is a member of a cluster already."""
+        return self.options["state"] in (*_CLUSTER, "regroup", "replace")
+
+    @property
+    def complete(self) -> bool:
+        """Whether the cluster has all members that the inventory names: nothing has to be prepared."""
+        return self.options["state"] in _CLUSTER
+
+    @property
+    def seed_source(self) -> str:
+        """The member whose block store the joiners copy, empty if they sync as full nodes."""
+        copies = self.options["seed"] == "copy"
+        return str(self.options["seed_from"] or next(iter(self.sequencers), "")) if copies else ""
+
+    @property
+    def answering(self) -> dict[str, HostFacts]:
+        """The facts of the hosts that were read."""
+        return only_readable(self.hosts)
+
+    @property
+    def sequencer_host(self) -> HostFacts | None:
+        """The facts of the sequencer's host, None if it was not read or the inventory has none."""
+        return self.answering.get(self.sequencers[0]) if self.sequencers else None
+
+    @property
+    def block_time_s(self) -> float:
+        """The chain's block time, or ev-node's default if it is unknown."""
+        return float((self.sequencer["block_time_s"] if self.sequencer else None) or 1.0)
+
+    @property
+    def chain_id(self) -> str | None:
+        return self.sequencer["chain_id"] if self.sequencer else None
+
+    @property
+    def db_path(self) -> str | None:
+        return self.sequencer["db_path"] if self.sequencer else None
+
+    @property
+    def problem_ids(self) -> set[str]:
+        """The ids of the problems in the sequencer's profile."""
+        return {problem["id"] for problem in self.sequencer["problems"]} if self.sequencer else set()
+
+    def node_port(self, name: str) -> int | None:
+        """Return the sequencer's ``p2p`` or ``rpc`` port, None if it is unknown."""
+        return self.sequencer["ports"][name] if self.sequencer else None
+
+
+def measured_rtt_ms(evidence: Evidence) -> float:
+    """Return the maximum RTT between the members that could be read, or 0 if none was measured."""
+    return max_rtt_ms(
+        peer
+        for name, peers in evidence.rtt.items()
+        for peer in peers or []
+        if name in evidence.answering and peer["peer"] in evidence.answering
+    )
+
+
+def raft_timings(evidence: Evidence) -> dict[str, str]:
+    """Return the Raft timings for the members; raises TimingError if the overrides are not valid timings."""
+    return timings(measured_rtt_ms(evidence), evidence.options["overrides"])
+
+
+def add_restart_downtime(results: Iterable[CheckResult], evidence: Evidence) -> Iterator[CheckResult]:
+    """Insert the expected downtime into each remedy that restarts the sequencer."""
+    start_s = evidence.sequencer["start_s"] if evidence.sequencer else 0
+    note = f" (about {math.ceil(_RESTART_S + start_s + 2 * evidence.block_time_s)} s of downtime)"
+    for result in results:
+        remedy, position = result.remedy, result.downtime_at
+        if position is not None:
+            remedy = remedy[:position] + note + remedy[position:]
+        yield result._replace(remedy=remedy, downtime_at=None)
+
+
+def size(count: float) -> str:
+    for unit in ("B", "KiB", "MiB", "GiB"):
+        if count < 1024:
+            return f"{count:.0f} {unit}" if count == int(count) else f"{count:.1f} {unit}"
+        count /= 1024
+    return f"{count:.1f} TiB"
+
+
+def inspected_hosts(inventory: Inventory) -> dict[str, HostFacts]:
+    """Return the facts of the hosts that preflight has read; none in a run without preflight."""
+    return only_readable({name: host_facts_of(result) for name, result in inventory.results("host_facts").items()})
+
+
+def inventory_flags(inventory: Inventory) -> dict[str, list[str]]:
+    """Return the application flags that the inventory sets for each member."""
+    return {name: inventory.setting("evnode_application_flags", name) or [] for name in inventory.names}
+
+
+def rtt_measurements(inventory: Inventory) -> dict[str, list[RttMeasurement]]:
+    return {name: (result or {}).get("rtt") or [] for name, result in inventory.results("connections").items()}

@@ -1,0 +1,51 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Check the conditions under which the guard can prevent a fork and the loss of blocks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from .._findings.finding import WARN, CheckResult, declare_rule
+from .evidence import Evidence
+
+_MIN_BLOCK_TIME_S = 0.5
+
+SHORT_BLOCK_TIME = declare_rule(
+    "short-block-time",
+    WARN,
+    why="The guard has one block time between an election and the new leader's first block. With short blocks it can "
+    "be too late on a busy host, and a power loss can interrupt the flush of more than one block.",
+    evidence=f"a `node.block_time` below {_MIN_BLOCK_TIME_S:g} s.",
+    message="The block time is {found}. After a leader failure, the guard may be too late to prevent a second block "
+    "at the same height",
+    remedy=f"use a node.block_time of at least {_MIN_BLOCK_TIME_S:g} s, or give the members idle CPUs and fast disks. "
+    "See docs/design/safety.md#one-block-per-height",
+)
+APPLICATION_DATA_ELSEWHERE = declare_rule(
+    "application-data-elsewhere",
+    WARN,
+    why="The guard flushes only the databases in the block store's directory. An application that loses its latest "
+    "state in a power loss has to replay blocks, and not every application can.",
+    evidence="a node without an execution client, whose `db_path` contains only one database.",
+    message="The application keeps no database in {found}, so the guard cannot flush its state. After a power loss, "
+    "the block store can be ahead of it",
+    remedy="move the application's database into that directory, or make sure that the application flushes or replays "
+    "its own state",
+)
+
+
+def check_block_time(evidence: Evidence) -> Iterator[CheckResult]:
+    if evidence.block_time_s < _MIN_BLOCK_TIME_S:
+        yield SHORT_BLOCK_TIME(
+            evidence.sequencers[0], f"at least {_MIN_BLOCK_TIME_S:g} s", f"{evidence.block_time_s:g} s"
+        )
+
+
+def check_application_data(evidence: Evidence) -> Iterator[CheckResult]:
+    """An execution client keeps its data elsewhere too, but its node replays the blocks that it has lost."""
+    host, profile = evidence.sequencer_host, evidence.sequencer
+    if host and profile and not profile["execution"] and host["store_databases"] == 1:
+        yield APPLICATION_DATA_ELSEWHERE(evidence.sequencers[0], "the application's database", str(evidence.db_path))

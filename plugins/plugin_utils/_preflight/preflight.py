@@ -1,0 +1,217 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Run all preflight checks and collect their results."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Callable, Iterable, Iterator
+
+from ...module_utils._types.host_facts import PortProbe, RttMeasurement
+from .._config.changes import by_member
+from .._findings.finding import OK, CheckResult, CheckTable, format_table, is_blocked, merge_equal, sort_by_severity
+from .._health.da import da_readings
+from .._run.inventory import Inventory, host_facts_of, unreadable
+from .._run.rules import RULES
+from . import execution, guard, hosts, inventory, joiners, network, own_addresses, producer, quorum_latency, sequencer
+from .client import client_unit, clients
+from .da import check_da
+from .evidence import Evidence, add_restart_downtime, inspected_hosts, inventory_flags, rtt_measurements
+from .inventory import check_overrides
+from .platform import check_labels, check_privileged_ports
+
+__all__ = ["Evidence", "run_preflight"]
+
+_CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
+    producer.check_second_sequencers,
+    inventory.check_groups,
+    inventory.check_settings,
+    check_overrides,
+    hosts.check_reachable,
+    inventory.check_identities,
+    inventory.check_addresses,
+    hosts.check_forks,
+    hosts.check_task_duration,
+    hosts.check_platform,
+    check_labels,
+    hosts.check_clocks,
+    network.check_measured,
+    network.check_links,
+    quorum_latency.check_quorum_latency,
+    network.check_port_probes,
+    network.check_raft_exposure,
+)
+_SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
+    sequencer.check_sequencer,
+    own_addresses.check_own_addresses,
+    check_da,
+    check_privileged_ports,
+    producer.check_running_config,
+    guard.check_block_time,
+    guard.check_application_data,
+    hosts.check_disk_speed,
+    hosts.check_ports,
+    hosts.check_disk_space,
+    execution.check_execution_clients,
+    joiners.check_joiners,
+    joiners.check_pruned_history,
+    joiners.check_paths,
+    joiners.check_stray_nodes,
+    joiners.check_raft_dirs,
+)
+"""Checks that compare with the sequencer's node. They are skipped if that node was not found."""
+
+
+_CONSEQUENCES = {
+    "binary-not-executable": {"signer-locked"},
+    "binary-missing": {"signer-locked"},
+    "duplicate-address": {"address-not-on-host"},
+    "exec-prefix": {"other-account"},
+    "execution-silent": {"chain-stalled"},
+    "host-in-both-groups": {"home-in-use", "unit-name-taken"},
+    "host-unread": {"seed-source"},
+    "no-exec": {"binary-not-executable", "signer-locked"},
+    "no-sudo": {"no-network-namespace", "seed-source", "sequencer-unread"},
+    "no-systemd": {"sequencer-unread"},
+    "not-aggregator": {"signer-locked"},
+    "other-chain": {"directory-refused"},
+    "passphrase-file-missing": {"signer-locked"},
+    "passphrase-file-unreadable": {"signer-locked"},
+    "path-outside-home": {"signer-locked", "store-elsewhere"},
+    "python-too-old": {"seed-source"},
+    "raft-dir-not-empty": {"directory-refused"},
+    "raft-port-range": {"network-unread", "no-route", "port-filtered"},
+    "second-sequencer": {"home-in-use", "unit-name-taken"},
+    "signer-missing": {"signer-locked"},
+    "signer-not-proposer": {"signer-locked"},
+    "slow-disk": {"distant-quorum"},
+    "unknown-chain": {"directory-refused"},
+    "unreachable": {"seed-source"},
+}
+"""By result, the results that follow from it on the same member and are left out."""
+
+_NEED_SETTINGS = frozenset(
+    {"da-start-height", "da-token-rejected", "da-unfunded", "p2p-elsewhere", "signer-locked", "store-elsewhere"}
+)
+"""Check results that compare the sequencer with its settings. They are left out if the settings could not be read."""
+
+_NEED_HOME = frozenset(
+    {
+        "directory-refused", "disk", "disk-full", "disk-small", "disk-speed", "few-inodes", "home", "home-in-use",
+        "network-file-system", "other-chain", "raft-dir-empty", "raft-dir-not-empty", "slow-disk", "unknown-chain",
+    }
+)  # fmt: skip
+"""Check results about paths in the node's home. They are left out on all members if the home is unknown."""
+
+
+class Preflight(CheckTable):
+    blocked: bool
+    round_trips: t.Mapping[str, t.Sequence[RttMeasurement]]
+
+
+def run_preflight(evidence: Evidence) -> list[CheckResult]:
+    """Run all checks and return their results, worst first."""
+    results = list(producer.check_producer(evidence))
+    checks = _CHECKS if results else (*_CHECKS, *_SEQUENCER_CHECKS)
+    results += [result for check in checks for result in check(evidence)]
+    skipped = _without_input(evidence)
+    if is_blocked(results):
+        skipped |= {"da-unchecked"}  # the error is usually why the DA node could not be probed
+    results = [result for result in results if result.id not in skipped]
+    return sort_by_severity(merge_equal(add_restart_downtime(_drop_consequences(results), evidence)))
+
+
+def _without_input(evidence: Evidence) -> frozenset[str]:
+    """Return the ids of checks whose input is missing. The sequencer has a blocking problem that gives the reason."""
+    profile = evidence.sequencer
+    if profile is None:
+        return frozenset()
+    if profile["home"] == "" or "home_unknown" in evidence.problem_ids:
+        return _NEED_HOME | _NEED_SETTINGS
+    return frozenset() if profile["settings_known"] else _NEED_SETTINGS
+
+
+def _drop_consequences(results: Iterable[CheckResult]) -> Iterator[CheckResult]:
+    """Leave out the results that only follow from another one."""
+    bad = [result for result in results if result.severity != OK]
+    explained = {
+        (identity, member)
+        for result in bad
+        for identity in _CONSEQUENCES.get(result.id, ())
+        for member in result.member.split(", ")
+    }
+    return (
+        result
+        for result in results
+        if result.severity == OK or not {(result.id, result.member), (result.id, "all")} & explained
+    )
+
+
+def preflight(inventory: Inventory) -> Preflight:
+    """Return the ``verdicts`` of preflight, the same as a ``table``, and whether the run is ``blocked``."""
+    chain = inventory.chain
+    read = {name: result or inventory.readings[name] for name, result in inventory.results("host_facts").items()}
+    hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(inventory)
+    check_results = run_preflight(
+        Evidence(
+            sequencer=inventory.find_sequencer_profile(),
+            hosts=hosts,
+            members=chain["cluster"]["members"],
+            sequencers=inventory.sequencers,
+            joiners=inventory.joiners,
+            rtt=rtt_measurements(inventory),
+            unmeasured=unreadable(inventory.results("connections"), "rtt"),
+            ports=_port_probes(inventory),
+            da=da_readings(inventory),
+            outside=[
+                port
+                for result in inventory.results("connections").values()
+                for port in (result or {}).get("outside") or []
+            ],
+            options={
+                "unknown": inventory.unknown,
+                "unread": chain["unread"].get(inventory.sequencer),
+                "seed": chain["seed"],
+                "seed_from": chain["seed_from"],
+                "raft_port": chain["cluster"]["port"],
+                "handover_port": chain["cluster"]["handover_port"],
+                "raft_dir": chain["cluster"]["raft_dir"],
+                "state": chain["state"],
+                "outdated": chain["outdated"],
+                "joining": chain["joining"],
+                "profiles": inventory.profiles,
+                "overrides": inventory.setting("evnode_config_overrides"),
+                "member_overrides": by_member(inventory, "evnode_config_overrides"),
+                "environments": by_member(inventory, "evnode_environment"),
+                "starts_members": bool(chain["starting"]),
+                "settings": (inventory.registered("host", inventory.sequencer) or {}).get("settings"),
+                "numbers": {name: inventory.setting(name) for name, rules in RULES.items() if rules.limits},
+                "intake_ports": inventory.setting("evnode_intake_ports"),
+                "close_raft_ports": inventory.setting("evnode_close_raft_ports"),
+                "forks": int(inventory.variable("ansible_forks") or 0),
+                "execution_service": client_unit(inventory),
+                "clients": new_clients,
+                "application_flags": inventory_flags(inventory),
+            },
+        )
+    )
+    return {
+        "verdicts": [check_result.as_dict() for check_result in check_results],
+        "blocked": is_blocked(check_results),
+        "table": "\n".join(filter(None, [new_clients.step, format_table(check_results)])),
+        "round_trips": rtt_measurements(inventory),
+    }
+
+
+def _port_probes(inventory: Inventory) -> dict[str, list[PortProbe]]:
+    """Return the results of each member's port checks, and whether the probe had opened the port itself."""
+    opened = {name: host["opened"] for name, host in inspected_hosts(inventory).items()}
+    return {
+        name: [
+            {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}
+            for answer in t.cast("list[PortProbe]", (result or {}).get("ports") or [])
+        ]
+        for name, result in inventory.results("connections").items()
+    }

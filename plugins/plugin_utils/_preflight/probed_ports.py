@@ -1,0 +1,89 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which ports a member opens and probes in order to test the firewalls between the members."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._run.chain import Endpoint, MemberFacts
+from .._run.inventory import Inventory
+
+_MAX_PORT = 65535
+
+
+class PreflightPorts(t.TypedDict):
+    """The ports of the task's host.
+
+    ``raft``: the Raft and the handover port. ``probed``: those and the P2P port. ``opened``: those of them on which
+    preflight listens. ``for_copy``: the ports that it opens if this host is the source of a copy.
+    """
+
+    raft: list[int]
+    probed: list[int]
+    opened: list[int]
+    for_copy: list[int]
+
+
+def preflight_ports(inventory: Inventory) -> PreflightPorts:
+    """Return the ports that preflight tests on the task's host."""
+    chain, profile = inventory.chain, inventory.find_sequencer_profile()
+    node_ports = {name: port for name, port in (profile["ports"] if profile else {}).items() if port}
+    raft = [chain["cluster"]["port"], chain["cluster"]["handover_port"]]
+    probed = [*raft, node_ports["p2p"]] if "p2p" in node_ports else raft
+    # Never open a port that a live node needs, because the node might be restarting right now.
+    if chain["state"] != "single":
+        opened = []
+    elif inventory.host == inventory.sequencer:
+        opened = [port for port in raft if port not in node_ports.values()]
+    else:
+        opened = probed
+    # Other checks report a copy port that is out of range or in use.
+    taken = {*raft, *node_ports.values()}
+    copy = [port for port in _copy_ports(inventory) if 0 <= port <= _MAX_PORT and port not in taken]
+    return {"raft": raft, "probed": probed, "opened": opened, "for_copy": copy}
+
+
+def _copy_ports(inventory: Inventory) -> list[int]:
+    """Return the ports from which the task's host would serve a copy. An execution client's data uses the next one."""
+    chain, host = inventory.chain, inventory.host
+    if host != chain["seed_from"] or not _copy_targets(inventory):
+        return []
+    port = inventory.setting("evnode_copy_port", host)
+    has_client = inventory.setting("evnode_execution_service", host) and chain["execution_rpc"].get(host)
+    return [port, port + 1] if port and has_client else [port]
+
+
+def _copy_targets(inventory: Inventory) -> list[str]:
+    """Return the joiners that may copy a block store. One that is configured as a full node already has its copy."""
+    if inventory.chain["seed"] != "copy":
+        return []
+    following = [name for name, profile in inventory.profiles.items() if profile["mode"] == "follower"]
+    return [name for name in inventory.chain["joining"] if name not in following]
+
+
+def copy_endpoints(inventory: Inventory) -> list[Endpoint]:
+    """Return the ports that preflight has opened on the source of the copy, if the task's host would copy from it."""
+    if inventory.host not in _copy_targets(inventory):
+        return []
+    source = inventory.chain["seed_from"]
+    ports = inventory.parts("preflight_host", "host").get(source, {}).get("copy_ports") or []
+    return [
+        {"name": source, "address": member["address"], "port": port}
+        for member in inventory.chain["cluster"]["members"]
+        if member["name"] == source
+        for port in dict.fromkeys(ports)
+    ]
+
+
+def listening_members(inventory: Inventory) -> list[MemberFacts]:
+    """Return the members of the running cluster that preflight has seen listening on its Raft port."""
+    chain, hosts = inventory.chain, inventory.parts("preflight_host", "host")
+    port = str((chain["old"] or chain["cluster"])["port"])
+    return [
+        member
+        for member in chain["cluster"]["members"]
+        if member["name"] in chain["raft_members"] and hosts[member["name"]].get("listening", {}).get(port)
+    ]

@@ -1,0 +1,123 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The result of discovery: the state of the chain and the work to do. All later stages use it."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._types.profile import EmptyProfile, Profile
+
+
+class _MemberFactsRequired(t.TypedDict):
+    name: str
+    node_id: str
+    address: str
+    raft_address: str
+    sequencer: bool
+
+
+class MemberFacts(_MemberFactsRequired, total=False):
+    """A cluster member. ``sequencer``: whether it is the single sequencer before and after the cluster."""
+
+    peer_id: str
+
+
+class Cluster(t.TypedDict):
+    """``handover_port`` is the Raft port of the clusters before and after this one."""
+
+    number: int
+    port: int
+    handover_port: int
+    raft_dir: str
+    quorum: int
+    members: t.Sequence[MemberFacts]
+
+
+class Endpoint(t.TypedDict):
+    name: str
+    address: str
+    port: int
+
+
+class StatusRow(t.TypedDict):
+    """A member's row in the status table. ``trouble``: a sentence for each of its problems."""
+
+    member: str
+    role: str | None
+    height: int | None
+    behind: int | None
+    block_age_s: float | None
+    raft_index: int | None
+    client: int | None
+    unit: str | None
+    since: str | None
+    version: str | None
+    restart_pending: bool
+    da_access: str | None
+    da_submitted: int | None
+    da_included: int | None
+    services: t.Mapping[str, str]
+    trouble: t.Sequence[str]
+
+
+class OutdatedSequencer(t.TypedDict):
+    """Why the state on the host in evnode_sequencer cannot be trusted, and what to do. Both are sentences."""
+
+    finding: str
+    remedy: str
+
+
+class ChainFacts(t.TypedDict):
+    """The variable ``discovery_chain``.
+
+    ``state``: ``single``, ``committed``, ``cluster``, ``regroup``, ``replace`` or ``unknown``. ``changes``: whether
+    this run changes hosts. ``sequencer`` is empty if that host could not be read.
+
+    ``cluster``: the running cluster, or else the next one. ``old``: the cluster that this run dissolves because the
+    inventory has other members. ``taken_out``: the Raft address of each of its members that is removed.
+    ``membership_differences``: a sentence for each difference between the inventory and the Raft membership.
+    ``missing``: the node ids that the inventory lacks. ``raft_members``, ``waiting`` and ``away``: see
+    ``MembersByMode``.
+
+    ``unread``: the error of each host that could not be read. ``down``: those of them that this run works without,
+    because a quorum remains. ``hosts_without_config``: members whose configuration was removed. ``starting``: members
+    of an existing cluster whose node has to be started or enabled. ``joining``: hosts that become members. ``seed``:
+    ``follow``, or ``copy`` with ``seed_from`` as the source.
+    """
+
+    run: str
+    changes: bool
+    state: str
+    producing: str
+    before: t.Sequence[StatusRow]
+    sequencer: Profile | EmptyProfile
+    cluster: Cluster
+    old: Cluster | None
+    taken_out: t.Mapping[str, str]
+    peer_ids: t.Mapping[str, str]
+    unread: t.Mapping[str, str]
+    down: t.Sequence[str]
+    outdated: OutdatedSequencer | None
+    outage: bool
+    lacks_quorum: bool
+    hosts_without_config: t.Sequence[str]
+    missing: t.Sequence[str]
+    membership_differences: t.Sequence[str]
+    raft_members: t.Sequence[str]
+    waiting: t.Sequence[str]
+    starting: t.Sequence[str]
+    joining: t.Sequence[str]
+    away: int
+    seed: str
+    seed_from: str
+    execution_rpc: t.Mapping[str, str]
+    secrets: t.Sequence[t.Mapping[str, object]]
+    secret_sources: t.Sequence[str]
+    endpoints: t.Mapping[str, t.Sequence[Endpoint]]
+
+
+Statistics = t.Mapping[str, object]
+"""Values for ``set_stats``; AWX hands them to later jobs."""

@@ -1,0 +1,287 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Determine the state of the chain and the role of each host from what the hosts report.
+
+An error here could start a second sequencer.
+"""
+
+from __future__ import annotations
+
+import ipaddress
+import json
+import typing as t
+from collections.abc import Mapping, Sequence
+from types import MappingProxyType
+
+from ...module_utils._member.mode import LOST
+from ...module_utils._system.errors import HaError
+from ...module_utils._system.host_port import split_address
+from ...module_utils._types.profile import Profile
+from .chain import MemberFacts, OutdatedSequencer
+
+
+class MembershipDiff(t.NamedTuple):
+    """Differences between the inventory and the Raft membership.
+
+    ``left_out``: the node ids of members that are not in the inventory. ``differences``: a sentence for each of these,
+    and for each host that is not a member or has another Raft address.
+    """
+
+    left_out: list[str]
+    differences: list[str]
+
+
+class MembersByMode(t.NamedTuple):
+    """The members of the running cluster, grouped by mode.
+
+    ``raft_members``: hosts in Raft mode. ``waiting``: members that still run as full nodes. ``away``: the number of
+    other members, whose state is unknown.
+    """
+
+    raft_members: list[str]
+    waiting: list[str]
+    away: int
+
+
+class ProfileError(HaError):
+    """A host returned a profile without a value that decisions need."""
+
+
+class Host(t.NamedTuple):
+    """``mode`` is None for a host that was not read.
+
+    ``cluster``: number of the newest cluster that it has been a member of, 0 for none. ``membership``: Raft address of
+    each member of that cluster by node id. ``is_running``: whether its unit is active. ``was_handed_over``: whether it
+    took part in a handover. ``leads``: whether its node leads the cluster, None if it is in none or did not answer.
+    """
+
+    mode: str | None = None
+    cluster: int = 0
+    membership: Mapping[str, str] = MappingProxyType({})
+    is_running: bool = False
+    was_handed_over: bool = False
+    leads: bool | None = None
+
+
+def describe_differing_settings(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
+    """Return a sentence for each setting in which a member differs from ``reference``.
+
+    Mappings are not shown, because they may hold a token.
+    """
+    sentences = []
+    for name, expected in settings[reference].items():
+        for member, member_settings in settings.items():
+            if member_settings[name] == expected:
+                continue
+            if isinstance(expected, t.Mapping):
+                sentences.append(f"{name} differs between {member} and {reference}.")
+            else:
+                values = f"{json.dumps(member_settings[name])} on {member} and {json.dumps(expected)} on {reference}"
+                sentences.append(f"{name} is {values}.")
+    return sentences
+
+
+def migration_state(modes: Mapping[str, str | None], sequencer: str | None) -> str:
+    """Return the state of the chain.
+
+    ``single``: one sequencer produces blocks alone. ``committed``: the sequencer's host is in Raft mode and another
+    member is not, or one has lost its configuration, so the cluster has to be completed. ``cluster``: every member is
+    in Raft mode. ``unknown``: the mode of the sequencer's host could not be read, or it only follows. Another host may
+    then produce blocks, or a handover is under way, so the run must not decide anything.
+    """
+    sequencer_mode = modes.get(sequencer) if sequencer else None
+    if sequencer_mode == LOST:
+        # This includes the case that all have lost it. After a rollback the others are full nodes.
+        return "unknown" if set(modes.values()) & {"follower", "single", "unmanaged"} else "committed"
+    if sequencer_mode in (None, "absent", "follower"):
+        return "unknown"
+    if sequencer_mode != "raft":
+        return "single"
+    return "cluster" if all(mode == "raft" for mode in modes.values()) else "committed"
+
+
+def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> OutdatedSequencer | None:
+    """Return why the host in ``evnode_sequencer`` is out of step with a cluster that still exists, None if it is not.
+
+    If another host has been a member of a newer cluster, that host runs old state from a snapshot or a backup. If it
+    has left a cluster that still has a quorum, the controller cannot tell which side is right.
+    """
+    host = hosts.get(sequencer, Host())
+    members = [name for name, other in hosts.items() if name != sequencer and other.mode in ("raft", LOST)]
+    if host.mode in (None, "absent", LOST) or not members:
+        return None
+    number, newest = host.cluster, max(hosts[name].cluster for name in members)
+    wipe = (
+        f"To make {sequencer} a member again, put another member into evnode_sequencer, remove the node's home "
+        f"directory on {sequencer}, and run with -e evnode_wiped={sequencer}."
+    )
+    if newest > number:
+        newer = [name for name in members if hosts[name].cluster == newest]
+        known = f"only knows cluster {number}" if number else "knows no cluster"
+        return {
+            "finding": f"{sequencer} has outdated state, for example from a restored snapshot: "
+            f"{_list_with_verb(newer)} in cluster {newest}, but {sequencer} {known}.",
+            "remedy": f"Stop its unit immediately to prevent double-signing. {wipe}",
+        }
+    size = max(len(hosts[name].membership) for name in members)
+    if host.mode == "raft" or not size or len(members) < quorum(size):
+        return None
+    return {
+        "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but "
+        f"{_list_with_verb(members)} still in cluster {newest}, enough for a quorum.",
+        "remedy": "Run --tags status to see which side produces the chain's blocks. If it is the cluster, stop the "
+        f"unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the units on the other hosts and remove "
+        "the node's home directory there.",
+    }
+
+
+def _list_with_verb(names: Sequence[str]) -> str:
+    """Return names with the verb that follows them."""
+    return f"{', '.join(names)} {'are' if len(names) > 1 else 'is'}"
+
+
+def is_full_node_of_own_cluster(hosts: Mapping[str, Host], sequencer: str) -> bool:
+    """Return whether the sequencer's host is a full node of its own cluster, as after an interrupted rollback.
+
+    All other hosts must still be in that cluster, because one that has left may have promised to stay out.
+    """
+    host = hosts.get(sequencer, Host())
+    others = [other for name, other in hosts.items() if name != sequencer]
+    return (
+        bool(host.cluster)
+        and host.mode == "follower"
+        and all(other.mode == "raft" and other.cluster == host.cluster for other in others)
+    )
+
+
+def compare_membership(
+    hosts: Mapping[str, Host],
+    sequencer: str,
+    members: Sequence[MemberFacts],
+    wiped: str = "",
+) -> MembershipDiff:
+    """Compare the inventory with the Raft membership on the sequencer's host. Without a cluster there is no difference.
+
+    The membership is fixed when a cluster is created: it is in the Raft logs, whatever is configured later. ``wiped``:
+    a host that has lost its data and may rejoin under its old node id.
+    """
+    membership = dict(membership_of(hosts, sequencer))
+    if not membership:
+        return MembershipDiff([], [])
+    differences = []
+    for member in members:
+        name, node_id, address = str(member["name"]), str(member["node_id"]), str(member["raft_address"])
+        raft_address = membership.pop(node_id, None)
+        if raft_address is None:
+            differences.append(f"{name} ({node_id}) is not a member of the cluster.")
+        elif _normalize_address(raft_address) != _normalize_address(address):
+            differences.append(
+                f"{name} ({node_id}) is at {raft_address} in the cluster and at {address} in the inventory."
+            )
+        elif _is_in_older_cluster(hosts, name, sequencer):
+            differences.append(f"{name} ({node_id}) belongs to an older cluster, not to the running one.")
+        elif hosts.get(name, Host()).mode == "absent" and name != wiped:
+            differences.append(
+                f"{name} ({node_id}) is a member of the cluster, but its host no longer has any cluster state. If the "
+                f"old host was wiped or permanently destroyed, run with -e evnode_wiped={name} to replace it with this "
+                "one, without downtime."
+            )
+    differences += [
+        f"{node_id} at {raft_address} is a member of the cluster but is not in the inventory."
+        for node_id, raft_address in membership.items()
+    ]
+    return MembershipDiff(sorted(membership), differences)
+
+
+def _is_in_older_cluster(hosts: Mapping[str, Host], name: str, sequencer: str) -> bool:
+    """Return whether a host still runs as a member of an earlier cluster, for example after a long downtime."""
+    host, current = hosts.get(name, Host()), hosts.get(sequencer, Host())
+    return host.mode == "raft" and host.cluster < current.cluster
+
+
+def membership_of(hosts: Mapping[str, Host], sequencer: str) -> Mapping[str, str]:
+    """Return the Raft address of each member of the running cluster by its node id.
+
+    The sequencer's host has it, or another member if that host has lost its configuration.
+    """
+    host = hosts.get(sequencer, Host())
+    if host.mode not in (LOST, "follower"):
+        return host.membership
+    others = [other for other in hosts.values() if other.cluster == host.cluster]
+    return next((other.membership for other in others if other.membership), {})
+
+
+def group_by_mode(hosts: Mapping[str, Host], sequencer: str, members: Sequence[MemberFacts]) -> MembersByMode:
+    """Group the members of the running cluster by the mode that each host reports."""
+    membership = membership_of(hosts, sequencer)
+    raft_members = [
+        name
+        for name, host in hosts.items()
+        if not _is_in_older_cluster(hosts, name, sequencer)
+        # The sequencer's host may have left first, to fetch blocks that it lacked. It coordinates every rollback.
+        and (host.mode == "raft" or (name == sequencer and host.mode == "follower"))
+    ]
+    ids = {str(member["name"]): str(member["node_id"]) for member in members}
+    waiting = [
+        name
+        for name, host in hosts.items()
+        if name != sequencer and host.mode == "follower" and ids.get(name) in membership
+    ]
+    return MembersByMode(raft_members, waiting, max(0, len(membership) - len(raft_members) - len(waiting)))
+
+
+def quorum(members: int) -> int:
+    """Return how many members of a cluster of this size are needed to elect a leader and produce blocks."""
+    return members // 2 + 1
+
+
+def membership_change_error(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
+    """Return why the members of the cluster cannot be changed, empty if they can."""
+    mode = hosts.get(sequencer, Host()).mode
+    if mode != "raft":
+        return (
+            f"{sequencer}, the host in evnode_sequencer, is in mode {mode} and is not a member of the running cluster. "
+            "Put a member that will remain in the cluster into that group."
+        )
+    if len(left_out) >= quorum(total):
+        return (
+            f"{', '.join(left_out)} are a quorum of the {total} members and may hold blocks that no other member has. "
+            f"Remove at most {(total - 1) // 2} at a time."
+        )
+    return ""
+
+
+def _normalize_address(address: str) -> str:
+    """Return a ``host:port`` in a normal form, so that two spellings of an IP address compare equal."""
+    host, port = split_address(address)
+    try:
+        return f"{ipaddress.ip_address(host)} {port}"
+    except ValueError:
+        return address
+
+
+def hosts_from(profiles: Mapping[str, Profile | None]) -> dict[str, Host]:
+    """Return each host by its name in the inventory. Raises ProfileError for a profile that lacks a value."""
+    hosts = {}
+    for name, profile in profiles.items():
+        try:
+            hosts[name] = _host(profile) if profile else Host()
+        except KeyError as exc:
+            raise ProfileError(
+                f"The result from {name} has no {exc.args[0]}. Nothing was changed. Use the same version of the "
+                "collection for the whole run"
+            ) from exc
+    return hosts
+
+
+def _host(profile: Profile) -> Host:
+    return Host(
+        mode=profile["mode"],
+        cluster=int(profile["cluster"]),
+        membership=profile["membership"],
+        is_running=profile["active_state"] == "active",
+        was_handed_over=bool(profile["handed_over"]),
+        leads=profile["node"]["leads"],
+    )

@@ -1,0 +1,77 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Read values from the statuses and profiles of nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ...module_utils._types.profile import Profile
+from ...module_utils._types.status import Status
+from .hosts import UnreadableHost, only_readable
+
+MAX_LAG = 5
+"""How many blocks a node or its execution client may be behind and still count as in sync."""
+
+
+def responding(results: Mapping[str, Status | UnreadableHost]) -> dict[str, Status]:
+    """Return the statuses of the hosts that were read and whose node has reported its height."""
+    return {name: status for name, status in only_readable(results).items() if status["height"] is not None}
+
+
+def find_leaders(statuses: Mapping[str, Status]) -> list[str]:
+    """Return the hosts whose node reports that it is the leader."""
+    return [name for name, status in statuses.items() if status["leader"]]
+
+
+def find_raft_nodes(statuses: Mapping[str, Status]) -> list[str]:
+    """Return the hosts whose node responds as a Raft member."""
+    return [name for name, status in statuses.items() if status["raft"]]
+
+
+def profiles_of(statuses: Mapping[str, Status]) -> dict[str, Profile]:
+    """Return the profile of each host whose unit a health check could read."""
+    return {name: profile for name, status in statuses.items() if (profile := status.get("profile"))}
+
+
+def height_of(status: Status) -> int:
+    """Return the height of a node, 0 if it does not respond."""
+    return status["height"] or 0
+
+
+def block_age_s(status: Status) -> float | None:
+    """Return the age of a node's latest block when it was read, None if the block's time is unknown."""
+    header = status["headers"].get(str(status["height"]))
+    return None if header is None else float(status["read_at"] - header["time_ns"] / 1e9)
+
+
+def has_recent_block(status: Status, interval_s: float) -> bool:
+    """Return whether a node's latest block is recent enough for a chain with at most ``interval_s`` between blocks."""
+    age_s = block_age_s(status)
+    return age_s is not None and age_s <= 2 * interval_s
+
+
+def block_times(statuses: Mapping[str, Status]) -> dict[str, int]:
+    """Return the times of the blocks that were read, by height, in nanoseconds since 1970."""
+    headers = {height: header for status in statuses.values() for height, header in status["headers"].items()}
+    return {height: header["time_ns"] for height, header in sorted(headers.items(), key=lambda item: int(item[0]))}
+
+
+def is_lazy(profile: Profile) -> bool:
+    """Return whether the node runs in lazy mode, in which it produces blocks only for transactions."""
+    return str(value(profile, "node.lazy_mode")).lower() == "true"
+
+
+def value(profile: Profile | None, key: str) -> object:
+    """Return the value of a setting that is in effect on the running node."""
+    setting = profile["effective"].get(key) if profile else None
+    return setting["value"] if setting else None
+
+
+def is_aggregator(profile: Profile | None) -> bool | None:
+    """Return whether a unit is configured to produce blocks, None if its settings are unknown."""
+    if str(value(profile, "node.aggregator")).lower() in ("1", "t", "true"):
+        return True
+    return False if profile and profile["settings_known"] else None

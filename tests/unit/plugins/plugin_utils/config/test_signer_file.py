@@ -1,0 +1,46 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import base64
+import json
+
+import pytest
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
+
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.signer_file import SignerFileError, reencrypt
+
+KEY = bytes(range(64))
+
+
+def cipher(passphrase: bytes, salt: bytes) -> AESGCM:
+    return AESGCM(Argon2id(salt=salt, length=32, iterations=3, lanes=4, memory_cost=32768).derive(passphrase))
+
+
+@pytest.fixture(scope="module")
+def signer() -> bytes:
+    salt, nonce = b"s" * 16, b"n" * 12
+    fields = {"priv_key_encrypted": cipher(b"old", salt).encrypt(nonce, KEY, None), "nonce": nonce, "salt": salt}
+    return json.dumps({"pub_key": "cHVi", **{key: base64.b64encode(fields[key]).decode() for key in fields}}).encode()
+
+
+def test_the_same_key_is_encrypted_with_a_new_salt_and_nonce(signer: bytes) -> None:
+    rotated = reencrypt(signer, b"old\n", " new\u00a0\n".encode())
+    old, new = ({name: base64.b64decode(value) for name, value in json.loads(f).items()} for f in (signer, rotated))
+    assert cipher(b"new", new["salt"]).decrypt(new["nonce"], new["priv_key_encrypted"], None) == KEY
+    assert [name for name in old if old[name] == new[name]] == ["pub_key"]
+    assert reencrypt(rotated, b"old", b"new") == rotated
+
+
+def test_a_wrong_passphrase_is_refused(signer: bytes) -> None:
+    with pytest.raises(SignerFileError, match="Neither the current nor the new passphrase"):
+        reencrypt(signer, b"wrong", b"new")
+
+
+@pytest.mark.parametrize("content", [b"", b"[]", b'{"nonce": "", "priv_key_encrypted": ""}'])
+def test_an_unknown_format_is_refused(content: bytes) -> None:
+    with pytest.raises(SignerFileError, match="damaged, or has an old format"):
+        reencrypt(content, b"old", b"new")

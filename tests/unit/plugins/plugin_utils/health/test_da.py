@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The DA layer in the health of the chain."""
+
+from __future__ import annotations
+
+from tests.unit.plugins.plugin_utils.health.test_health import closing, cluster, findings, member, single
+
+PUBLISHED = {"height": 520, "submitted": 514, "included": 508, "submit_lag_s": 5.0, "include_lag_s": 5.0}
+STALLED = {**PUBLISHED, "submitted": 100, "included": 100, "submit_lag_s": 419.0, "include_lag_s": 0.0}
+CAN_PUBLISH = {**PUBLISHED, "access": {"result": "ok"}}
+
+
+def test_status_shows_the_access_and_the_heights_of_each_member() -> None:
+    result = closing(cluster(da=CAN_PUBLISH))
+    assert result["health"]["state"] == "healthy"
+    assert {"member  da access  da submitted  da included", "node-2  ok         514           508"} <= set(
+        result["status_table"]
+    )
+
+
+def test_a_follower_with_a_revoked_token_degrades_the_cluster() -> None:
+    access = {"result": "token rejected", "node": "da:26658", "reason": "HTTP 401", "has_token": True}
+    result = closing({**cluster(da=CAN_PUBLISH), "node-3": member("node-3", da={**PUBLISHED, "access": access})})
+    assert (result["health"]["state"], findings(result)) == ("degraded", [("da-token-rejected", "node-3")])
+    assert "The DA node at da:26658 rejects da.auth_token (HTTP 401)" in result["lines"][0]
+
+
+def test_a_single_sequencer_that_does_not_publish_is_degraded() -> None:
+    assert findings(closing(single(da=STALLED), "rollback")) == [("da-not-publishing", "node-1")]
+
+
+def test_the_limit_follows_the_batch_delay_in_the_inventory() -> None:
+    settings = {"evnode_config_overrides": {"da.batch_max_delay": "5m"}}
+    assert ("da-not-publishing", "node-1") not in findings(closing(cluster(da=STALLED), settings=settings))
+
+
+def test_a_start_height_that_is_no_longer_needed_is_a_notice() -> None:
+    settings = {"evnode_config_overrides": {"da.start_height": 700}}
+    result = closing(cluster(da=CAN_PUBLISH), settings=settings)
+    assert (result["health"]["state"], findings(result)) == ("healthy", [("da-start-height-set", None)])
+    assert findings(closing(cluster(da={**CAN_PUBLISH, "included": 0}), settings=settings)) == []
