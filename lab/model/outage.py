@@ -22,7 +22,10 @@ import itertools
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.outage import Report, revival
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.outage import (
+    Report,
+    choose_members_to_start,
+)
 
 NAMES = ("node-1", "node-2", "node-3")
 QUORUM = 2
@@ -208,7 +211,7 @@ def _started(reading: Reading, hosts: tuple[Host, ...]) -> tuple[str, ...]:
         for name, host in zip(NAMES, hosts, strict=True)
         if host.on
     ]
-    return revival([reading(report) for report in reports], NAMES).start
+    return choose_members_to_start([reading(report) for report in reports], NAMES).start
 
 
 def _is_unseen(state: State, index: int) -> bool:

@@ -16,4 +16,4 @@
     rolespec_validate: false
   vars:
     verification_others_continue: true
-  when: verification_closing is not defined and discovery_chain is defined
+  when: verification_summary is not defined and discovery_chain is defined

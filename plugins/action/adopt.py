@@ -14,7 +14,7 @@ from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._adopt import plan as _adopt
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class ActionModule(ActionBase):
@@ -34,7 +34,7 @@ class ActionModule(ActionBase):
             }
         )
         module_args = {"state": options["state"], "unit": options["unit"]}
-        with secrets_hidden(Inventory(variables)):
+        with secrets_hidden(Run(variables)):
             facts = call(self, "adopt", module_args, variables)["facts"]
             target = _adopt.target(options["unit"], options["overrides"], options["timeout"])
             plan = _adopt.plan(facts, target, options["state"])

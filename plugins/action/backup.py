@@ -19,7 +19,7 @@ from ..module_utils._types.backup import Manifest
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config import backup_config, node_yaml
 from ..plugin_utils._config.secret_files import sources
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class ActionModule(ActionBase):
@@ -28,12 +28,12 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        inventory, variables = Inventory(task_vars), task_vars or {}
+        run, variables = Run(task_vars), task_vars or {}
         name = str(variables["inventory_hostname"])
-        arguments = {"profile": inventory.profiles[name], "run": inventory.chain["run"], **self._task.args}
-        with secrets_hidden(inventory):
+        arguments = {"profile": run.profiles[name], "run": run.chain["run"], **self._task.args}
+        with secrets_hidden(run):
             if arguments["state"] == "finished":
-                arguments["manifest"], arguments["files"] = self._describe(inventory, name, variables)
+                arguments["manifest"], arguments["files"] = self._describe(run, name, variables)
             answer = call(self, "backup", arguments, variables)
         result.update({key: answer[key] for key in ("changed", "seconds", "path", "height") if key in answer})
         if "path" in answer:
@@ -47,18 +47,16 @@ class ActionModule(ActionBase):
             result["ansible_stats"] = {"data": stats, "per_host": False, "aggregate": False}
         return result
 
-    def _describe(
-        self, inventory: Inventory, name: str, variables: dict[str, t.Any]
-    ) -> tuple[Manifest, dict[str, str]]:
+    def _describe(self, run: Run, name: str, variables: dict[str, t.Any]) -> tuple[Manifest, dict[str, str]]:
         """Return the manifest and, in Base64, the files with which this member runs in the cluster."""
-        profile, with_secrets = inventory.profiles[name], bool(inventory.setting("evnode_backup_secrets"))
+        profile, with_secrets = run.profiles[name], bool(run.settings.get("evnode_backup_secrets"))
         mode_files = {f"{CONFIG_DIR}/{profile['unit']}/raft/{file}": file for file in MODE_FILES}
         names = {**dict(zip(sources(profile), backup_config.file_names(profile).values(), strict=True)), **mode_files}
         request = {"state": "read", "paths": list(names), "user": profile["user"], "group": profile["group"]}
         read = call(self, "secret_files", request, variables)["files"]
         contents = {names[file["path"]]: base64.b64decode(file["content"]) for file in read if file["present"]}
         command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
-        document = flags.mask_settings(inventory.hide(node_yaml.load(contents["evnode.yaml"])))
+        document = flags.mask_settings(run.settings.hide(node_yaml.load(contents["evnode.yaml"])))
         files = {
             f"{CONFIG}/{backup_config.GENESIS}": contents.pop(backup_config.GENESIS),
             f"{CONFIG}/evnode.yaml": node_yaml.dump(document).encode(),
@@ -70,12 +68,12 @@ class ActionModule(ActionBase):
         if with_secrets:
             files.update({f"{SECRETS}/{file}": content for file, content in contents.items()})
         node = backup_config.unit_profile(profile)
-        node["application_flags"] = inventory.hide(node["application_flags"])
+        node["application_flags"] = run.settings.hide(node["application_flags"])
         manifest: Manifest = {
             "member": name,
             "cluster": profile["cluster"],
             "unit": profile["unit"],
-            "command_line": [profile["binary"], *flags.mask_arguments(inventory.hide(command_line))],
+            "command_line": [profile["binary"], *flags.mask_arguments(run.settings.hide(command_line))],
             "contains_secrets": with_secrets,
             "required_secrets": sorted(contents.keys() - set(MODE_FILES)),
             "node": node,

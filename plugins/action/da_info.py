@@ -14,9 +14,10 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._member.member import profile_of
 from ..module_utils._node.da_client import DaSettings
+from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config.sources import desired_settings, rollback_settings
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 _RETURNED = ("access", "current_access", "progress", "submission")
 
@@ -27,38 +28,38 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        inventory, variables = Inventory(task_vars), task_vars or {}
+        run, variables = Run(task_vars), task_vars or {}
         name, arguments = str(variables["inventory_hostname"]), dict(self._task.args)
-        with secrets_hidden(inventory):
+        with secrets_hidden(run):
             if mode := arguments.get("mode"):
-                arguments = {**_probe_arguments(inventory, name, mode), **arguments}
-            arguments.setdefault("rpc_address", _rpc_address(inventory, name))
+                arguments = {**_probe_arguments(run, name, mode), **arguments}
+            arguments.setdefault("rpc_address", _rpc_address(run, name))
             answer = call(self, "da_info", arguments, variables)
         # Not the invocation, which holds the token.
-        result.update({key: inventory.hide(answer[key]) for key in _RETURNED if key in answer})
+        result.update({key: run.settings.hide(answer[key]) for key in _RETURNED if key in answer})
         return {**result, "changed": False}
 
 
-def _probe_arguments(inventory: Inventory, name: str, mode: str) -> dict[str, object]:
-    chain = inventory.chain
-    settings = rollback_settings(inventory) if mode == "single" else desired_settings(inventory, name)
+def _probe_arguments(run: Run, name: str, mode: str) -> dict[str, object]:
+    chain = run.chain
+    settings = rollback_settings(run) if mode == Mode.SINGLE else desired_settings(run, name)
     da_settings = DaSettings.from_node_settings(settings)
     arguments: dict[str, object] = {}
     if da_settings.address:  # another check reports a missing address
         arguments["settings"] = base64.b64encode(json.dumps(da_settings._asdict()).encode()).decode()
         arguments["service"] = chain["sequencer"].get("unit")
-    if mode == "raft":
+    if mode == Mode.RAFT:
         override = str(settings.get("da.start_height"))
         start_height = int(override) if override.isdigit() else 0
         arguments["start_height"] = start_height or chain["sequencer"].get("da_start_height")
     return arguments
 
 
-def _rpc_address(inventory: Inventory, name: str) -> str | None:
+def _rpc_address(run: Run, name: str) -> str | None:
     """Return where this host's node responds. None on a new host, where that port may belong to another chain."""
-    chain = inventory.chain
-    profile = inventory.profiles.get(name)
-    has_node = name == inventory.sequencer or (profile and profile["mode"] in ("follower", "raft"))
+    chain = run.chain
+    profile = run.profiles.get(name)
+    has_node = name == run.sequencer or (profile and profile["mode"] in (Mode.FOLLOWER, Mode.RAFT))
     if not chain or not has_node:
         return None
     return profile_of(name, chain["sequencer"], chain["cluster"]["members"]).get("rpc_address")

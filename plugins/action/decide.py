@@ -15,7 +15,7 @@ from ..plugin_utils._action.remote import secrets_hidden
 from ..plugin_utils._health.summary import write_status_file
 from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._output.visible import visible_data
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 # Keys of a decision that are shown to the operator, so secrets in them are masked. Later tasks use the other keys.
 _SHOWN = {
@@ -58,22 +58,19 @@ class ActionModule(ActionBase):
         )
         result["changed"] = False
         # Messages print the next command as it has to be typed where this run was started.
-        values = {
-            "commands": {
-                "migrate": typed_command(),
-                **{tag: typed_command(tag) for tag in ("rebuild", "remove", "restart", "status", "verify")},
-            },
-            "has_extra_vars": bool(context.CLIARGS.get("extra_vars")),
-            **options["values"],
-        }
-        inventory = Inventory(task_vars, self._task.tags, needs=options["needs"], uses=options["uses"], values=values)
-        with secrets_hidden(inventory):
+        tags = ("rebuild", "remove", "restart", "status", "verify")
+        commands = {"migrate": typed_command(), **{tag: typed_command(tag) for tag in tags}}
+        values = {"has_extra_vars": bool(context.CLIARGS.get("extra_vars")), **options["values"]}
+        run = Run(
+            task_vars, self._task.tags, needs=options["needs"], uses=options["uses"], values=values, commands=commands
+        )
+        with secrets_hidden(run):
             try:
-                decision: dict[str, t.Any] = decide(options["about"], inventory)
+                decision: dict[str, t.Any] = decide(options["about"], run)
             except HaError as exc:
-                result.update(failed=True, msg=inventory.hide(exc.message))
+                result.update(failed=True, msg=run.settings.hide(exc.message))
                 return result
-        decision.update({key: inventory.hide(decision[key]) for key in _SHOWN & decision.keys()})
+        decision.update({key: run.settings.hide(decision[key]) for key in _SHOWN & decision.keys()})
         if path := decision.pop("status_file", ""):
             try:
                 write_status_file(path, decision["health"])
@@ -89,7 +86,7 @@ class ActionModule(ActionBase):
         statistics = decision.pop("stats", None)
         if statistics:
             # Like set_stats: later jobs of a workflow get these values as variables, and notifications can print them.
-            data = visible_data(inventory.hide(statistics))
+            data = visible_data(run.settings.hide(statistics))
             result["ansible_stats"] = {"data": data, "per_host": False, "aggregate": False}
         result.update(decision, about=options["about"])
         return result

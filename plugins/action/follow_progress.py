@@ -52,7 +52,7 @@ class SyncProgress:
         self._seen: collections.deque[tuple[float, int]] = collections.deque()
 
     @property
-    def reached(self) -> bool:
+    def is_at_tip(self) -> bool:
         return self.height is not None and self.height + TIP >= self.target
 
     def record_poll(self, polled: PollResult, now: float) -> str:
@@ -81,7 +81,7 @@ class SyncProgress:
 
     def stuck(self, now: float) -> str | None:
         """Return why the follower will not reach the tip, None while it may."""
-        if self._fell_behind and not self.reached:
+        if self._fell_behind and not self.is_at_tip:
             return f"{self.name} is no closer to the chain tip than {_PROGRESS_TIMEOUT_S:.0f} s ago: {self.state()}"
         if now - self._grew < _STALL_TIMEOUT_S:
             return None
@@ -104,7 +104,7 @@ class SyncProgress:
         percent = 100 if height >= self.target else 100 * height // max(self.target, 1)
         line = f"{self.name}: {height}/{self.target} ({percent} %)"
         rate = self.rate()
-        if rate is None or self.reached:
+        if rate is None or self.is_at_tip:
             return line
         remaining_time = f"{(self.target - height) / rate:.0f} s left" if rate > 0 else "time left unknown"
         return (
@@ -205,13 +205,13 @@ class ActionModule(ActionBase):
                 break
             is_compared, source = bool(block_hash or not args["target_hash"]), "peers"
             if checks:
-                checks.record(answer.get("status") or {}, at_tip=follow.reached, now=now)
+                checks.record(answer.get("status") or {}, at_tip=follow.is_at_tip, now=now)
                 source = checks.block_source(now)
                 is_compared = is_compared or _is_pruned(answer, args["target_height"])
             if checks and source == "da":
                 result.update(failed=True, msg=_da_only_message(name, args["unit"], checks.unlinked_heights))
                 break
-            if (follow.reached and is_compared and source != "pending") or self._task.check_mode:
+            if (follow.is_at_tip and is_compared and source != "pending") or self._task.check_mode:
                 if source == "unknown":
                     self._display.warning(
                         f"{name} got its latest block from the DA layer, and the chain is too idle to check that it "

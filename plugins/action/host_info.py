@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._member.member import profile_of, rewrite_for_member
 from ..plugin_utils._action.remote import execute
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class ActionModule(ActionBase):
@@ -21,10 +21,10 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        inventory, name = Inventory(task_vars), str((task_vars or {}).get("inventory_hostname"))
+        run, name = Run(task_vars), str((task_vars or {}).get("inventory_hostname"))
         module_args = {**self._task.args}
-        if module_args.get("profile") and inventory.chain:
-            members = inventory.chain["cluster"]["members"]
+        if module_args.get("profile") and run.chain:
+            members = run.chain["cluster"]["members"]
             module_args["profile"] = profile_of(name, module_args["profile"], members)
             if module_args.get("arguments"):
                 words = json.loads(base64.b64decode(module_args["arguments"]))

@@ -15,7 +15,7 @@ from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.remote import execute
 from ..plugin_utils._config import sources
 from ..plugin_utils._config.original import has_own_unit
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class ActionModule(ActionBase):
@@ -23,10 +23,10 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        inventory, name = Inventory(task_vars), str((task_vars or {})["inventory_hostname"])
-        chain = inventory.chain
-        is_first = name == inventory.sequencer and not inventory.sequencer_profile["provisioned"]
-        material = (inventory.registered("node_config_material", inventory.sequencer) or {}).get("material")
+        run, name = Run(task_vars), str((task_vars or {})["inventory_hostname"])
+        chain = run.chain
+        is_first = name == run.sequencer and not run.sequencer_profile["provisioned"]
+        material = (run.results.get("node_config_material", run.sequencer) or {}).get("material")
         variables = (material or {}).get("environment") or []
         default_args = {
             "profile": chain["sequencer"],
@@ -39,23 +39,23 @@ class ActionModule(ActionBase):
             "environment": list(rewrite_for_host(variables, *addresses_of(name, chain["cluster"]["members"]))),
         }
         if self._task.args.get("state") == "installed":
-            default_args.update(_from_original(inventory, name))
+            default_args.update(_from_original(run, name))
         result.update(execute(self, module_args={**default_args, **self._task.args}, task_vars=task_vars))
         return result
 
 
-def _from_original(inventory: Inventory, name: str) -> dict[str, t.Any]:
+def _from_original(run: Run, name: str) -> dict[str, t.Any]:
     """Return the options for a member's unit that must not depend on which host is in evnode_sequencer."""
-    readings = sources.cluster_readings(inventory)
+    readings = sources.cluster_readings(run)
     if not readings:
         return {}
     options: dict[str, t.Any] = {}
     if name in readings and has_own_unit(readings[name]):
         options["role"] = "sequencer"  # a joiner's unit would replace the operator's
     try:
-        original = sources.original_of(inventory)
+        original = sources.original_of(run)
     except HaError:
         return options  # the check of the configuration has reported it
-    options["environment"] = list(rewrite_for_host(original.environment, original.address, inventory.addresses[name]))
-    options["profile"] = {**inventory.chain["sequencer"], "environment": mask_environment(original.environment)}
+    options["environment"] = list(rewrite_for_host(original.environment, original.address, run.addresses[name]))
+    options["profile"] = {**run.chain["sequencer"], "environment": mask_environment(original.environment)}
     return options

@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._member.member import profile_of, rewrite_for_member
 from ..module_utils._node.flags import execution_url
 from ..plugin_utils._action.remote import call, secrets_hidden
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 _NODE = ("unit", "user", "group", "home", "jwt_file")
 
@@ -29,11 +29,11 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
-        inventory, name = Inventory(variables), str(variables["inventory_hostname"])
-        members = inventory.chain["cluster"]["members"]
-        profile = profile_of(name, inventory.chain["sequencer"], members)
+        run, name = Run(variables), str(variables["inventory_hostname"])
+        members = run.chain["cluster"]["members"]
+        profile = profile_of(name, run.chain["sequencer"], members)
         execution = profile.get("execution") or {}
-        material = (inventory.registered("node_config_material", inventory.sequencer) or {}).get("material")
+        material = (run.results.get("node_config_material", run.sequencer) or {}).get("material")
         # A profile hides the account and the password in a URL.
         arguments = json.loads(base64.b64decode(material["arguments"])) if material else []
         (member,) = (member for member in members if member["name"] == name)
@@ -46,10 +46,10 @@ class ActionModule(ActionBase):
             "address": member["address"],
         }
         module_args = {**self._task.args, "node": node}
-        source = (inventory.registered("provision_client_source", inventory.sequencer) or {}).get("source")
-        if name != inventory.sequencer and source:
+        source = (run.results.get("provision_client_source", run.sequencer) or {}).get("source")
+        if name != run.sequencer and source:
             module_args["source"] = base64.b64encode(json.dumps(source).encode()).decode()
-        with secrets_hidden(inventory):
+        with secrets_hidden(run):
             answer = call(self, "member_client", module_args, variables)
         answer.pop("invocation", None)
         return {**result, **answer}

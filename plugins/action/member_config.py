@@ -25,6 +25,7 @@ from ..module_utils._system.paths import (
 from ..module_utils._system.unit_file import parse_environment_file
 from ..module_utils._system.unit_writer import arguments_file, environment_file
 from ..module_utils._types.config import ModeTexts, OnDisk
+from ..module_utils._types.mode import Mode
 from ..module_utils._types.profile import Profile
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config import member_files as _member_files
@@ -36,7 +37,7 @@ from ..plugin_utils._config.original import Original, has_own_unit
 from ..plugin_utils._config.snapshot import APPLICATION_FLAGS, Snapshot, differing_keys
 from ..plugin_utils._config.timings import ELECTION, FIRST_LEASE_MS, KeptTimings, duration_ms, stable_rtt_ms
 from ..plugin_utils._run.chain import MemberFacts
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 from ..plugin_utils._run.vault import Hider
 
 _SPEC: dict[str, dict[str, t.Any]] = {
@@ -57,21 +58,21 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         _validation, options = self.validate_argument_spec(argument_spec=_SPEC)
-        inventory, variables = Inventory(task_vars), task_vars or {}
-        profile, name = inventory.sequencer_profile, str(variables["inventory_hostname"])
-        with secrets_hidden(inventory):
+        run, variables = Run(task_vars), task_vars or {}
+        profile, name = run.sequencer_profile, str(variables["inventory_hostname"])
+        with secrets_hidden(run):
             on_disk: OnDisk | None = None
             if options["stage"] == "final":
                 on_disk = call(self, "config_info", {"unit": profile["unit"]}, variables)["config"]
-            original = sources.original_of(inventory, {name: on_disk} if on_disk else None)
-            inputs = sources.inputs_of(inventory, name, original)
+            original = sources.original_of(run, {name: on_disk} if on_disk else None)
+            inputs = sources.inputs_of(run, name, original)
             modes = _modes(options["modes"], on_disk)
-            snapshots = _operators_single(inventory, name, original, inputs, on_disk) if "single" in modes else None
-            generated = [mode for mode in modes if mode != "single" or snapshots is None]
+            snapshots = _operators_single(run, name, original, inputs, on_disk) if Mode.SINGLE in modes else None
+            generated = [mode for mode in modes if mode != Mode.SINGLE or snapshots is None]
             snapshots, delays, long_timeouts = snapshots or {}, {}, False
             state_files = []
             if generated:
-                request = self._request(inventory, name, original, inputs, options)
+                request = self._request(run, name, original, inputs, options)
                 long_timeouts = has_long_timeouts(request)
                 for mode, built in build(request, generated).items():
                     snapshots[mode] = Snapshot(built.yaml, built.arguments, inputs.environment)
@@ -82,7 +83,7 @@ class ActionModule(ActionBase):
             changed_keys = _changed_keys(on_disk, texts["raft"]) if "raft" in texts else []
         mode_files = [
             # The time of these files tells whether the node needs a restart.
-            {**file, "keep_time": options["keep_time"] or (mode == "raft" and bool(on_disk) and not changed_keys)}
+            {**file, "keep_time": options["keep_time"] or (mode == Mode.RAFT and bool(on_disk) and not changed_keys)}
             for mode in texts
             for file in _mode_files(profile, mode, texts[mode], delays.get(mode, 0))
         ]
@@ -118,16 +119,14 @@ class ActionModule(ActionBase):
             replaced = _replaced_secrets(on_disk, inputs)
             expanded = Hider(value for _key, value in expanded_values(original, on_disk))
             result["diff"] = [
-                _diff(file, before[file["path"]], lambda data: expanded(inventory.hide(data)), replaced)
+                _diff(file, before[file["path"]], lambda data: expanded(run.settings.hide(data)), replaced)
                 for file in changed_files
             ]
         return result
 
-    def _request(
-        self, inventory: Inventory, name: str, original: Original, inputs: Inputs, options: dict[str, t.Any]
-    ) -> Request:
-        profile, cluster, round_trip_ms = inventory.sequencer_profile, options["cluster"], options["round_trip_ms"]
-        if inventory.chain["state"] == "cluster":
+    def _request(self, run: Run, name: str, original: Original, inputs: Inputs, options: dict[str, t.Any]) -> Request:
+        profile, cluster, round_trip_ms = run.sequencer_profile, options["cluster"], options["round_trip_ms"]
+        if run.chain["state"] == "cluster":
             round_trip_ms = stable_rtt_ms(round_trip_ms, float(profile.get("round_trip_ms") or 0))
         return Request(
             profile=profile,
@@ -140,8 +139,8 @@ class ActionModule(ActionBase):
             raft_dir=cluster["raft_dir"],
             round_trip_ms=round_trip_ms,
             stage=options["stage"],
-            leases_ms={} if options["after_restart"] else _leases_ms(inventory),
-            kept_timings=_kept_timings(inventory, name),
+            leases_ms={} if options["after_restart"] else _leases_ms(run),
+            kept_timings=_kept_timings(run, name),
             extra_peers=inputs.extra_peers,
             overrides=inputs.overrides,
             vaulted=inputs.vaulted,
@@ -152,7 +151,7 @@ class ActionModule(ActionBase):
         """Return the members with their peer IDs, in check mode with placeholders for node keys still to be made."""
         members: t.Sequence[MemberFacts] = options["cluster"]["members"]
         peer_ids: dict[str, str] = options["peer_ids"]
-        if options["stage"] == "final" and "raft" not in options["modes"]:
+        if options["stage"] == "final" and Mode.RAFT not in options["modes"]:
             # A blank host has no peer ID, which must not prevent a rollback.
             members = [m for m in members if peer_ids.get(m["name"]) or m["name"] == name or m.get("sequencer")]
         assumed = {member["name"]: f"<made-on-{member['name']}>" for member in members if self._task.check_mode}
@@ -166,26 +165,26 @@ class ActionModule(ActionBase):
         return {file["path"]: file["content"] for file in answer["files"]}
 
 
-def _leases_ms(inventory: Inventory) -> dict[str, float]:
+def _leases_ms(run: Run) -> dict[str, float]:
     """Return the longest leader lease with which the node of each member may run.
 
     In the run that has created the cluster, the members were read before it.
     """
-    if inventory.chain["state"] in ("single", "regroup"):
-        return {inventory.sequencer: FIRST_LEASE_MS}
-    profiles = inventory.profiles
+    if run.chain["state"] in ("single", "regroup"):
+        return {run.sequencer: FIRST_LEASE_MS}
+    profiles = run.profiles
     leases = {name: float(profile.get("lease_ms") or 0) for name, profile in profiles.items()}
-    for name in inventory.chain.get("down") or []:
+    for name in run.chain.get("down") or []:
         # No member was given an election timeout that is shorter than the lease of a running node.
         leases[name] = max(duration_ms(profile["raft_timings"][ELECTION]) for profile in profiles.values() if profile)
     return leases
 
 
-def _kept_timings(inventory: Inventory, name: str) -> KeptTimings | None:
+def _kept_timings(run: Run, name: str) -> KeptTimings | None:
     """Return the current timings of a member if they must not change, because another member is unreadable."""
-    if not inventory.chain.get("down"):
+    if not run.chain.get("down"):
         return None
-    profile = inventory.profiles[name]
+    profile = run.profiles[name]
     return KeptTimings(profile["raft_timings"], profile["has_restart_delay"])
 
 
@@ -193,26 +192,26 @@ def _modes(requested: list[str], on_disk: OnDisk | None) -> list[str]:
     """Return the modes to write. A member's settings go into all its modes, so that none keeps an old token."""
     if not on_disk or "raft" not in requested:
         return requested
-    has_single = on_disk["single"] is not None and on_disk["mode"] not in ("single", "unmanaged")
-    return [mode for mode in _member_files.MODES if mode != "single" or has_single or mode in requested]
+    has_single = on_disk["single"] is not None and on_disk["mode"] not in (Mode.SINGLE, Mode.UNMANAGED)
+    return [mode for mode in _member_files.MODES if mode != Mode.SINGLE or has_single or mode in requested]
 
 
 def _operators_single(
-    inventory: Inventory, name: str, original: Original, inputs: Inputs, on_disk: OnDisk | None
+    run: Run, name: str, original: Original, inputs: Inputs, on_disk: OnDisk | None
 ) -> dict[str, Snapshot] | None:
     """Return the mode single if it consists of the operator's own files, None if the collection generates it."""
     if on_disk:
-        if not has_own_unit(on_disk) and (name != inventory.sequencer or on_disk["provisioned"]):
+        if not has_own_unit(on_disk) and (name != run.sequencer or on_disk["provisioned"]):
             return None
         arguments = single_arguments(original, inputs, on_disk["unit_arguments"])
         return {"single": Snapshot(single_yaml(original, inputs.overrides), arguments, {})}
     # An aborted cutover restarts exactly what runs now. In a membership change, the rollback has written that.
-    if sources.cluster_readings(inventory):
+    if sources.cluster_readings(run):
         return {}
-    running = sources.running_sequencer(inventory)
-    on_disk = sources.readings_of(inventory).get(name)
+    running = sources.running_sequencer(run)
+    on_disk = sources.readings_of(run).get(name)
     single = on_disk["single"] if on_disk else None
-    is_generated = single and inventory.chain["sequencer"].get("provisioned")
+    is_generated = single and run.chain["sequencer"].get("provisioned")
     environment = Snapshot.from_texts(single).environment if single and is_generated else {}
     return {"single": Snapshot(running.yaml, running.arguments, environment)}
 

@@ -10,6 +10,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._system.errors import HaError
+from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import quiet, send
 from ..plugin_utils._config.profile import Reading
 from ..plugin_utils._run.running_nodes import has_recent_block
@@ -30,7 +31,7 @@ class ActionModule(ActionBase):
         first = self._read_health({**arguments, "grow_by": 0}, task_vars)
         status: t.Any = first.get("status") or {}
         interval_s = (status.get("profile") or {}).get("longest_interval_s") or 1.0
-        may_produce = status.get("mode") != "follower" and (status.get("unit_active") or status.get("height"))
+        may_produce = status.get("mode") != Mode.FOLLOWER and (status.get("unit_active") or status.get("height"))
         if not may_produce or has_recent_block(status, interval_s):
             return {**result, **first}
         # A new leader of a lazy chain produces its first block after a whole interval.

@@ -21,6 +21,7 @@ from ansible.utils.display import Display
 from ..module_utils._backup.manifest import BackupError
 from ..module_utils._member.store import yaml_copy_path
 from ..module_utils._types.backup import Sync
+from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden, send
 from ..plugin_utils._config.backup_config import file_names
 from ..plugin_utils._config.secret_files import sources
@@ -29,7 +30,7 @@ from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._restore import gate
 from ..plugin_utils._restore.plan import Restore, build_restore
 from ..plugin_utils._restore.source import Source, from_backup, read_home
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 _POLL_INTERVAL_S = 2.0
 
@@ -40,12 +41,12 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        self._variables, self._inventory = task_vars or {}, Inventory(task_vars)
+        self._variables, self._run = task_vars or {}, Run(task_vars)
         state = self._task.args["state"]
         if state == "surveyed":
             return {**result, **send(self, module_args=self._task.args, task_vars=task_vars)}
         steps = {"copied": self._copy, "following": self._follow, "synced": self._sync, "producing": self._produce}
-        with secrets_hidden(self._inventory):
+        with secrets_hidden(self._run):
             return {
                 **result,
                 "changed": False,
@@ -53,14 +54,14 @@ class ActionModule(ActionBase):
             }
 
     def _check(self) -> dict[str, t.Any]:
-        if self._inventory.variable("ansible_limit") is not None:
+        if self._run.variable("ansible_limit") is not None:
             raise BackupError("--limit is not supported, because a restore checks every host. Run again without it")
-        gate.refuse_other_nodes(self._inventory)
+        gate.refuse_other_nodes(self._run)
         plan = (restore := self._build()).plan
         answer, node = self._call("checked", restore), plan.node
         origin = f"the backup of height {plan.height}" if plan.backup_id else "the member's home"
         summary = [
-            f"Restore {node['chain_id']} on {self._inventory.sequencer} from {origin} in {plan.source}.",
+            f"Restore {node['chain_id']} on {self._run.sequencer} from {origin} in {plan.source}.",
             f"  Unit          {node['unit']}.service runs {node['binary']} as {node['user']}",
             f"  Home          {node['home']}",
         ]
@@ -82,9 +83,9 @@ class ActionModule(ActionBase):
 
     def _sync(self, restore: Restore) -> dict[str, t.Any]:
         """Wait until the node has caught up, or has stopped making progress. The next task refuses the latter."""
-        inventory = self._inventory
+        run = self._run
         started = progress_at = time.monotonic()
-        progress, restarts, timeout = None, 0, inventory.setting("evnode_follow_timeout")
+        progress, restarts, timeout = None, 0, run.settings.get("evnode_follow_timeout")
         while True:
             sync: Sync = self._call("synced", restore)["sync"]
             # A complete scan moves with the DA head, which is no progress.
@@ -92,7 +93,7 @@ class ActionModule(ActionBase):
             now = time.monotonic()
             if current != progress:
                 progress, progress_at, restarts = current, now, sync["restarts"]
-            is_stalled = now - progress_at > inventory.setting("evnode_health_timeout")
+            is_stalled = now - progress_at > run.settings.get("evnode_health_timeout")
             if is_stalled and sync["restarts"] > restarts:
                 raise BackupError(
                     f"The node keeps crashing at height {sync['height']}: {sync['last_exit']}. Check its journal, fix "
@@ -100,20 +101,20 @@ class ActionModule(ActionBase):
                 )
             is_over = is_stalled or 0 < timeout < now - started
             if is_over or not (gate.da_problem(sync) or gate.nodes_ahead(sync)):
-                return {"summary": gate.describe_sync(inventory, sync)}
+                return {"summary": gate.describe_sync(run, sync)}
             if live.on:
                 live.write(Display(), f"height {sync['height']}, DA layer read up to {sync['da']['next_height'] - 1}")
             time.sleep(_POLL_INTERVAL_S)
 
     def _produce(self, restore: Restore) -> dict[str, t.Any]:
-        inventory, height = self._inventory, 0
-        if inventory.registered("restore_checked", inventory.sequencer)["mode"] != "single":
+        run, height = self._run, 0
+        if run.results.get("restore_checked", run.sequencer)["mode"] != Mode.SINGLE:
             sync: Sync = self._call("synced", restore)["sync"]
-            gate.require_confirmation(inventory, sync, restore.signer_address)
+            gate.require_confirmation(run, sync, restore.signer_address)
             height = sync["height"]
         answer = self._call("producing", restore, height=height)
         summary = [
-            f"{inventory.sequencer} was restored as the single sequencer at height {answer['height']}.",
+            f"{run.sequencer} was restored as the single sequencer at height {answer['height']}.",
             f"To create a new cluster, run {typed_command()}",
         ]
         return {"changed": answer["changed"], "summary": summary}
@@ -124,14 +125,14 @@ class ActionModule(ActionBase):
         return call(self, "restore", {"state": state, "unit": self._task.args["unit"], **options}, self._variables)
 
     def _build(self) -> Restore:
-        inventory, unit = self._inventory, self._task.args["unit"]
-        path = inventory.setting("evnode_restore_from")
-        overrides = {name: str(value) for name, value in inventory.setting("evnode_overrides").items() if value}
+        run, unit = self._run, self._task.args["unit"]
+        path = run.settings.get("evnode_restore_from")
+        overrides = {name: str(value) for name, value in run.settings.get("evnode_overrides").items() if value}
         answer = self._call("read", source=path)
         if answer["backup_id"]:
             files = {name: base64.b64decode(content) for name, content in answer["files"].items()}
-            return build_restore(inventory, from_backup(answer["backup_id"], files, unit, overrides))
-        return build_restore(inventory, self._read_home(unit, {**overrides, "home": path.rstrip("/")}))
+            return build_restore(run, from_backup(answer["backup_id"], files, unit, overrides))
+        return build_restore(run, self._read_home(unit, {**overrides, "home": path.rstrip("/")}))
 
     def _read_home(self, unit: str, overrides: dict[str, str]) -> Source:
         raw = call(self, "sequencer_info", {"unit": unit, "overrides": overrides}, self._variables)["raw"]
@@ -143,7 +144,7 @@ class ActionModule(ActionBase):
             return {file["path"]: base64.b64decode(file["content"]) for file in files if file["present"]}
 
         copy = yaml_copy_path(home)
-        if account["uid"] is None or (raw["mode"] == "absent" and "user" not in overrides):
+        if account["uid"] is None or (raw["mode"] == Mode.ABSENT and "user" not in overrides):
             raise BackupError(
                 f"{home} has no manifest.json, so it is not a backup. If it is a member's home, create the service "
                 "account that owns it, and set user in evnode_overrides"

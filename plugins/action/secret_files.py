@@ -7,12 +7,12 @@ from __future__ import annotations
 import typing as t
 
 from ..plugin_utils._action.remote import ModuleWithSecrets
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class ActionModule(ModuleWithSecrets):
     """Reads or writes secrets."""
 
     def defaults(self, task_vars: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-        unit = (Inventory(task_vars).chain.get("sequencer") or {}).get("unit")
+        unit = (Run(task_vars).chain.get("sequencer") or {}).get("unit")
         return {"unit": unit} if unit else {}

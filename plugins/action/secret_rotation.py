@@ -15,7 +15,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config.signer_file import reencrypt, trim
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 _MAX_BYTES = 1 << 16
 _JWT_SECRET = re.compile(rb"(0x)?[0-9a-fA-F]{64}")
@@ -32,20 +32,20 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
-        inventory, arguments = Inventory(variables), dict(self._task.args)
-        chain = inventory.chain
+        run, arguments = Run(variables), dict(self._task.args)
+        chain = run.chain
         arguments["member"] = {
             "profile": chain["sequencer"],
             "cluster": chain["cluster"],
             "name": str(variables["inventory_hostname"]),
             "run": chain["run"],
         }
-        with secrets_hidden(inventory):
+        with secrets_hidden(run):
             if arguments.get("src"):
                 path = Path(arguments["src"]).expanduser()
                 secret = self._read_secret(path)
                 if arguments.get("secret") == "passphrase":
-                    key, secret = _key_and_passphrase(inventory, secret)
+                    key, secret = _key_and_passphrase(run, secret)
                     arguments["signing_key"] = base64.b64encode(key).decode()
                 elif not _JWT_SECRET.fullmatch(secret.strip()):
                     raise HaError(f"{path} must contain 64 hex digits. Create it with: openssl rand -hex 32")
@@ -68,10 +68,10 @@ class ActionModule(ActionBase):
         return secret
 
 
-def _key_and_passphrase(inventory: Inventory, new_passphrase: bytes) -> tuple[bytes, bytes]:
+def _key_and_passphrase(run: Run, new_passphrase: bytes) -> tuple[bytes, bytes]:
     """Return the re-encrypted signer.json and the passphrase file. A sequencer that is already rotated keeps both."""
-    profile = inventory.sequencer_profile
-    read = inventory.registered("secrets_read", inventory.sequencer)
+    profile = run.sequencer_profile
+    read = run.results.get("secrets_read", run.sequencer)
     files = {file["path"]: base64.b64decode(file["content"]) for file in read["files"]}
     key, passphrase = files[profile["signer"]["path"]], files[str(profile["passphrase_file"])]
     is_same = trim(passphrase) == trim(new_passphrase)

@@ -15,7 +15,7 @@ from ..module_utils._types.readings import ProbeResult
 from ..plugin_utils._action.remote import call, pipelining_problem, secrets_hidden
 from ..plugin_utils._config.profile import Reading
 from ..plugin_utils._preflight.sequencer_problems import checked_profile
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class ActionModule(ActionBase):
@@ -40,7 +40,7 @@ class ActionModule(ActionBase):
             return {**result, "failed": True, "msg": problem, "unsafe": True}
         overrides = {name: str(value) for name, value in options["overrides"].items() if value not in (None, "")}
         module_args = {"unit": options["unit"], "config_dir": options["config_dir"], "overrides": overrides}
-        with secrets_hidden(Inventory(variables)):
+        with secrets_hidden(Run(variables)):
             answer = call(self, "sequencer_info", module_args, variables)
             # These facts hold the Python interpreter that was found, so that the next task need not search again.
             raw, result["ansible_facts"] = answer["raw"], answer.get("ansible_facts", {})

@@ -51,7 +51,7 @@ from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ..plugin_utils._action.run_values import VALUES
-from ..plugin_utils._run.inventory import Inventory
+from ..plugin_utils._run.run import Run
 
 
 class LookupModule(LookupBase):
@@ -59,5 +59,5 @@ class LookupModule(LookupBase):
         for term in terms:
             if term not in VALUES:
                 raise AnsibleLookupError(f"Unknown value {term!r}. Use one of: {', '.join(VALUES)}.")
-        inventory = Inventory(variables)
-        return [VALUES[term](inventory) for term in terms]
+        run = Run(variables)
+        return [VALUES[term](run) for term in terms]

@@ -24,15 +24,15 @@ options:
       - V(request) validates the tags and settings of the run.
       - V(chain) determines the current state of the chain and what remains to be done.
       - V(preflight) checks whether anything prevents a migration.
-      - V(plan) lists what the run will do. V(start) checks that this matches the approved plan.
-      - V(cutover) and V(back) determine the outcome of the handover to the cluster and to the single sequencer,
-        respectively.
-      - V(margin) checks whether the cluster can tolerate the loss of one member.
+      - V(plan) lists what the run will do. V(approval) checks that this matches the approved plan.
+      - V(cutover) and V(rollback_outcome) determine the outcome of the handover to the cluster and to the single
+        sequencer, respectively.
+      - V(spare_member) checks whether the cluster can tolerate the loss of one member.
       - V(da_access) checks the DA settings before a restart, and V(da_rollback) warns about those after a rollback.
         V(da_drill) and V(da_published) check that a drill can, and does, keep publishing to the DA layer.
       - V(drill) reports the result and the downtime of a failover drill.
-      - V(replace) checks whether a wiped member may rejoin, V(others) whether a member may be restarted, and V(lead)
-        whether leadership may be transferred to a member.
+      - V(replace) checks whether a wiped member may rejoin, V(peers_in_sync) whether a member may be restarted, and
+        V(lead) whether leadership may be transferred to a member.
       - V(restart_steps) and V(rollback_steps) list the steps and the expected downtime of a rolling restart and of a
         rollback, respectively.
       - V(restart_scope) determines which members may be restarted, and checks that a quorum remains.
@@ -49,7 +49,7 @@ options:
     type: str
     required: true
     choices:
-      - back
+      - rollback_outcome
       - backup
       - chain
       - config
@@ -62,8 +62,8 @@ options:
       - drill
       - health
       - lead
-      - margin
-      - others
+      - spare_member
+      - peers_in_sync
       - outage
       - plan
       - preflight
@@ -77,7 +77,7 @@ options:
       - rollback
       - rollback_config
       - rollback_steps
-      - start
+      - approval
       - verify
   needs:
     description:

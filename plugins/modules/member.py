@@ -34,31 +34,33 @@ options:
       - V(following) runs the node as a full node.
       - V(sealed) writes the cluster membership to the Raft log. For this, a second node process runs in an isolated
         network namespace, without affecting the running node.
-      - V(restored) recreates a missing mode symlink. It does not start the node.
-      - V(inspected) changes nothing. It warns if the ev-node version of O(program) is outside the tested range.
-      - V(examined) changes nothing. It returns why V(joined) would restart the node.
-      - V(emptied) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
+      - V(mode_restored) recreates a missing mode symlink. It does not start the node.
+      - V(binary_checked) changes nothing. It warns if the ev-node version of O(program) is outside the tested range.
+      - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
+      - V(data_moved) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
         aside. It refuses if this member is the leader.
       - V(joined) ensures that the node is a cluster member, is in sync and receives new blocks. The node is restarted
         if it is down or its running configuration is outdated, but not while another member is down or lagging.
-      - V(watched) installs or upgrades the watch and guard services, and starts them unless they are disabled.
-      - V(failing) injects O(fault) for ten seconds if this member is the leader. The host ends the fault by itself,
-        even if the controller is lost.
-      - V(relieved) transfers leadership to O(successor) if this member is the leader. This causes a downtime of two
-        block times.
-      - V(reached) changes nothing. It returns the source addresses that this member uses to connect to the others, and
-        the addresses that may connect to its Raft port.
-      - V(calling) makes this member connect repeatedly to the Raft ports of the other members, for up to ten minutes,
-        so that they can observe its source address.
-      - V(closed) restricts the Raft port, which has no authentication, to the members. The restriction persists after a
-        reboot and after the host's firewall rules are replaced. The other members must be in state V(calling). If the
-        restriction could lock out a member, the port stays open and the module warns.
-      - V(admitting) also allows the future members in O(addresses) to connect to the Raft port, if it is restricted.
-      - V(opened) removes the restriction of the Raft port, and everything that would reapply it.
-      - V(left) removes everything that would act as, or appear to be, part of a former cluster. On the sequencer, it
-        implies V(unmanaged). Use it only while the chain runs with a single sequencer.
+      - V(services_installed) installs or upgrades the watch and guard services, and starts them unless they are
+        disabled.
+      - V(fault_injected) injects O(fault) for ten seconds if this member is the leader. The host ends the fault by
+        itself, even if the controller is lost.
+      - V(leadership_transferred) transfers leadership to O(successor) if this member is the leader. This causes a
+        downtime of two block times.
+      - V(firewall_read) changes nothing. It returns the source addresses that this member uses to connect to the
+        others, and the addresses that may connect to its Raft port.
+      - V(firewall_probing) makes this member connect repeatedly to the Raft ports of the other members, for up to ten
+        minutes, so that they can observe its source address.
+      - V(firewall_installed) restricts the Raft port, which has no authentication, to the members. The restriction
+        persists after a reboot and after the host's firewall rules are replaced. The other members must be in state
+        V(firewall_probing). If the restriction could lock out a member, the port stays open and the module warns.
+      - V(firewall_extended) also allows the future members in O(addresses) to connect to the Raft port, if it is
+        restricted.
+      - V(firewall_removed) removes the restriction of the Raft port, and everything that would reapply it.
+      - V(cleaned_up) removes everything that would act as, or appear to be, part of a former cluster. On the sequencer,
+        it implies V(unmanaged). Use it only while the chain runs with a single sequencer.
       - V(unmanaged) restores the sequencer's unit to its state before V(installed).
-      - V(absent) removes the unit, the configuration and everything that V(watched) installed.
+      - V(absent) removes the unit, the configuration and everything that V(services_installed) installed.
     type: str
     required: true
     choices:
@@ -66,20 +68,20 @@ options:
       - installed
       - following
       - sealed
-      - restored
-      - inspected
-      - examined
-      - emptied
+      - mode_restored
+      - binary_checked
+      - restart_checked
+      - data_moved
       - joined
-      - watched
-      - failing
-      - relieved
-      - reached
-      - calling
-      - closed
-      - admitting
-      - opened
-      - left
+      - services_installed
+      - fault_injected
+      - leadership_transferred
+      - firewall_read
+      - firewall_probing
+      - firewall_installed
+      - firewall_extended
+      - firewall_removed
+      - cleaned_up
       - unmanaged
       - absent
   role:
@@ -138,7 +140,7 @@ options:
     description:
       - TCP ports for client traffic. Before a leader is restarted or transfers leadership, they are closed until the
         transactions it has accepted are included in a block.
-      - If the list is empty and O(state=relieved), the ports of the node's own process are used.
+      - If the list is empty and O(state=leadership_transferred), the ports of the node's own process are used.
     type: list
     elements: int
     default: []
@@ -148,28 +150,28 @@ options:
     default: 60
   keep_staged:
     description:
-      - With O(state=left), keep the recorded configuration if the host has no remains of a cluster. The records then
-        belong to the migration that is being prepared.
+      - With O(state=cleaned_up), keep the recorded configuration if the host has no remains of a cluster. The records
+        then belong to the migration that is being prepared.
     type: bool
     default: false
   watch_port:
     description:
       - TCP port on which the watch service serves C(/leader), which returns HTTP 200 on the leader, and C(/metrics) for
-        Prometheus. With V(0), the service does not listen on a port, and O(state=left) removes it.
+        Prometheus. With V(0), the service does not listen on a port, and O(state=cleaned_up) removes it.
       - If this option is set, O(state=installed) also installs the watch service.
     type: int
   fault:
-    description: The fault to inject into the leader if O(state=failing).
+    description: The fault to inject into the leader if O(state=fault_injected).
     type: str
     choices: [stopped, killed, frozen, cut off]
   successor:
-    description: Name of the member in O(cluster) to transfer leadership to if O(state=relieved).
+    description: Name of the member in O(cluster) to transfer leadership to if O(state=leadership_transferred).
     type: str
   addresses:
     description:
       - The source addresses from which each other member may connect to this one, keyed by member name. The current
-        address comes first. A list is empty if the addresses are unknown. Used if O(state=closed) or
-        O(state=admitting).
+        address comes first. A list is empty if the addresses are unknown. Used if O(state=firewall_installed) or
+        O(state=firewall_extended).
     type: dict
     default: {}
 """
@@ -192,27 +194,27 @@ changes:
   elements: str
 restart_reason:
   description: Why the node was restarted, or needs a restart. Empty if it does not.
-  returned: if O(state=joined) or O(state=examined)
+  returned: if O(state=joined) or O(state=restart_checked)
   type: str
 start_error:
   description: Why the node would fail to start, if it needs a restart. Otherwise V(null).
-  returned: if O(state=examined)
+  returned: if O(state=restart_checked)
   type: str
 is_incomplete:
   description: Whether V(joined) would enable the unit or complete an interrupted upgrade.
-  returned: if O(state=examined)
+  returned: if O(state=restart_checked)
   type: bool
 guard_was_active:
   description: Whether the guard service was running before this task.
-  returned: if O(state=watched)
+  returned: if O(state=services_installed)
   type: bool
 moved:
   description: The new path of each directory that was moved aside, keyed by its old path.
-  returned: if O(state=emptied)
+  returned: if O(state=data_moved)
   type: dict
 is_empty:
   description: Whether the block store is empty or an incomplete copy.
-  returned: if O(state=emptied)
+  returned: if O(state=data_moved)
   type: bool
 has_program:
   description: Whether the sequencer's binary is already installed on this host.
@@ -222,17 +224,17 @@ addresses:
   description:
     - The source addresses that this host may use to connect to each other member, keyed by member name. The first is
       the one that the kernel currently selects. The others belong to the same interface.
-  returned: if O(state=reached)
+  returned: if O(state=firewall_read)
   type: dict
 accepted:
   description:
     - The addresses that this host's Raft firewall accepts, in the format of O(addresses). Empty if the port is not
       restricted.
-  returned: if O(state=reached)
+  returned: if O(state=firewall_read)
   type: dict
 acts:
   description: Whether this host is a member of a cluster.
-  returned: if O(state=reached)
+  returned: if O(state=firewall_read)
   type: bool
 peer_id:
   description: Peer ID of the node key. V(null) in check mode if the key does not exist yet.

@@ -32,6 +32,7 @@ from .._system.procfs import boot_id
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import wait_until
+from .._types.mode import Mode
 from . import full_nodes, published, verify
 from .manifest import DATA, BackupError
 from .restore_plan import COPIED, DONE, REBOOTED, Plan, locked, write_record
@@ -50,7 +51,7 @@ def install_data(plan: Plan) -> bool:
     """Create the account, and install the binary and the chain data. Return whether anything changed."""
     member, node = plan.member, plan.node
     with locked(plan) as record:
-        if plan.mode == "single":
+        if plan.mode == Mode.SINGLE:
             return False
         write_record(plan, record)
         if record.needs_data:
@@ -110,7 +111,7 @@ def start_full_node(plan: Plan) -> bool:
     """Install the unit and start the node without its signer. Return whether anything changed."""
     member, node = plan.member, plan.node
     with locked(plan) as record:
-        if plan.mode == "single":
+        if plan.mode == Mode.SINGLE:
             return False
         if record.phase != COPIED:
             raise BackupError("Another run has started to replace the chain data. Run again")
@@ -178,7 +179,7 @@ def start_sequencer(plan: Plan, height: int) -> tuple[bool, int]:
     with locked(plan) as record:
         if record.phase == DONE:
             return False, record.confirmed_height
-        if plan.mode != "single":
+        if plan.mode != Mode.SINGLE:
             _require_same_store(plan)
             _stop_at(plan, height)
             record = record._replace(confirmed_height=height)
@@ -213,7 +214,7 @@ def _require_same_store(plan: Plan) -> None:
     """The sequencer opens the store at another path than the full node. On an empty one it would sign from height 1."""
     store = _store(plan)
     if store.is_linked():
-        is_same = "single" in store.open_modes()
+        is_same = Mode.SINGLE in store.open_modes()
     else:
         is_same = os.path.realpath(store.db_path) == os.path.realpath(store.own)
     if not is_same:

@@ -26,6 +26,7 @@ from .._system.paths import CONFIG_DIR
 from .._system.process import run
 from .._system.service_account import service_account
 from .._system.trusted_path import join
+from .._types.mode import Mode
 from . import full_nodes, verify
 from .manifest import DATA, BackupError, require_space
 from .restore_plan import Plan, read_record
@@ -49,7 +50,7 @@ def survey(unit: str) -> dict[str, t.Any]:
 def check(plan: Plan) -> dict[str, t.Any]:
     """Raise an error unless the restore can start or continue. Return the ``mode``, and ``has_binary``."""
     record = read_record(plan)
-    if plan.mode == "single":
+    if plan.mode == Mode.SINGLE:
         return {"mode": plan.mode, "has_binary": True}
     _refuse_running_members(plan)
     for address in plan.full_nodes:

@@ -20,6 +20,7 @@ from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.procfs import boot_id
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import wait_until
+from .._types.mode import Mode
 from .manifest import BackupError
 
 STARTED, COPIED, REBOOTED, DONE = "started", "copied", "rebooted", "done"
@@ -111,12 +112,12 @@ def read_record(plan: Plan) -> Record | None:
     number = mode.cluster_number(member.unit, state_dir=plan.state_dir)
     if record is None:
         is_foreign = plan.mode != mode.ABSENT or number != 0
-    elif plan.mode == "single":
+    elif plan.mode == Mode.SINGLE:
         is_foreign = record[:2] != wanted[:2] or number != plan.cluster
     else:
         # Until it produces blocks, another backup of the same chain can replace the first. A home is the only copy.
         is_replaceable = bool(record.backup_id) == bool(plan.backup_id) and record.chain == wanted.chain
-        is_foreign = plan.mode == "raft" or record.phase == DONE or not is_replaceable or number > plan.cluster
+        is_foreign = plan.mode == Mode.RAFT or record.phase == DONE or not is_replaceable or number > plan.cluster
     if is_foreign:
         raise BackupError(
             f"This host already has {member.service} (mode {plan.mode}) from a cluster or from another restore, and "
@@ -126,7 +127,7 @@ def read_record(plan: Plan) -> Record | None:
         return None
     if record.backup_id != plan.backup_id:
         return wanted
-    has_copied_client = record.phase == COPIED and plan.backup_id and plan.client and plan.mode != "single"
+    has_copied_client = record.phase == COPIED and plan.backup_id and plan.client and plan.mode != Mode.SINGLE
     return record._replace(phase=REBOOTED) if has_copied_client and record.boot_id != boot_id() else record
 
 

@@ -21,6 +21,7 @@ from .._system.paths import APPLIED_CONFIG, CONFIG_DIR, FIRST_DROP_IN, MARK, ORI
 from .._system.procfs import is_replaced
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, join
+from .._types.mode import Mode
 from . import discovery, wrapper
 
 _MAX_FILE_BYTES = 1 << 20
@@ -51,9 +52,9 @@ def read(
     texts = [_read_unit_text(path, rights) for path in unit_paths]
     operator_line = _exec_start("\n".join(text for text in texts if not text.startswith(MARK)))
     raft = _read_mode_files(join(config_dir, unit, "raft"))
-    single_dir = join(state_dir, unit, "original") if mode == _mode.LOST else join(config_dir, unit, "single")
+    single_dir = join(state_dir, unit, "original") if mode == Mode.LOST else join(config_dir, unit, "single")
     restart = ""
-    if mode == "raft" and not _mode.missing_files(config_dir, unit, "raft"):
+    if mode == Mode.RAFT and not _mode.missing_files(config_dir, unit, "raft"):
         # Check this first: the first leader's changed files, whose restart can wait, would otherwise mask it.
         is_outdated = properties["MainPID"] and is_replaced(properties["MainPID"])
         restart = (
@@ -65,7 +66,7 @@ def read(
     return {
         "unit": unit,
         "mode": mode,
-        "cluster": _mode.cluster_number(unit, state_dir=state_dir) or int(mode == "raft"),
+        "cluster": _mode.cluster_number(unit, state_dir=state_dir) or int(mode == Mode.RAFT),
         "provisioned": any(path.endswith(f"/{FIRST_DROP_IN}") for path in unit_paths)
         or bool(texts and texts[0].startswith(MARK)),
         "process": f"{properties['MainPID']}@{properties.get('ExecMainStartTimestampMonotonic')}",
@@ -75,7 +76,7 @@ def read(
         "raft": raft,
         "single": _read_mode_files(single_dir),
         "foreign_yaml": _read_foreign_yaml(raft["arguments"], join(config_dir, unit, "current", "evnode.yaml"), rights)
-        if raft and mode == "raft"
+        if raft and mode == Mode.RAFT
         else None,
         "unit_arguments": _parse_arguments(operator_line, binary, command["environment"]),
         "added_arguments": [

@@ -65,6 +65,7 @@ from .._system.service_account import service_account, with_groups
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, from_unit, join, parent
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .._types.mode import Mode
 from . import default_home, wrapper
 
 # "      --evnode.node.block_time duration   time between two blocks". A boolean flag has no type.
@@ -122,7 +123,7 @@ def read(
     command = _read_command(properties, account)
     argv, by_root = list(command["argv"]), list(command["argv_by_root"])
     yaml_source: str | None = None
-    if mode == _mode.LOST or (managed_unit and mode in _mode.MODES):
+    if mode == Mode.LOST or (managed_unit and mode in _mode.MODES):
         directory = _original_directory(config_dir, unit, mode)
         saved = read_bytes(join(directory, "args.env"))
         if saved is not None:
@@ -219,19 +220,19 @@ def read(
         "arguments_by_root": by_root[1:],
         "home": home,
         "home_error": home_error,
-        "member_links": _member_links(home, config_dir) if home and mode == "unmanaged" and not managed_unit else [],
+        "member_links": _member_links(home, config_dir) if home and mode == Mode.UNMANAGED and not managed_unit else [],
         "exposed_home": exposed_home,
         "files": _read_file_facts(
             binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
         ),
         "yaml": _read_yaml(yaml_source or yaml_path, yaml_path, account),
-        "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == "raft" else None,
-        "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == "raft" else None,
+        "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == Mode.RAFT else None,
+        "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == Mode.RAFT else None,
         # Up to commit cc0d223, a rollback wrote these files on the original sequencer.
         "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
-        "restart": _restart_reason(config_dir, unit, host.run) if mode == "raft" else "",
+        "restart": _restart_reason(config_dir, unit, host.run) if mode == Mode.RAFT else "",
         # A cluster without this file was created before clusters had numbers, and counts as number 1.
-        "cluster": _mode.cluster_number(unit) or int(mode == "raft"),
+        "cluster": _mode.cluster_number(unit) or int(mode == Mode.RAFT),
         # A host that replaced a lost one has never taken part in a handover.
         "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
     }
@@ -357,7 +358,7 @@ def _member_links(home: str, config_dir: str) -> list[str]:
 
 def _original_directory(config_dir: TrustedPath, unit: str, mode: str) -> TrustedPath:
     """Return the directory with the configuration from before the migration, or with a joiner's own."""
-    if mode == _mode.LOST:
+    if mode == Mode.LOST:
         return join(STATE_DIR, unit, "original")
     single = join(config_dir, unit, "single")
     return single if os.path.exists(os.path.join(single, "args.env")) else join(config_dir, unit, mode)

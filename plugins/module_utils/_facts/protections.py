@@ -21,6 +21,7 @@ from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
 from .._system.service_names import GUARD, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
+from .._types.mode import Mode
 from .kernel import can_destroy_sockets
 
 RERUN = "run the playbook without tags"
@@ -98,7 +99,7 @@ def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPa
     path = read_link(join(modes, "single", "store"))
     store = Store(operator_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
     is_linked = store is not None and store.is_linked()
-    if store and is_linked and "raft" not in store.open_modes():
+    if store and is_linked and Mode.RAFT not in store.open_modes():
         return None
     if recorded := read_bytes(store_link_problem_path(unit, state_dir)):
         return Problem(**json.loads(recorded))

@@ -31,6 +31,7 @@ from .._system.process import run as _run
 from .._system.procfs import listening_sockets_of
 from .._system.systemd import active_state, show
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .._types.mode import Mode
 from . import discovery, protections, strays, unrecoverable
 from .da import read_da_status
 from .discovery import start_arguments
@@ -192,7 +193,7 @@ def collect(
     connection_errors.clear()
     if query.unit is not None and not query.only_the_node:
         read_part("mode unit_active unit_since_s", lambda: _read_unit(str(query.unit), run or _run))
-        if status["mode"] == "raft":
+        if status["mode"] == Mode.RAFT:
             read_part("crashes stored_height", lambda: _read_member(str(query.unit), status, run or _run))
             # Reading the whole log takes long, and tells nothing while blocks arrive.
             if query.health and not _has_recent_block(status):
@@ -203,9 +204,9 @@ def collect(
         ):
             reasons["start"] = reason
         read_part("strays", lambda: {"strays": strays.find(str(query.unit), run=run or _run)})
-        if query.protections and status["mode"] == "raft":
+        if query.protections and status["mode"] == Mode.RAFT:
             read_part("missing_protections", lambda: _read_protections(str(query.unit), run or _run))
-        if query.details and status["mode"] == "raft":
+        if query.details and status["mode"] == Mode.RAFT:
             read_part("services", lambda: {"services": read_service_versions(str(query.unit), run or _run)})
         if query.health:
             read_part("raw", lambda: {"raw": discovery.read(str(query.unit), CONFIG_DIR, query.overrides)})
@@ -218,7 +219,7 @@ def collect(
         read_part("raft_index", lambda: {"raft_index": query_member(str(query.raft_address)).last_index})
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if query.da and not query.only_the_node and status["height"] is not None:
-        member_unit = query.unit if status["mode"] == "raft" else None
+        member_unit = query.unit if status["mode"] == Mode.RAFT else None
         read_part("da", lambda: {"da": read_da_status(str(query.rpc_address), member_unit)})
     return status
 

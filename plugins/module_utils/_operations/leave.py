@@ -16,6 +16,7 @@ from .._system import files, journal, systemd
 from .._system.as_account import as_account, rights_in
 from .._system.process import run as _run
 from .._system.service_account import service_account
+from .._types.mode import Mode
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -30,7 +31,7 @@ def leave(member: Member, *, check: bool = False, run: Runner = _run) -> list[st
     service, changes = member.service, []
     if launch.end(member.state, check=check, run=run):
         changes.append("clean up a leftover handover")
-    if mode.current(member.config_dir, member.unit) == "raft":
+    if mode.current(member.config_dir, member.unit) == Mode.RAFT:
         changes.append(f"detach {service} from its old cluster and run it as a full node")
         if not check:
             systemd.stop(service, run=run)

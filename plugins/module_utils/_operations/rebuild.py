@@ -19,6 +19,7 @@ from .._system.errors import HaError
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join, parent, resolve, with_suffix
+from .._types.mode import Mode
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -50,7 +51,7 @@ def move_data_aside(
     """
     owner, marker = service_account(member.profile), join(member.state, _MARKER)
     store = member_path(str(member.profile["db_path"]))
-    if mode.current(member.config_dir, member.unit) != "raft" and not os.path.exists(marker):
+    if mode.current(member.config_dir, member.unit) != Mode.RAFT and not os.path.exists(marker):
         is_empty = bool(incomplete_copy.list_directories(member.state)) or not with_account(owner, store, _has_files)
         if is_empty and not check:
             systemd.stop(member.service, run=run)

@@ -19,6 +19,7 @@ from .._system.nftables import close_intake, delete_table_command, intake_table,
 from .._system.process import run as _run
 from .._system.systemd import run_after
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .._types.mode import Mode
 from . import guard_check
 
 if t.TYPE_CHECKING:
@@ -111,7 +112,7 @@ def restart_if_needed(
 ) -> RestartResult:
     """Restart the member if needed, and wait until it is in sync and receives new blocks."""
     mode = current(member.config_dir, member.unit)
-    if mode != "raft":
+    if mode != Mode.RAFT:
         raise RestartError(
             f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
         )

@@ -18,6 +18,7 @@ from .._system import systemd
 from .._system.errors import HaError
 from .._system.files import remove_tree
 from .._system.trusted_path import join
+from .._types.mode import Mode
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -78,7 +79,7 @@ def install_unit(member: Member, check: bool) -> StateResult:
     from .._member.unit import install
     from .store_link import link_store
 
-    is_new = member.role == "sequencer" and _mode.current(member.config_dir, member.unit) == _mode.ABSENT
+    is_new = member.role == "sequencer" and _mode.current(member.config_dir, member.unit) == Mode.ABSENT
     if is_new and not check:
         _mode.switch(member.config_dir, member.unit, "single")
     outcome = install(member, check=check)
@@ -89,7 +90,7 @@ def install_unit(member: Member, check: bool) -> StateResult:
         key, results["peer_id"] = _ensure_node_key(member, check)
         changes += [*key, *_label_binary(member, check)]
     warnings = list(outcome.warnings)
-    if member.role == "sequencer" or _mode.current(member.config_dir, member.unit) == "raft":
+    if member.role == "sequencer" or _mode.current(member.config_dir, member.unit) == Mode.RAFT:
         linked = link_store(member, check=check)
         changes += linked.changes
         warnings += linked.warnings
@@ -359,26 +360,25 @@ def uninstall(member: Member, check: bool) -> StateResult:
     return removed._replace(changes=[*changes, *removed.changes])
 
 
-# The keys are the released values of the option ``state``.
 STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "prepared": prepare_host,
     "installed": install_unit,
     "following": run_as_follower,
     "sealed": seal_membership,
-    "restored": restore_raft_mode,
-    "inspected": check_new_binary,
-    "examined": check_pending_restart,
-    "emptied": empty_data,
+    "mode_restored": restore_raft_mode,
+    "binary_checked": check_new_binary,
+    "restart_checked": check_pending_restart,
+    "data_moved": empty_data,
     "joined": join_cluster,
-    "watched": install_services,
-    "failing": inject_fault,
-    "relieved": give_up_leadership,
-    "reached": read_firewall,
-    "calling": start_test_connections,
-    "closed": close_raft_port,
-    "admitting": admit_new_members,
-    "opened": open_raft_port,
-    "left": clean_up_after_cluster,
+    "services_installed": install_services,
+    "fault_injected": inject_fault,
+    "leadership_transferred": give_up_leadership,
+    "firewall_read": read_firewall,
+    "firewall_probing": start_test_connections,
+    "firewall_installed": close_raft_port,
+    "firewall_extended": admit_new_members,
+    "firewall_removed": open_raft_port,
+    "cleaned_up": clean_up_after_cluster,
     "unmanaged": restore_original_unit,
     "absent": uninstall,
 }

@@ -30,11 +30,12 @@ from .._operations.rollback import check_rollback, rollback_warnings
 from .._plan.approval import check_start, plan_run
 from .._plan.downtime import rollback_steps
 from .._preflight.preflight import preflight
-from .._run.inventory import Inventory, Registered
 from .._run.request import request
+from .._run.results import Registered
+from .._run.run import Run
 
-DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
-    "back": rollback_outcome,
+DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
+    "rollback_outcome": rollback_outcome,
     "backup": backup_member,
     "chain": describe_chain,
     "config": check_config,
@@ -47,8 +48,8 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "drill": measure_drill,
     "health": summarize_run,
     "lead": check_leadership_transfer,
-    "margin": require_spare_member,
-    "others": require_peers_in_sync,
+    "spare_member": require_spare_member,
+    "peers_in_sync": require_peers_in_sync,
     "outage": recover_from_outage,
     "plan": plan_run,
     "preflight": preflight,
@@ -61,32 +62,32 @@ DECISIONS: dict[str, Callable[[Inventory], Mapping[str, object] | None]] = {
     "restart_steps": restart_order,
     "restart_scope": restart_scope,
     "restarted": restart_report,
-    "rollback_steps": lambda inventory: {"steps": rollback_steps(inventory)},
-    "start": check_start,
+    "rollback_steps": lambda run: {"steps": rollback_steps(run)},
+    "approval": check_start,
     "verify": verify_cluster,
 }
 
 
-def decide(about: str, inventory: Inventory) -> dict[str, object]:
+def decide(about: str, run: Run) -> dict[str, object]:
     """Return a decision. Raises HaError if a task that it needs has not run.
 
     A result that is missing on some members only is no error here: each decision handles that itself.
     """
     # A host that discovery could not reach runs no further tasks.
-    reached = [name for name, result in inventory.readings.items() if not _is_unreachable(result)]
+    reached = [name for name, result in run.results.discovered.items() if not _is_unreachable(result)]
     missing = [
         variable
-        for variable in inventory.needs.values()
-        if inventory.variable(variable) is None
+        for variable in run.needs.values()
+        if run.variable(variable) is None
         and reached
-        and all(inventory.registered(variable, name) is None for name in reached)
+        and all(run.results.get(variable, name) is None for name in reached)
     ]
     if missing:
         raise HaError(
             f"This task ({about}) needs the results of earlier tasks, but no member has {', '.join(missing)}. Select "
             "stages with --tags instead of --start-at-task. This task changed nothing."
         )
-    return dict(DECISIONS[about](inventory) or {})
+    return dict(DECISIONS[about](run) or {})
 
 
 def _is_unreachable(result: Registered | None) -> bool:

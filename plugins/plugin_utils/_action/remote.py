@@ -14,20 +14,20 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
 from ...module_utils._system.errors import HaError
-from .._run.inventory import Inventory
+from .._run.run import Run
 
 
 @contextlib.contextmanager
-def secrets_hidden(inventory: Inventory) -> Iterator[None]:
+def secrets_hidden(run: Run) -> Iterator[None]:
     """Turn errors of the collection into task failures, and mask texts from Ansible Vault in all errors."""
     try:
         yield
     except HaError as exc:
-        raise AnsibleActionFail(inventory.hide(exc.message)) from None
+        raise AnsibleActionFail(run.settings.hide(exc.message)) from None
     except AnsibleConnectionFailure:
         raise
     except Exception as exc:
-        shown = inventory.hide(str(exc))
+        shown = run.settings.hide(str(exc))
         if shown == str(exc):
             raise
         # Drop the cause: Ansible would print it unmasked.

@@ -8,50 +8,49 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._types.mode import Mode
 from .._config.timings import max_rtt_ms
 from .._operations import rotation
 from .._preflight import probed_ports
 from .._run.chain import MemberFacts
-from .._run.inventory import Inventory
 from .._run.request import ACTIONS
+from .._run.run import Run
 
 
-def requested_action(inventory: Inventory) -> str:
+def requested_action(run: Run) -> str:
     """Return the action among the tags of the command line, or an empty string. Several are refused later."""
-    tags = inventory.variable("ansible_run_tags") or ()
+    tags = run.variable("ansible_run_tags") or ()
     return next((action for action in ACTIONS if action in tags), "")
 
 
-def peer_ids(inventory: Inventory) -> dict[str, str]:
+def peer_ids(run: Run) -> dict[str, str]:
     """Return the peer ID of each member, empty if it is unknown. Later stages create or read missing node keys."""
-    known = dict(inventory.chain["peer_ids"])
+    known = dict(run.chain["peer_ids"])
     for variable in ("provision_unit", "node_config_peer"):
-        known.update({name: peer_id for name, peer_id in inventory.parts(variable, "peer_id").items() if peer_id})
+        known.update({name: peer_id for name, peer_id in run.results.parts(variable, "peer_id").items() if peer_id})
     return known
 
 
-def cluster_rtt_ms(inventory: Inventory) -> float:
+def cluster_rtt_ms(run: Run) -> float:
     """Return the maximum RTT that this run measured, else the one recorded for the cluster, else 0."""
     measurements = [
         measurement
         for variable in ("preflight_rtt", "node_config_rtt")
-        for of_member in inventory.parts(variable, "rtt").values()
+        for of_member in run.results.parts(variable, "rtt").values()
         for measurement in of_member
     ]
-    profile = inventory.find_sequencer_profile()
+    profile = run.find_sequencer_profile()
     return max_rtt_ms(measurements, default=float(profile["round_trip_ms"] if profile else 0))
 
 
-def has_config_inputs(inventory: Inventory) -> bool:
+def has_config_inputs(run: Run) -> bool:
     """Return whether this run has already read everything from which the members' configuration is built."""
-    if "material" not in (inventory.registered("node_config_material", inventory.sequencer) or {}):
+    if "material" not in (run.results.get("node_config_material", run.sequencer) or {}):
         return False
-    return inventory.chain["state"] == "cluster" or (
-        all(peer_ids(inventory).values()) and cluster_rtt_ms(inventory) > 0
-    )
+    return run.chain["state"] == "cluster" or (all(peer_ids(run).values()) and cluster_rtt_ms(run) > 0)
 
 
-def joiners_without_data(inventory: Inventory) -> list[MemberFacts]:
+def joiners_without_data(run: Run) -> list[MemberFacts]:
     """Return the joiners that need a copy of the block store.
 
     A joiner becomes a full node only once its copy is complete, so a running one needs none. The operator stops a full
@@ -59,32 +58,32 @@ def joiners_without_data(inventory: Inventory) -> list[MemberFacts]:
     """
     following = [
         name
-        for name, profile in inventory.profiles.items()
-        if profile["mode"] == "follower" and profile["active_state"] not in ("inactive", "failed")
+        for name, profile in run.profiles.items()
+        if profile["mode"] == Mode.FOLLOWER and profile["active_state"] not in ("inactive", "failed")
     ]
-    wanted = [name for name in inventory.chain["joining"] if name not in following]
-    return [member for member in inventory.chain["cluster"]["members"] if member["name"] in wanted]
+    wanted = [name for name in run.chain["joining"] if name not in following]
+    return [member for member in run.chain["cluster"]["members"] if member["name"] in wanted]
 
 
-def unlinked_heights(inventory: Inventory) -> list[int]:
+def unlinked_heights(run: Run) -> list[int]:
     """Return the heights at which a joiner's blocks have to be compared with the sequencer's."""
-    blocks = inventory.parts("data_sync_progress", "unlinked_blocks")
-    return sorted({int(height) for name in inventory.chain["joining"] for height in blocks[name]})
+    blocks = run.results.parts("data_sync_progress", "unlinked_blocks")
+    return sorted({int(height) for name in run.chain["joining"] for height in blocks[name]})
 
 
-def restarted_controllers(inventory: Inventory) -> list[str]:
+def restarted_controllers(run: Run) -> list[str]:
     """Return the members of a rolling restart on which Ansible itself is running."""
-    runs_controller = inventory.parts("lock_taken", "runs_controller")
-    return [name for name in inventory.variable("restart_scope")["selected"] if runs_controller[name]]
+    runs_controller = run.results.parts("lock_taken", "runs_controller")
+    return [name for name in run.variable("restart_scope")["selected"] if runs_controller[name]]
 
 
-def height_before_restart(inventory: Inventory) -> int:
+def height_before_restart(run: Run) -> int:
     """Return the highest block that a member of a rolling restart had before it, 0 if none has responded."""
-    statuses, selected = inventory.statuses("restart_before"), inventory.variable("restart_scope")["selected"]
+    statuses, selected = run.results.statuses("restart_before"), run.variable("restart_scope")["selected"]
     return max((statuses[name]["height"] or 0 for name in selected if name in statuses), default=0)
 
 
-VALUES: t.Mapping[str, t.Callable[[Inventory], object]] = {
+VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "action": requested_action,
     "has_config_inputs": has_config_inputs,
     "max_rtt_ms": cluster_rtt_ms,

@@ -43,10 +43,6 @@ _SECRET_VARIABLE = "EVNODE_SECRET"
 _MIGRATE = "run the playbook again without --tags adopt to migrate"
 
 
-class AdoptionRefusedError(HaError):
-    """The sequencer cannot be moved into a unit. Nothing was changed."""
-
-
 class Target(t.NamedTuple):
     """The inventory's settings for the new unit."""
 
@@ -77,7 +73,7 @@ def target(unit: str, overrides: Mapping[str, object], health_timeout: float) ->
 
 
 def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
-    """Return how to reach ``state``. Raises AdoptionRefusedError with the reason and a remedy."""
+    """Return how to reach ``state``. Raises HaError with the reason and a remedy."""
     adoption = facts["adoption"] or {"phase": "", "old": "", "before": "", "after": ""}
     unit, phase, old = f"{target.unit}.service", adoption["phase"], adoption["old"]
     if phase in ("adopting", "returning"):
@@ -103,7 +99,7 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
             return Plan([], sentence, compose=facts["adoption"]["compose"])
         return Plan([], sentence)
     if phase == "adopted":
-        raise AdoptionRefusedError(
+        raise HaError(
             f"The sequencer was moved into {unit}, but that unit is not running. Start it, and check its log if it "
             "exits again."
         )
@@ -183,11 +179,11 @@ def _plan_move(facts: AdoptFacts, target: Target) -> Plan:
     origin = facts["origin"]
     refusal = next(_refusals(facts, target), None) or next(_invalid_text_refusals(origin), None)
     if refusal:
-        raise AdoptionRefusedError(f"{refusal} Nothing was changed.")
+        raise HaError(f"{refusal} Nothing was changed.")
     try:
         return _build_plan(facts, target)
     except UnitFileError as exc:
-        raise AdoptionRefusedError(f"{exc.message}. Nothing was changed.") from exc
+        raise HaError(f"{exc.message}. Nothing was changed.") from exc
 
 
 def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
@@ -307,7 +303,7 @@ def _require_single_node(facts: AdoptFacts, target: Target) -> None:
     nodes = "none"
     if facts["nodes"]:
         nodes = "; ".join(f"process {node['pid']} ({node['program']}, {node['runs_as']})" for node in facts["nodes"])
-    raise AdoptionRefusedError(
+    raise HaError(
         f"Exactly one block-producing node must run on the host in evnode_sequencer, but found {nodes}. "
         + (
             "Stop those that do not belong to this chain."
@@ -436,7 +432,7 @@ class _Command:
         self.argv = self._translate_arguments()
         refusal = next(self.network.refusals(), None) if self.network else None
         if refusal:
-            raise AdoptionRefusedError(f"{refusal} Nothing was changed.")
+            raise HaError(f"{refusal} Nothing was changed.")
 
     @property
     def stays(self) -> bool:
@@ -454,7 +450,7 @@ class _Command:
         elif self.settings["signer.signer_type"].value != "file" or flags.PASSPHRASE_FLAG not in self.line.flags:
             problem = "Only a sequencer with a key file and a passphrase file can be adopted. Write the unit manually."
         if problem:
-            raise AdoptionRefusedError(f"{problem} Nothing was changed.")
+            raise HaError(f"{problem} Nothing was changed.")
 
     def _absolute(self, path: str) -> str:
         return os.path.normpath(os.path.join(self._origin["working_directory"], path))
@@ -466,7 +462,7 @@ class _Command:
         if path.startswith(f"{home}/"):
             return os.path.relpath(path, home)
         if self._origin["container"]:
-            raise AdoptionRefusedError(
+            raise HaError(
                 f"The node's block store {path} is outside its home {home}, and only the home can be moved out of a "
                 "container. Nothing was changed."
             )
@@ -482,7 +478,7 @@ class _Command:
         """Return ``_new_value`` for an argument. Refuses a path that exists only in the container's image."""
         new = self._new_value(value)
         if self._origin["container"] and _PATH.match(value) and new == value:
-            raise AdoptionRefusedError(
+            raise HaError(
                 f"The node's command line refers to {value}, which exists only in its container. Put that file into "
                 f"the node's home {self._origin['home']}, and recreate the container. Nothing was changed."
             )
@@ -532,7 +528,7 @@ class _Command:
     def _signer_path(self, value: str) -> str:
         moved = self._path_in_new_home(self._absolute(value))
         if moved is None:
-            raise AdoptionRefusedError(
+            raise HaError(
                 f"The signing key in {self._absolute(value)} is outside the node's home {self._origin['home']}, and "
                 "only the home can be moved. Nothing was changed."
             )

@@ -11,18 +11,16 @@ import typing as t
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK, as_sentence, merge_equal
-from .._run.inventory import Inventory, reason_of
+from .._run.results import reason_of
+from .._run.run import Run
 from . import sources
 from .compare import ConfigState, config_state, rollback_changes
 from .desired import Applied, carried_overrides
 from .original import Original
 from .overrides import check_inputs
 from .snapshot import Snapshot
-
-
-class ConfigError(HaError):
-    """The inventory's settings cannot be applied."""
 
 
 class ConfigCheck(t.TypedDict):
@@ -33,35 +31,35 @@ class ConfigCheck(t.TypedDict):
     states: t.Mapping[str, ConfigState]
 
 
-def by_member(inventory: Inventory, setting: str) -> dict[str, dict[str, object]]:
-    return {name: inventory.setting(setting, name) for name in inventory.names}
+def by_member(run: Run, setting: str) -> dict[str, dict[str, object]]:
+    return {name: run.settings.get(setting, name) for name in run.names}
 
 
-def planned_choices(inventory: Inventory) -> dict[str, object]:
+def planned_choices(run: Run) -> dict[str, object]:
     """Return the per-host values for the fingerprint of a plan. Variables count by name: any may be a secret."""
     choices: dict[str, object] = {
-        "environment": {name: sorted(values) for name, values in by_member(inventory, "evnode_environment").items()}
+        "environment": {name: sorted(values) for name, values in by_member(run, "evnode_environment").items()}
     }
-    shared = inventory.setting("evnode_config_overrides")
-    overrides = by_member(inventory, "evnode_config_overrides")
+    shared = run.settings.get("evnode_config_overrides")
+    overrides = by_member(run, "evnode_config_overrides")
     if differing := {name: values for name, values in overrides.items() if values != shared}:
         choices["member_config"] = differing
     return choices
 
 
-def override_errors(inventory: Inventory) -> list[str]:
+def override_errors(run: Run) -> list[str]:
     """Return a message with its remedy for each invalid override or variable in the inventory."""
-    original, settings = _find_original(inventory), None
+    original, settings = _find_original(run), None
     if original:
         with contextlib.suppress(HaError):
             settings = Snapshot(original.yaml, original.arguments, {}).settings()
     # A new binary may have settings that the installed one lacks.
-    readings = [] if inventory.setting("evnode_program") else sources.readings_of(inventory).values()
+    readings = [] if run.settings.get("evnode_program") else sources.readings_of(run).values()
     types = {key: kind for on_disk in readings for key, kind in (on_disk["setting_types"] or {}).items()}
-    profile = inventory.find_sequencer_profile()
+    profile = run.find_sequencer_profile()
     results = check_inputs(
-        by_member(inventory, "evnode_config_overrides"),
-        by_member(inventory, "evnode_environment"),
+        by_member(run, "evnode_config_overrides"),
+        by_member(run, "evnode_environment"),
         types,
         settings,
         profile["namespaces"]["header"] if profile else None,
@@ -72,45 +70,45 @@ def override_errors(inventory: Inventory) -> list[str]:
         for result in merge_equal(results)
         if result.severity == BLOCK
     ]
-    return list(inventory.hide(messages))
+    return list(run.settings.hide(messages))
 
 
 def config_states(
-    inventory: Inventory, *, is_invalid: bool | None = None, addresses: Mapping[str, str] | None = None
+    run: Run, *, is_invalid: bool | None = None, addresses: Mapping[str, str] | None = None
 ) -> dict[str, ConfigState]:
     """Return the state of each member that was read. An invalid inventory counts as no change."""
-    is_invalid = bool(override_errors(inventory)) if is_invalid is None else is_invalid
-    original, states = _find_original(inventory), {}
-    for name, on_disk in sources.cluster_readings(inventory).items():
-        if on_disk["mode"] != "raft":
+    is_invalid = bool(override_errors(run)) if is_invalid is None else is_invalid
+    original, states = _find_original(run), {}
+    for name, on_disk in sources.cluster_readings(run).items():
+        if on_disk["mode"] != Mode.RAFT:
             continue
-        inputs = sources.inventory_inputs(inventory, name)
-        address = (addresses or {}).get(name) or inventory.addresses[name]
+        inputs = sources.inventory_inputs(run, name)
+        address = (addresses or {}).get(name) or run.addresses[name]
         try:
             if original:
-                inputs = sources.inputs_of(inventory, name, original, is_invalid=is_invalid)
+                inputs = sources.inputs_of(run, name, original, is_invalid=is_invalid)
             states[name] = config_state(original, inputs, address, on_disk)
         except HaError:
             # The message may quote a flag with its secret.
             states[name] = config_state(None, inputs, address, on_disk)
             states[name]["drift"] = [f"A flag in {on_disk['unit']}.service or args.env has an invalid value."]
-    return dict(inventory.hide(states))
+    return dict(run.settings.hide(states))
 
 
-def check_config(inventory: Inventory) -> ConfigCheck:
-    """Return what applying the inventory changes. Raises ConfigError if it is invalid and ``strict`` is set."""
-    errors = override_errors(inventory)
-    if errors and inventory.values["strict"]:
-        raise ConfigError("\n".join([*errors, "The configuration was not changed."]))
-    states = config_states(inventory, is_invalid=bool(errors))
+def check_config(run: Run) -> ConfigCheck:
+    """Return what applying the inventory changes. Raises HaError if it is invalid and ``strict`` is set."""
+    errors = override_errors(run)
+    if errors and run.values["strict"]:
+        raise HaError("\n".join([*errors, "The configuration was not changed."]))
+    states = config_states(run, is_invalid=bool(errors))
     lines = _format_warnings(errors)
     try:
-        lines += _derivation_note(inventory, sources.original_of(inventory))
+        lines += _derivation_note(run, sources.original_of(run))
     except HaError as exc:
-        if inventory.values["strict"]:
+        if run.values["strict"]:
             raise
         lines.append(f"WARNING: {exc.message}")
-    for name, result in inventory.results("node_config_on_disk").items():
+    for name, result in run.results.by_member("node_config_on_disk").items():
         if result and (reason := reason_of(result)):
             lines.append(f"WARNING: The configuration of {name} could not be read: {reason}")
     lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
@@ -119,26 +117,26 @@ def check_config(inventory: Inventory) -> ConfigCheck:
     restarts = [
         name for name, state in states.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))
     ]
-    if restarts and "restart" in inventory.run_tags:
+    if restarts and "restart" in run.tags.selected:
         lines.append(f"This takes a restart of {', '.join(restarts)}.")
     elif restarts:
         lines.append(
             f"This takes a restart of {', '.join(restarts)}. A run without tags restarts only followers, without "
-            f"downtime. To restart the leader too, run: {inventory.values['commands']['restart']}"
+            f"downtime. To restart the leader too, run: {run.commands['restart']}"
         )
     if states and not lines:
         lines = [f"The configuration of {', '.join(states)} matches the inventory."]
-    lines += _earlier_version_note(inventory)
+    lines += _earlier_version_note(run)
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
 
-def report_restarts(inventory: Inventory) -> dict[str, list[str]]:
+def report_restarts(run: Run) -> dict[str, list[str]]:
     """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
-    before: Mapping[str, ConfigState] = inventory.variable("node_config_checked").get("states") or {}
-    after = config_states(inventory)
+    before: Mapping[str, ConfigState] = run.variable("node_config_checked").get("states") or {}
+    after = config_states(run)
     reasons = {
         name: str((result or {}).get("restart_reason") or "")
-        for name, result in inventory.results("node_config_written").items()
+        for name, result in run.results.by_member("node_config_written").items()
     }
     restarted = {
         name: [reasons[name]]
@@ -147,40 +145,38 @@ def report_restarts(inventory: Inventory) -> dict[str, list[str]]:
     }
     lines = _section("Restarted:", restarted) + _section("Restart pending:", _pending_restarts(after))
     if _pending_restarts(after):
-        lines.append(f"To complete the change with a rolling restart, run: {inventory.values['commands']['restart']}")
+        lines.append(f"To complete the change with a rolling restart, run: {run.commands['restart']}")
     return {"lines": lines}
 
 
-def rollback_check(inventory: Inventory) -> ConfigCheck:
+def rollback_check(run: Run) -> ConfigCheck:
     """Return what a rollback does to the settings. Never raises, because a rollback is the emergency exit."""
-    errors, name = override_errors(inventory), inventory.sequencer
+    errors, name = override_errors(run), run.sequencer
     lines = _format_warnings(errors)
     try:
-        original = sources.original_of(inventory)
-        inputs = sources.inputs_of(inventory, name, original, is_invalid=bool(errors))
-        on_disk = sources.readings_of(inventory).get(name)
+        original = sources.original_of(run)
+        inputs = sources.inputs_of(run, name, original, is_invalid=bool(errors))
+        on_disk = sources.readings_of(run).get(name)
         if not on_disk:
-            raise ConfigError(f"the configuration of {name} could not be read")
-        changes = rollback_changes(
-            sources.after_rollback(inventory, is_invalid=bool(errors)), original, inputs, on_disk
-        )
+            raise HaError(f"the configuration of {name} could not be read")
+        changes = rollback_changes(sources.after_rollback(run, is_invalid=bool(errors)), original, inputs, on_disk)
     except HaError as exc:
         lines.append(f"WARNING: The rollback may revert settings, because they could not be compared: {exc.message}")
         return {"invalid": bool(errors), "lines": lines, "states": {}}
-    lines += _derivation_note(inventory, original)
+    lines += _derivation_note(run, original)
     kept = [key for key in carried_overrides(inputs.overrides) if key not in changes]
     if kept:
         lines.append(f"The single sequencer on {name} keeps these overrides: {', '.join(kept)}.")
     if changes:
-        until = ", until the new cluster starts" if inventory.chain["state"] == "regroup" else ""
+        until = ", until the new cluster starts" if run.chain["state"] == "regroup" else ""
         lines.append(f"WARNING: These settings change when {name} becomes the single sequencer{until}:")
         lines += [f"  {change}" for change in changes.values()]
     return {"invalid": bool(errors), "lines": lines, "states": {}}
 
 
-def _find_original(inventory: Inventory) -> Original | None:
+def _find_original(run: Run) -> Original | None:
     try:
-        return sources.original_of(inventory)
+        return sources.original_of(run)
     except HaError:
         return None
 
@@ -192,10 +188,10 @@ def _format_warnings(errors: Sequence[str]) -> list[str]:
     return [heading, *(f"  {error}" for error in errors)]
 
 
-def _derivation_note(inventory: Inventory, original: Original) -> list[str]:
-    if not original.derived or any(on_disk["original"] for on_disk in sources.cluster_readings(inventory).values()):
+def _derivation_note(run: Run, original: Original) -> list[str]:
+    if not original.derived or any(on_disk["original"] for on_disk in sources.cluster_readings(run).values()):
         return []
-    keys = carried_overrides(inventory.setting("evnode_config_overrides", original.host))
+    keys = carried_overrides(run.settings.get("evnode_config_overrides", original.host))
     note = (
         "The first sequencer's configuration is not available, so the original configuration is derived from the "
         f"member {original.host}. It includes the overrides that were applied to that member."
@@ -205,15 +201,15 @@ def _derivation_note(inventory: Inventory, original: Original) -> list[str]:
     ]
 
 
-def _earlier_version_note(inventory: Inventory) -> list[str]:
+def _earlier_version_note(run: Run) -> list[str]:
     """Announce what the comparison does not show: changes to the generated settings, and the store link."""
-    readings = sources.cluster_readings(inventory)
-    names = [name for name, on_disk in readings.items() if on_disk["mode"] == "raft" and not Applied.of(on_disk)]
+    readings = sources.cluster_readings(run)
+    names = [name for name, on_disk in readings.items() if on_disk["mode"] == Mode.RAFT and not Applied.of(on_disk)]
     note = (
         f"An earlier version of the collection configured {', '.join(names)}. If the settings that the collection "
         "generates have changed since (such as the block store path), updating them takes a restart."
     )
-    path = (inventory.chain.get("sequencer") or {}).get("db_path")
+    path = (run.chain.get("sequencer") or {}).get("db_path")
     warning = (
         f"WARNING: With this version, {path} is a symlink on every member, so a backup of it contains no blocks. Add "
         f"{path}.store to your backup jobs. See docs/operate/backup.md#existing-backup-jobs."

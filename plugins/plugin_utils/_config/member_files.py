@@ -26,6 +26,7 @@ from ...module_utils._system import unit_file
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import join_address
 from ...module_utils._system.paths import FIRST_ELECTION_TIMEOUT_S, LEASE_S, MAX_FIRST_ELECTION_S
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._run.chain import MemberFacts
 from . import effective as _effective
@@ -61,10 +62,6 @@ _MANAGED_SETTINGS = {
 NODE_ID = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*\Z")
 # Settings that the node refuses beside others on a command line, or that are not settings of the file.
 _FILE_ONLY = frozenset({"clear_cache", "node.catchup_timeout", "node.light"})
-
-
-class MemberConfigError(HaError):
-    """A member's configuration cannot be built from the given input."""
 
 
 class Member(t.NamedTuple):
@@ -118,22 +115,20 @@ def has_long_timeouts(request: Request) -> bool:
 
 
 def read_arguments(encoded: str) -> list[str]:
-    """Return every argument after the binary, from the material of sequencer_info. Raises MemberConfigError."""
+    """Return every argument after the binary, from the material of sequencer_info. Raises HaError."""
     try:
         return [str(word) for word in json.loads(base64.b64decode(encoded, validate=True))]
     except (ValueError, TypeError) as exc:
-        raise MemberConfigError(
-            "arguments is not what sequencer_info returned; pass material.arguments as it is"
-        ) from exc
+        raise HaError("arguments is not what sequencer_info returned; pass material.arguments as it is") from exc
 
 
 def members_from(items: Sequence[MemberFacts]) -> list[Member]:
-    """Check the members and return them. Raises MemberConfigError for the first problem."""
+    """Check the members and return them. Raises HaError for the first problem."""
     members = []
     for item in items:
         missing = [key for key in ("name", "node_id", "address", "peer_id") if not item.get(key)]
         if missing:
-            raise MemberConfigError(
+            raise HaError(
                 f"members: {item.get('name') or item} has no {', '.join(missing)}; run the peer_ids stage first"
             )
         members.append(
@@ -150,17 +145,15 @@ def members_from(items: Sequence[MemberFacts]) -> list[Member]:
         for member in members:
             value = str(getattr(member, what))
             if value in seen:
-                raise MemberConfigError(
-                    f"{member.name} and {seen[value]} have the same {what} {value}; it must be unique"
-                )
+                raise HaError(f"{member.name} and {seen[value]} have the same {what} {value}; it must be unique")
             seen[value] = member.name
     for member in members:
         if not NODE_ID.match(member.node_id):
-            raise MemberConfigError(
+            raise HaError(
                 f"{member.name}: node_id {member.node_id!r} may only contain letters, digits, '.', '-' and '_'"
             )
     if sum(member.sequencer for member in members) != 1:
-        raise MemberConfigError("members: exactly one must be the sequencer; check the group evnode_sequencer")
+        raise HaError("members: exactly one must be the sequencer; check the group evnode_sequencer")
     return members
 
 
@@ -168,7 +161,7 @@ def _address(address: object, name: str) -> str:
     text = str(address).strip("[]")
     problem = address_problem(text)
     if problem:
-        raise MemberConfigError(f"{name}: the member needs a private IP address, but its address is {problem}")
+        raise HaError(f"{name}: the member needs a private IP address, but its address is {problem}")
     return str(ipaddress.ip_address(text))
 
 
@@ -218,16 +211,16 @@ def override_problems(overrides: Mapping[str, object]) -> dict[str, str]:
 
 
 def build(request: Request, modes: Sequence[str] = MODES) -> dict[str, ModeFiles]:
-    """Return the files of each requested mode. Raises MemberConfigError, which names the invalid setting.
+    """Return the files of each requested mode. Raises HaError, which names the invalid setting.
 
     The mode ``single`` is for a host with the collection's unit. For the operator's own unit, see ``desired``.
     """
     builder = _Builder(request)
     mode_files = {}
     for mode in modes:
-        if mode == "single":
+        if mode == Mode.SINGLE:
             mode_files[mode] = ModeFiles(builder.single_arguments(), builder.yaml(builder.single_settings(), mode))
-        elif mode == "follower":
+        elif mode == Mode.FOLLOWER:
             mode_files[mode] = ModeFiles(builder.follower_arguments(), builder.yaml(builder.follower_settings(), mode))
         else:
             text = builder.yaml(builder.raft_settings(), mode)
@@ -244,7 +237,7 @@ class _Builder:
         try:
             document = _node_yaml.load(request.base)
         except _node_yaml.NodeYamlError as exc:
-            raise MemberConfigError(
+            raise HaError(
                 f"{request.profile.get('yaml_path')} on the sequencer cannot be used: {exc.message}; "
                 f"{exc.consequence}, so correct it first"
             ) from exc
@@ -252,26 +245,24 @@ class _Builder:
         self.me = self._member(request.member)
         self.origin = request.origin_address or next(member.address for member in self.members if member.sequencer)
         for key, remedy in override_problems(request.overrides).items():
-            raise MemberConfigError(f"{key} in evnode_config_overrides would have no effect; {remedy}")
+            raise HaError(f"{key} in evnode_config_overrides would have no effect; {remedy}")
         settings = {**_effective.file_settings(self.line.flags), **request.overrides}
         self.document = _node_yaml.with_settings(document, settings)
         self.settings = _effective.effective({}, _node_yaml.flatten(self.document))
         self.listen = str(self._value("p2p.listen_address"))
         _effective.port_of(self.listen, "p2p.listen_address")
         if not re.match(r"/(ip4|ip6)/[^/]+/(tcp|udp)/[0-9]+", self.listen):
-            raise MemberConfigError(
-                f"p2p.listen_address {self.listen!r} must be an address such as /ip4/0.0.0.0/tcp/7676"
-            )
+            raise HaError(f"p2p.listen_address {self.listen!r} must be an address such as /ip4/0.0.0.0/tcp/7676")
         for _rule, finding, remedy, _restarts in unfit(
             self.settings, (request.profile.get("namespaces") or {}).get("header")
         ):
-            raise MemberConfigError(f"{finding}; {remedy}")
+            raise HaError(f"{finding}; {remedy}")
 
     def _member(self, name: str) -> Member:
         for member in self.members:
             if member.name == name:
                 return member
-        raise MemberConfigError(f"{name} is not among the members; check the inventory")
+        raise HaError(f"{name} is not among the members; check the inventory")
 
     def _value(self, key: str) -> object:
         return self.settings[key].value
@@ -323,7 +314,7 @@ class _Builder:
             f"# Written by evnode.sequencer_ha for {self.me.name}, mode {mode}, from the sequencer's evnode.yaml.\n"
             "# Changes here are overwritten. Set evnode_config_overrides in the inventory instead.\n"
         )
-        if mode == "raft":
+        if mode == Mode.RAFT:
             head += legacy_comments(self.raft_state())
         return (head + _node_yaml.dump(_node_yaml.with_settings(self.document, settings))).encode("utf-8")
 

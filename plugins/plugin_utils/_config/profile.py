@@ -19,6 +19,7 @@ from ...module_utils._node import flags
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import port_number, split_address
 from ...module_utils._system.paths import CONFIG_DIR
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Problem, Profile, SettingFacts
 from ...module_utils._types.readings import NO_ANSWER, Probed, ProbeRequest, ProbeResult, Raw
 from .._findings.finding import Rule
@@ -139,7 +140,7 @@ class Reading:
             # A cluster member without a quorum never answers, so do not wait for it.
             "timeout_s": _STARTUP_TIMEOUT_S if self.is_alone else 0,
             "stale_s": self.stale_s(),
-            "is_member": self.raw["mode"] == "raft",
+            "is_member": self.raw["mode"] == Mode.RAFT,
             # A joiner does the same work for each block, which takes long with an execution client.
             "unit": self.raw["unit"] if self.is_alone and self.execution and self.logs_blocks() else "",
             # If the node runs as another account, that one may have replaced the binary, so the unit's must not run it.
@@ -431,7 +432,7 @@ class Reading:
     @property
     def is_alone(self) -> bool:
         """Whether this node is, or should be, a single sequencer."""
-        return self.raw["mode"] in ("unmanaged", "single")
+        return self.raw["mode"] in (Mode.UNMANAGED, Mode.SINGLE)
 
     @property
     def _longest_interval_s(self) -> float:

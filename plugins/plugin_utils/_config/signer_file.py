@@ -20,10 +20,6 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from ...module_utils._system.errors import HaError
 
 
-class SignerFileError(HaError):
-    """The signing key cannot be re-encrypted."""
-
-
 def reencrypt(signer: bytes, passphrase: bytes, new_passphrase: bytes) -> bytes:
     """Return the key file for the new passphrase; the same file if that passphrase already decrypts it."""
     try:
@@ -33,12 +29,12 @@ def reencrypt(signer: bytes, passphrase: bytes, new_passphrase: bytes) -> bytes:
             return signer
         key = _decrypt(passphrase, salt, nonce, encrypted)
     except (ValueError, LookupError, TypeError):
-        raise SignerFileError(
+        raise HaError(
             "The sequencer's signing key is damaged, or has an old format without a salt. Restore it from another "
             "member, or convert it with the node's 'keys export' and 'keys import' on an offline machine"
         ) from None
     if key is None:
-        raise SignerFileError(
+        raise HaError(
             "Neither the current nor the new passphrase decrypts the sequencer's signing key. Copy the key and its "
             "passphrase file from another member"
         )
@@ -71,7 +67,7 @@ def _cipher(passphrase: bytes, salt: bytes) -> AESGCM:
 
         kdf = Argon2id(salt=salt, length=32, iterations=3, lanes=4, memory_cost=32 * 1024)
     except (ImportError, UnsupportedAlgorithm):
-        raise SignerFileError(
+        raise HaError(
             "Rotating the passphrase needs Argon2id, which the controller's Python package cryptography lacks. "
             "Install version 44 or later with pip"
         ) from None

@@ -12,9 +12,10 @@ from __future__ import annotations
 import base64
 from collections.abc import Mapping
 
-from ...module_utils._member.mode import LOST
 from ...module_utils._types.config import OnDisk
-from .._run.inventory import Inventory, reason_of
+from ...module_utils._types.mode import Mode
+from .._run.results import reason_of
+from .._run.run import Run
 from .desired import Inputs, desired, last_applied, single_arguments, single_yaml
 from .member_files import read_arguments
 from .original import Original, OriginalError, has_own_unit, of_cluster, without_generated
@@ -23,45 +24,45 @@ from .snapshot import APPLICATION_FLAGS, Snapshot, as_texts
 _ON_DISK = "node_config_on_disk"
 
 
-def readings_of(inventory: Inventory) -> dict[str, OnDisk]:
+def readings_of(run: Run) -> dict[str, OnDisk]:
     """Return the configuration on disk of each host that was read."""
-    return {name: on_disk for name, on_disk in inventory.parts(_ON_DISK, "config").items() if on_disk}
+    return {name: on_disk for name, on_disk in run.results.parts(_ON_DISK, "config").items() if on_disk}
 
 
-def cluster_readings(inventory: Inventory, fresh: Mapping[str, OnDisk] | None = None) -> dict[str, OnDisk]:
+def cluster_readings(run: Run, fresh: Mapping[str, OnDisk] | None = None) -> dict[str, OnDisk]:
     """Return the readings of the members of the newest cluster; none while a single sequencer runs."""
-    readings = {**readings_of(inventory), **(fresh or {})}
+    readings = {**readings_of(run), **(fresh or {})}
     members = {
         name: on_disk
         for name, on_disk in readings.items()
         # The sequencer's host is a full node while it fetches blocks for a rollback.
-        if on_disk["mode"] in ("raft", LOST) or (name == inventory.sequencer and on_disk["mode"] == "follower")
+        if on_disk["mode"] in (Mode.RAFT, Mode.LOST) or (name == run.sequencer and on_disk["mode"] == Mode.FOLLOWER)
     }
-    sequencer = readings.get(inventory.sequencer)
-    if sequencer and sequencer["mode"] in ("single", "unmanaged") and not members.keys() & (fresh or {}):
+    sequencer = readings.get(run.sequencer)
+    if sequencer and sequencer["mode"] in (Mode.SINGLE, Mode.UNMANAGED) and not members.keys() & (fresh or {}):
         return {}
     newest = max((on_disk["cluster"] for on_disk in members.values()), default=0)
     return {name: on_disk for name, on_disk in members.items() if on_disk["cluster"] == newest}
 
 
-def running_sequencer(inventory: Inventory) -> Original:
+def running_sequencer(run: Run) -> Original:
     """Return the configuration of the single sequencer, exactly as it runs. Raises OriginalError."""
-    name = inventory.sequencer
-    material = (inventory.registered("node_config_material", name) or {}).get("material")
-    on_disk = inventory.registered(_ON_DISK, name)
+    name = run.sequencer
+    material = (run.results.get("node_config_material", name) or {}).get("material")
+    on_disk = run.results.get(_ON_DISK, name)
     # Without that reading it is unknown whether these are the files of a single sequencer.
     if not material or (on_disk is not None and "config" not in on_disk):
         raise OriginalError(f"The configuration of {name} could not be read: {reason_of(on_disk) or 'no result'}")
     # The unit gets the directory from discovery, and later runs trust the relative paths that are resolved against it.
     directory = material.get("working_directory")
-    if directory and directory != inventory.sequencer_profile["working_directory"]:
+    if directory and directory != run.sequencer_profile["working_directory"]:
         raise OriginalError(
             f"The working directory of the node on {name} has changed during this run, to {directory}. Find out why, "
             "then run the playbook again."
         )
     return Original(
         host=name,
-        address=inventory.addresses[name],
+        address=run.addresses[name],
         yaml=base64.b64decode(material["base"]),
         arguments=read_arguments(material["arguments"]),
         environment=material.get("environment") or [],
@@ -69,74 +70,74 @@ def running_sequencer(inventory: Inventory) -> Original:
     )
 
 
-def original_of(inventory: Inventory, fresh: Mapping[str, OnDisk] | None = None) -> Original:
+def original_of(run: Run, fresh: Mapping[str, OnDisk] | None = None) -> Original:
     """Return the original configuration. ``fresh``: readings that are newer than the run's. Raises OriginalError.
 
     A membership change reads the hosts before its rollback, so the new cluster keeps the original of the old one.
     """
-    extra_peers = inventory.setting("evnode_extra_peers")
-    readings = cluster_readings(inventory, fresh)
+    extra_peers = run.settings.get("evnode_extra_peers")
+    readings = cluster_readings(run, fresh)
     try:
-        found = of_cluster(readings, inventory.sequencer, inventory.addresses, extra_peers)
+        found = of_cluster(readings, run.sequencer, run.addresses, extra_peers)
     except OriginalError:
-        if "rollback" not in inventory.run_tags:
+        if "rollback" not in run.tags.selected:
             raise
         # A rollback needs only the current settings, which the members' files have too.
         readings = {name: {**on_disk, "original": None} for name, on_disk in readings.items()}
-        found = of_cluster(readings, inventory.sequencer, inventory.addresses, extra_peers)
+        found = of_cluster(readings, run.sequencer, run.addresses, extra_peers)
         found = found._replace(derived=True) if found else None
     if found:
         return found
-    running = running_sequencer(inventory)
-    on_disk = readings_of(inventory).get(inventory.sequencer)
+    running = running_sequencer(run)
+    on_disk = readings_of(run).get(run.sequencer)
     if on_disk and on_disk["provisioned"]:
-        return without_generated(running, inventory.addresses.values(), extra_peers)
+        return without_generated(running, run.addresses.values(), extra_peers)
     return running
 
 
-def inventory_inputs(inventory: Inventory, name: str) -> Inputs:
-    overrides = inventory.setting("evnode_config_overrides", name)
-    application_flags = inventory.setting("evnode_application_flags", name)
-    extra_peers = inventory.setting("evnode_extra_peers")
+def inventory_inputs(run: Run, name: str) -> Inputs:
+    overrides = run.settings.get("evnode_config_overrides", name)
+    application_flags = run.settings.get("evnode_application_flags", name)
+    extra_peers = run.settings.get("evnode_extra_peers")
     values = [*overrides.items(), (APPLICATION_FLAGS, application_flags), ("p2p.peers", extra_peers)]
     return Inputs(
         overrides=overrides,
         application_flags=application_flags,
-        environment=as_texts(inventory.setting("evnode_environment", name)),
+        environment=as_texts(run.settings.get("evnode_environment", name)),
         extra_peers=extra_peers,
-        vaulted=sorted({key for key, value in values if inventory.hide(value) != value}),
+        vaulted=sorted({key for key, value in values if run.settings.hide(value) != value}),
     )
 
 
-def inputs_of(inventory: Inventory, name: str, original: Original, *, is_invalid: bool = False) -> Inputs:
+def inputs_of(run: Run, name: str, original: Original, *, is_invalid: bool = False) -> Inputs:
     """Return the inputs that this run applies: the inventory's, or the last applied ones if those are invalid."""
-    inputs = inventory_inputs(inventory, name)
-    checked = inventory.variable("node_config_checked") or {}
+    inputs = inventory_inputs(run, name)
+    checked = run.variable("node_config_checked") or {}
     # A rollback continues if the check itself has failed.
     if not (is_invalid or checked.get("invalid") or checked.get("failed")):
         return inputs
-    readings = cluster_readings(inventory)
+    readings = cluster_readings(run)
     # A host that is not a member yet gets the settings of one that is.
-    return last_applied(original, readings.get(name) or readings.get(inventory.sequencer), inputs)
+    return last_applied(original, readings.get(name) or readings.get(run.sequencer), inputs)
 
 
-def desired_settings(inventory: Inventory, name: str) -> dict[str, object]:
+def desired_settings(run: Run, name: str) -> dict[str, object]:
     """Return the operator's settings for a member, by dotted key."""
-    original = original_of(inventory)
-    return desired(original, inputs_of(inventory, name, original), inventory.addresses[name]).settings()
+    original = original_of(run)
+    return desired(original, inputs_of(run, name, original), run.addresses[name]).settings()
 
 
-def after_rollback(inventory: Inventory, *, is_invalid: bool = False) -> Snapshot:
+def after_rollback(run: Run, *, is_invalid: bool = False) -> Snapshot:
     """Return the operator's configuration with which a rollback starts the single sequencer."""
-    name, original = inventory.sequencer, original_of(inventory)
-    inputs, on_disk = inputs_of(inventory, name, original, is_invalid=is_invalid), readings_of(inventory).get(name)
+    name, original = run.sequencer, original_of(run)
+    inputs, on_disk = inputs_of(run, name, original, is_invalid=is_invalid), readings_of(run).get(name)
     if not on_disk or not has_own_unit(on_disk):
-        return desired(original, inputs, inventory.addresses[name])
+        return desired(original, inputs, run.addresses[name])
     foreign = on_disk["foreign_yaml"]
     text = base64.b64decode(foreign["yaml"]) if foreign else single_yaml(original, inputs.overrides)
     return Snapshot(text, single_arguments(original, inputs, on_disk["unit_arguments"]), {})
 
 
-def rollback_settings(inventory: Inventory) -> dict[str, object]:
+def rollback_settings(run: Run) -> dict[str, object]:
     """Return the settings of ``after_rollback``, by dotted key."""
-    return after_rollback(inventory).settings()
+    return after_rollback(run).settings()

@@ -13,9 +13,10 @@ from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
-from .._run.inventory import Inventory
 from .._run.members import Host, quorum
+from .._run.run import Run
 
 REPLACE_HINT = "If a host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 
@@ -23,37 +24,33 @@ _CLUSTER_ACTIONS = frozenset({"drill", "lead", "rebuild", "restart", "rotate"})
 _WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "restart"})
 
 
-class AvailabilityError(HaError):
-    """The action could cost the cluster its quorum. Nothing was changed."""
-
-
 def tolerated_members(
-    inventory: Inventory, stages: AbstractSet[str], hosts: Mapping[str, Host], unread: Mapping[str, str]
+    run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], unread: Mapping[str, str]
 ) -> list[str]:
     """Return the unreadable members that this run works without; none if it needs all of them.
 
-    Raises AvailabilityError if restarting one more member would leave no quorum.
+    Raises HaError if restarting one more member would leave no quorum.
     """
     size = _cluster_size(hosts)
     if not unread or not size or not stages or not stages <= _WORK_WITH_MEMBERS_DOWN:
         return []
     reasons = "; ".join(f"{name}: {reason.rstrip('.')}" for name, reason in unread.items())
     if size - len(unread) <= quorum(size):
-        raise AvailabilityError(
+        raise HaError(
             f"Some members could not be queried: {reasons}. {describe_quorum(size, size - len(unread))} Nothing was "
             f"changed. Bring back {', '.join(unread)} and run the same command again. {REPLACE_HINT}"
         )
-    if inventory.sequencer in unread:
-        raise AvailabilityError(
+    if run.sequencer in unread:
+        raise HaError(
             f"Some members could not be queried: {reasons}. The cluster has enough other members, but this run reads "
-            f"the node's settings from the host in evnode_sequencer. Move {inventory.sequencer} to evnode_joiners and "
+            f"the node's settings from the host in evnode_sequencer. Move {run.sequencer} to evnode_joiners and "
             "a running member to evnode_sequencer, then run the same command again. Nothing was changed."
         )
     return list(unread)
 
 
 def require_membership(
-    inventory: Inventory, stages: AbstractSet[str], hosts: Mapping[str, Host], missing: Sequence[str], differences: str
+    run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], missing: Sequence[str], differences: str
 ) -> None:
     """Refuse an action on a cluster whose members are not those of the inventory.
 
@@ -63,14 +60,14 @@ def require_membership(
     action = min(stages & _CLUSTER_ACTIONS, default=None)
     if action is None or not differences:
         return
-    remedy = f"To change the members to those of the inventory, run {inventory.values['commands']['migrate']}"
+    remedy = f"To change the members to those of the inventory, run {run.commands['migrate']}"
     if missing:
         size, names = _cluster_size(hosts), ", ".join(missing)
         remedy = f"Put {names} back into the inventory, even if the host is down."
         if size - len(missing) <= quorum(size):
             remedy = f"{describe_quorum(size, size - len(missing))} Put {names} back into the inventory."
         remedy = f"Removing a host from the inventory does not remove its vote. {remedy} {REPLACE_HINT}"
-    raise AvailabilityError(
+    raise HaError(
         f"--tags {action} needs an inventory that matches the Raft membership. {differences} Nothing was changed. "
         f"{remedy}"
     )
@@ -107,7 +104,7 @@ def require_recorded_settings(profiles: Mapping[str, Profile], peer_ids: Mapping
         if not all(profile["raft_timings"].values())
     ]
     if missing:
-        raise AvailabilityError(
+        raise HaError(
             f"Cannot write the configuration while {', '.join(peer_ids)} is unreachable, because the members' "
             f"evnode.yaml files lack {' and '.join(missing)}. Nothing was changed. Bring the host back and run the "
             f"same command again. {REPLACE_HINT}"
@@ -116,5 +113,5 @@ def require_recorded_settings(profiles: Mapping[str, Profile], peer_ids: Mapping
 
 def _cluster_size(hosts: Mapping[str, Host]) -> int:
     """Return the number of members in the newest cluster that any host runs in, 0 if there is none."""
-    sizes = [(host.cluster, len(host.membership)) for host in hosts.values() if host.mode == "raft"]
+    sizes = [(host.cluster, len(host.membership)) for host in hosts.values() if host.mode == Mode.RAFT]
     return max(sizes, default=(0, 0))[1]

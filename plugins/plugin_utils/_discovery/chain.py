@@ -12,9 +12,9 @@ from collections.abc import Set as AbstractSet
 from datetime import datetime, timezone
 
 from ...module_utils._member.member import profile_of
-from ...module_utils._member.mode import LOST
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import join_address
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import EmptyProfile, Profile
 from .._config.secret_files import secret_files, sources
 from .._health import table as _status_table
@@ -24,10 +24,11 @@ from .._preflight.sequencer_problems import CHAIN_STALLED
 from .._run import members as _members
 from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, Cluster, Endpoint
-from .._run.inventory import Inventory, cluster_suffix, unreadable
 from .._run.members import Host, hosts_from
 from .._run.request import PREPARE, STAGES
+from .._run.results import unreadable
 from .._run.rules import RULES
+from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import value
 from . import availability as _availability
 
@@ -35,22 +36,18 @@ CHANGING = frozenset({"provision", "secrets", "sync", "config", "cutover", "fina
 """Stages that change hosts."""
 
 
-class ChainError(HaError):
-    """The run was refused before it changed anything; the message says why."""
-
-
-def describe_chain(inventory: Inventory) -> ChainFacts:
-    """Return the result of discovery, which all later stages use. Raises ChainError."""
-    for result in inventory.readings.values():
+def describe_chain(run: Run) -> ChainFacts:
+    """Return the result of discovery, which all later stages use. Raises HaError."""
+    for result in run.results.discovered.values():
         if (result or {}).get("unsafe"):
-            raise ChainError(result["msg"])
-    _refuse_limit(inventory)
-    _refuse_different_settings(inventory)
-    profiles = inventory.profiles
-    hosts, sequencer = hosts_from({name: profiles.get(name) for name in inventory.names}), inventory.sequencer
+            raise HaError(result["msg"])
+    _refuse_limit(run)
+    _refuse_different_settings(run)
+    profiles = run.profiles
+    hosts, sequencer = hosts_from({name: profiles.get(name) for name in run.names}), run.sequencer
     profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
-    stages = _stages(inventory)
+    stages = _stages(run)
     outdated = _members.find_outdated_sequencer(hosts, sequencer)
     state = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
     if state == "unknown" and _members.is_full_node_of_own_cluster(hosts, sequencer):
@@ -62,16 +59,16 @@ def describe_chain(inventory: Inventory) -> ChainFacts:
                 "finding": f"If a rebuild of {sequencer} was interrupted, run it again.",
                 "remedy": f"Otherwise: {outdated['finding']} {outdated['remedy']}",
             }
-    unread = unreadable(inventory.readings, "sequencer")
-    down = _availability.tolerated_members(inventory, stages, hosts, unread)
+    unread = unreadable(run.results.discovered, "sequencer")
+    down = _availability.tolerated_members(run, stages, hosts, unread)
     if not down:
-        _refuse_unread_members(inventory, stages, unread, hosts)
-    elif state == "committed" and all(mode == "raft" for name, mode in modes.items() if name not in down):
+        _refuse_unread_members(run, stages, unread, hosts)
+    elif state == "committed" and all(mode == Mode.RAFT for name, mode in modes.items() if name not in down):
         state = "cluster"
-    _refuse_without_cluster(inventory, stages, state)
+    _refuse_without_cluster(run, stages, state)
     changes = bool(CHANGING & stages)
     newest = max((host.cluster for host in hosts.values()), default=0)
-    earlier = inventory.find_chain()
+    earlier = run.find_chain()
     chain: ChainFacts = {
         "run": earlier["run"] if earlier else datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ"),
         "changes": changes,
@@ -79,18 +76,17 @@ def describe_chain(inventory: Inventory) -> ChainFacts:
         "producing": _describe_producer(sequencer, profile, state),
         "before": _status_table.rows_from_modes(modes),
         "sequencer": profile or EmptyProfile(),
-        "cluster": cluster(inventory, newest + 1),
+        "cluster": cluster(run, newest + 1),
         "old": None,
         "taken_out": {},
-        "peer_ids": {name: (profiles[name]["peer_id"] if name in profiles else None) or "" for name in inventory.names},
+        "peer_ids": {name: (profiles[name]["peer_id"] if name in profiles else None) or "" for name in run.names},
         "unread": unread,
         "down": down,
         "outdated": outdated,
         # A member is unreachable, so stopped members may have to be started first.
-        "outage": bool(unread) and any(mode == "raft" for mode in modes.values()),
-        "lacks_quorum": len([host for host in hosts.values() if host.is_running])
-        < _members.quorum(len(inventory.names)),
-        "hosts_without_config": [name for name, mode in modes.items() if mode == LOST],
+        "outage": bool(unread) and any(mode == Mode.RAFT for mode in modes.values()),
+        "lacks_quorum": len([host for host in hosts.values() if host.is_running]) < _members.quorum(len(run.names)),
+        "hosts_without_config": [name for name, mode in modes.items() if mode == Mode.LOST],
         "missing": [],
         "membership_differences": [],
         "raft_members": [],
@@ -103,82 +99,80 @@ def describe_chain(inventory: Inventory) -> ChainFacts:
         "execution_rpc": {},
         "secrets": secret_files(profile) if profile else [],
         "secret_sources": sources(profile) if profile else [],
-        "endpoints": {name: _da_node(inventory, profile, name) for name in inventory.names},
+        "endpoints": {name: _da_node(run, profile, name) for name in run.names},
     }
     if state in ("committed", "cluster"):
-        running = cluster(inventory, newest)
-        wiped = str(inventory.setting("evnode_wiped") or "")
+        running = cluster(run, newest)
+        wiped = str(run.settings.get("evnode_wiped") or "")
         diff = _members.compare_membership(hosts, sequencer, running["members"], wiped)
         by_mode = _members.group_by_mode(hosts, sequencer, running["members"])
         chain.update({"raft_members": by_mode.raft_members, "waiting": by_mode.waiting, "away": by_mode.away})
         chain.update({"membership_differences": diff.differences, "missing": diff.left_out})
-        _availability.require_membership(inventory, stages, hosts, diff.left_out, " ".join(diff.differences))
+        _availability.require_membership(run, stages, hosts, diff.left_out, " ".join(diff.differences))
         # A plan alone shows what a run without tags would do.
         prepares = changes or (bool(stages) and stages <= {"preflight", "plan"})
-        if prepares and not inventory.chain:
+        if prepares and not run.chain:
             _refuse_wiping_running_member(wiped, hosts.get(wiped, Host()))
         if prepares and diff.differences:
             membership = _members.membership_of(hosts, sequencer)
             error = _members.membership_change_error(hosts, sequencer, diff.left_out, len(membership))
             if error:
-                raise ChainError(f"Cannot change the members of the cluster: {error} Nothing was changed.")
+                raise HaError(f"Cannot change the members of the cluster: {error} Nothing was changed.")
             taken_out = {node_id: membership[node_id] for node_id in diff.left_out}
             chain.update({"state": "regroup", "old": running, "taken_out": taken_out})
         else:
             chain["cluster"] = running
-            if prepares and hosts.get(wiped, Host()).mode in ("absent", "follower"):
+            if prepares and hosts.get(wiped, Host()).mode in (Mode.ABSENT, Mode.FOLLOWER):
                 chain.update({"state": "replace", "joining": [wiped]})
-    _refuse_member_count(inventory, stages, chain["state"])
-    _refuse_finalizing_other_members(inventory, stages, chain)
+    _refuse_member_count(run, stages, chain["state"])
+    _refuse_finalizing_other_members(run, stages, chain)
     if "rebuild" in stages:
-        member, seed, source = _rebuild(inventory, chain["state"], hosts)
+        member, seed, source = _rebuild(run, chain["state"], hosts)
         chain.update({"state": "replace", "joining": [member], "seed": seed, "seed_from": source})
     # Chosen once in a run: the chain may grow beyond the limit meanwhile.
     if earlier:
         chain["seed_from"], chain["seed"] = chain["seed_from"] or earlier["seed_from"], chain["seed"] or earlier["seed"]
-    chain["seed_from"] = chain["seed_from"] or _seed_source(inventory, chain, hosts)
-    chain["seed"] = chain["seed"] or _seed(inventory, chain, profile)
-    _refuse_downtime_in_prepare(inventory, stages, chain, profile)
+    chain["seed_from"] = chain["seed_from"] or _seed_source(run, chain, hosts)
+    chain["seed"] = chain["seed"] or _seed(run, chain, profile)
+    _refuse_downtime_in_prepare(run, stages, chain, profile)
     members = chain["cluster"]["members"]
     chain["execution_rpc"] = {
         name: (profile_of(name, chain["sequencer"], members).get("execution") or {}).get("eth_url") or ""
-        for name in inventory.names
+        for name in run.names
     }
-    chain["starting"] = _members_to_start(
-        chain["state"], [name for name in inventory.names if name not in down], profiles
-    )
+    chain["starting"] = _members_to_start(chain["state"], [name for name in run.names if name not in down], profiles)
     # A rollback writes the members' peers too. The automatic one is in a run that has read the chain before.
-    may_roll_back = state in ("committed", "cluster") and ("rollback" in stages or bool(inventory.chain))
+    may_roll_back = state in ("committed", "cluster") and ("rollback" in stages or bool(run.chain))
     absent = list(unread) if may_roll_back else down
-    recorded = {name: _availability.recorded_peer_id(inventory.addresses[name], profiles) for name in absent}
+    recorded = {name: _availability.recorded_peer_id(run.addresses[name], profiles) for name in absent}
     chain["peer_ids"] = {**chain["peer_ids"], **recorded}
     if down and "restart" in stages and chain["state"] == "cluster":
         _availability.require_recorded_settings(profiles, recorded)
     if chain["state"] in ("single", "regroup"):
-        chain["joining"] = [name for name in inventory.joiners if name not in chain["raft_members"]]
+        chain["joining"] = [name for name in run.joiners if name not in chain["raft_members"]]
     return chain
 
 
-def _rebuild(inventory: Inventory, state: str, hosts: Mapping[str, Host]) -> tuple[str, str, str]:
+def _rebuild(run: Run, state: str, hosts: Mapping[str, Host]) -> tuple[str, str, str]:
     """Return the member to rebuild, its seed method and its source. A copy stops its source, so it is opt-in."""
-    member = str(inventory.setting("evnode_rebuild"))
+    member = str(run.settings.get("evnode_rebuild"))
     # An interrupted rebuild has left the member in the mode of a full node.
     outside = [
         f"{name} is in mode {host.mode}"
         for name, host in hosts.items()
-        if host.mode != "raft" and (name, host.mode) != (member, "follower")
+        if host.mode != Mode.RAFT and (name, host.mode) != (member, Mode.FOLLOWER)
     ]
     if state == "unknown":
-        outside.append(f"{inventory.sequencer} is not known to be one of its members")
+        outside.append(f"{run.sequencer} is not known to be one of its members")
     if outside:
-        raise ChainError(
+        raise HaError(
             f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "
             "Finish an interrupted rebuild first, or run the playbook without tags."
         )
-    chosen = str(inventory.setting("evnode_seed_from") or "")
+    chosen = str(run.settings.get("evnode_seed_from") or "")
     others = [name for name in hosts if name != member]
     source = max(others, key=lambda name: (hosts[name].is_running, hosts[name].leads is False))
-    copies = inventory.setting("evnode_seed") == "copy" if inventory.is_chosen("evnode_seed") else bool(chosen)
+    copies = run.settings.get("evnode_seed") == "copy" if run.settings.is_chosen("evnode_seed") else bool(chosen)
     seed = "copy" if copies else "follow"
     return member, seed, chosen or source
 
@@ -202,7 +196,7 @@ def _describe_producer(sequencer: str, profile: Profile | None, state: str) -> s
     return f"{sequencer} is the single sequencer. It was at height {profile['node']['height']} when this run started."
 
 
-def cluster(inventory: Inventory, number: int) -> Cluster:
+def cluster(run: Run, number: int) -> Cluster:
     """Return ports, Raft directory, quorum and members of the cluster with this number.
 
     Every new cluster gets the next number. Node ids, Raft directory and port depend on it, so that a member of an old
@@ -211,109 +205,108 @@ def cluster(inventory: Inventory, number: int) -> Cluster:
     """
     number = max(number, 1)
     suffix = cluster_suffix(number)
-    profile = inventory.profiles.get(inventory.sequencer)
+    profile = run.profiles.get(run.sequencer)
     home = profile["home"] if profile else ""
-    raft_dir = (inventory.setting("evnode_config_overrides") or {}).get("raft.raft_dir") or posixpath.join(home, "raft")
-    first = inventory.setting("evnode_raft_port")
+    raft_dir = (run.settings.get("evnode_config_overrides") or {}).get("raft.raft_dir") or posixpath.join(home, "raft")
+    first = run.settings.get("evnode_raft_port")
     port = first + (number - 1) % 2
-    addresses, ids = inventory.addresses, inventory.ids
+    addresses, ids = run.addresses, run.ids
     return {
         "number": number,
         "port": port,
         "handover_port": first + number % 2,
         "raft_dir": f"{raft_dir}{suffix}",
-        "quorum": _members.quorum(len(inventory.names)),
+        "quorum": _members.quorum(len(run.names)),
         "members": [
             {
                 "name": name,
                 "node_id": f"{ids[name]}{suffix}",
                 "address": addresses[name],
                 "raft_address": join_address(addresses[name], port),
-                "sequencer": name in inventory.sequencers,
+                "sequencer": name in run.sequencers,
             }
-            for name in inventory.names
+            for name in run.names
         ],
     }
 
 
-def _refuse_limit(inventory: Inventory) -> None:
-    limit = inventory.variable("ansible_limit")
+def _refuse_limit(run: Run) -> None:
+    limit = run.variable("ansible_limit")
     if limit is not None:
-        raise ChainError(
+        raise HaError(
             f"--limit {limit} is not supported, because every stage compares the members with each other. Run again "
             "without --limit. To run only some stages, use --tags."
         )
 
 
-def _refuse_different_settings(inventory: Inventory) -> None:
-    reference = inventory.sequencer or inventory.names[0]
+def _refuse_different_settings(run: Run) -> None:
+    reference = run.sequencer or run.names[0]
     settings = {
-        name: {key: inventory.setting(key, name) for key, rules in RULES.items() if rules.alike}
-        for name in inventory.names
+        name: {key: run.settings.get(key, name) for key, rules in RULES.items() if rules.alike} for name in run.names
     }
     differences = _members.describe_differing_settings(settings, reference)
     if differences:
-        raise ChainError(
+        raise HaError(
             f"Some settings must be the same on all members, but differ. {' '.join(differences)} Set them once, in "
             "group_vars/evnode_members.yml, and run again. Nothing was changed."
         )
 
 
-def _stages(inventory: Inventory) -> set[str]:
+def _stages(run: Run) -> set[str]:
     """Return the tags of the stages, or of the action, that this run executes."""
-    skipped = inventory.skipped_tags
-    chosen = inventory.run_tags | (STAGES if inventory.everything else set())
+    skipped = run.tags.skipped
+    chosen = run.tags.selected | (STAGES if run.tags.selects_all else set())
     return chosen - skipped - (PREPARE if "prepare" in skipped else set())
 
 
-def _refuse_member_count(inventory: Inventory, stages: AbstractSet[str], state: str) -> None:
+def _refuse_member_count(run: Run, stages: AbstractSet[str], state: str) -> None:
     """Refuse to create a cluster of an even number of members, or of fewer than three, in a run without preflight."""
-    count = len(inventory.names)
-    if inventory.chain or "preflight" in stages or "cutover" not in stages or state not in ("single", "regroup"):
+    count = len(run.names)
+    if run.chain or "preflight" in stages or "cutover" not in stages or state not in ("single", "regroup"):
         return
     if count < 3 or count % 2 == 0:
-        raise ChainError(
+        raise HaError(
             f"A cluster needs an odd number of members, at least 3, but the inventory has {count}. Add or remove "
             "hosts in evnode_joiners, and run again. Nothing was changed."
         )
 
 
-def _refuse_finalizing_other_members(inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts) -> None:
+def _refuse_finalizing_other_members(run: Run, stages: AbstractSet[str], chain: ChainFacts) -> None:
     """Refuse to restart members with the peers of a cluster that this run does not create."""
     if chain["state"] == "regroup" and "finalize" in stages and "cutover" not in stages:
-        raise ChainError(
+        raise HaError(
             f"The stage finalize needs an inventory that matches the Raft membership. "
             f"{' '.join(chain['membership_differences'])} "
-            f"Nothing was changed. To change the members, run {inventory.values['commands']['migrate']}"
+            f"Nothing was changed. To change the members, run {run.commands['migrate']}"
         )
 
 
 def _refuse_unread_members(
-    inventory: Inventory, stages: AbstractSet[str], unread: Mapping[str, str], hosts: Mapping[str, Host]
+    run: Run, stages: AbstractSet[str], unread: Mapping[str, str], hosts: Mapping[str, Host]
 ) -> None:
     # Preflight has a result for each such member, and status and rollback work without it. If the chain is read again
     # within a run, the run continues with the members that could be read.
-    if inventory.chain or stages & {"preflight", "status", "rollback"}:
+    if run.chain or stages & {"preflight", "status", "rollback"}:
         return
     if unread:
         reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
-        hint = f" {_availability.REPLACE_HINT}" if any(host.mode == "raft" for host in hosts.values()) else ""
-        raise ChainError(
+        hint = f" {_availability.REPLACE_HINT}" if any(host.mode == Mode.RAFT for host in hosts.values()) else ""
+        raise HaError(
             f"Some members could not be queried: {reasons}. Fix this and run the same command again. Nothing was "
             f"changed.{hint}"
         )
 
 
-def _refuse_without_cluster(inventory: Inventory, stages: AbstractSet[str], state: str) -> None:
+def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: str) -> None:
     """Refuse an action that needs a cluster if there is none. The message must not suggest a migration as the fix."""
-    if state != "single" or inventory.chain:
+    if state != "single" or run.chain:
         return
     actions = stages & {"backup", "lead", "restart", "drill", "rebuild"}
-    if not actions and stages <= {"verify", "finalize"} and not inventory.variable("ansible_check_mode"):
+    if not actions and stages <= {"verify", "finalize"} and not run.variable("ansible_check_mode"):
         actions = stages
     if actions:
-        raise ChainError(
-            f"--tags {sorted(actions)[-1]} needs a cluster, but {inventory.sequencer} runs as a single sequencer. "
+        raise HaError(
+            f"--tags {sorted(actions)[-1]} needs a cluster, but {run.sequencer} runs as a single sequencer. "
             "Nothing was changed. This is not a fault of the chain; --tags status shows the role of each host."
         )
 
@@ -323,62 +316,60 @@ def _refuse_wiping_running_member(wiped: str, host: Host) -> None:
 
     A host that has already replaced a lost one may be named again, so that the same command can be repeated.
     """
-    if host.mode == "raft" and host.is_running and host.was_handed_over:
-        raise ChainError(
+    if host.mode == Mode.RAFT and host.is_running and host.was_handed_over:
+        raise HaError(
             f"evnode_wiped is {wiped}, but that member is running in the cluster. The setting is for a member whose "
             "old host was wiped (its disk erased or destroyed). Correct the name, or omit the setting if the host is "
             "back. Nothing was changed."
         )
 
 
-def _seed(inventory: Inventory, chain: ChainFacts, profile: Profile | None) -> str:
+def _seed(run: Run, chain: ChainFacts, profile: Profile | None) -> str:
     """Return whether joiners ``follow`` or ``copy``."""
-    setting, has_source = str(inventory.setting("evnode_seed")), bool(inventory.setting("evnode_seed_from"))
+    setting, has_source = str(run.settings.get("evnode_seed")), bool(run.settings.get("evnode_seed_from"))
     must_copy = chain["state"] == "single" and pruned_height(profile) > 0
-    if (has_source or must_copy) and not inventory.is_chosen("evnode_seed"):
+    if (has_source or must_copy) and not run.settings.is_chosen("evnode_seed"):
         setting = "copy"
-    elif chain["state"] == "replace" and chain["seed_from"] != inventory.sequencer and setting != "copy":
+    elif chain["state"] == "replace" and chain["seed_from"] != run.sequencer and setting != "copy":
         # A follower can stop briefly, so the faster method causes no downtime.
-        setting = "follow" if inventory.is_chosen("evnode_seed") and setting == "follow" else "auto"
+        setting = "follow" if run.settings.is_chosen("evnode_seed") and setting == "follow" else "auto"
     elif setting == "auto" and chain["state"] in ("regroup", "replace") and not has_source:
         # The sequencer's host may lead the cluster, and a copy from it would stop the leader.
         return "follow"
-    return chosen_seed(setting, profile, str(inventory.setting("evnode_execution_service") or ""))
+    return chosen_seed(setting, profile, str(run.settings.get("evnode_execution_service") or ""))
 
 
-def _seed_source(inventory: Inventory, chain: ChainFacts, hosts: Mapping[str, Host]) -> str:
+def _seed_source(run: Run, chain: ChainFacts, hosts: Mapping[str, Host]) -> str:
     """Return the member from which block stores are copied.
 
     For the replacement of a lost host it is a follower, if a quorum remains while that follower is stopped.
     """
-    chosen = str(inventory.setting("evnode_seed_from") or "")
+    chosen = str(run.settings.get("evnode_seed_from") or "")
     if chosen or chain["state"] != "replace":
-        return chosen or inventory.sequencer
+        return chosen or run.sequencer
     running = {name: hosts[name].leads for name in chain["raft_members"] if hosts[name].is_running}
     followers = [name for name, leads in running.items() if leads is False]
-    has_margin = len(running) > chain["cluster"]["quorum"] and True in running.values()
-    return followers[-1] if followers and has_margin else inventory.sequencer
+    has_spare_member = len(running) > chain["cluster"]["quorum"] and True in running.values()
+    return followers[-1] if followers and has_spare_member else run.sequencer
 
 
-def _refuse_downtime_in_prepare(
-    inventory: Inventory, stages: AbstractSet[str], chain: ChainFacts, profile: Profile | None
-) -> None:
-    if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == inventory.sequencer:
+def _refuse_downtime_in_prepare(run: Run, stages: AbstractSet[str], chain: ChainFacts, profile: Profile | None) -> None:
+    if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == run.sequencer:
         is_pruned = pruned_height(profile) > 0
         choice = (
             "It has pruned old blocks, so the copy is required. Run"
             if is_pruned
             else "Either set evnode_seed: follow, or run"
         )
-        raise ChainError(
+        raise HaError(
             "--tags prepare never stops the sequencer, but copying its block store needs a few seconds of downtime. "
             f"{choice} --tags preflight,plan,provision,secrets,peer_ids now and --tags sync when downtime is "
             "acceptable. Nothing was changed."
         )
 
 
-def _da_node(inventory: Inventory, profile: Profile | None, name: str) -> list[Endpoint]:
+def _da_node(run: Run, profile: Profile | None, name: str) -> list[Endpoint]:
     """Return the endpoint of a member's DA node, empty if its address has no host or no port."""
-    overrides = inventory.setting("evnode_config_overrides", name) or {}
+    overrides = run.settings.get("evnode_config_overrides", name) or {}
     place = host_and_port(str(overrides.get("da.address") or value(profile, "da.address") or ""))
     return [{"name": DA, "address": place[0], "port": place[1]}] if place else []

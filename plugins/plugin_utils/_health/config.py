@@ -9,26 +9,28 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ...module_utils._system.host_port import host_of
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._config.changes import config_states, override_errors
 from .._config.compare import ConfigState
 from .._findings.finding import DEGRADED, NOTICE, Reason, reason
-from .._run.inventory import Inventory, reason_of
+from .._run.results import reason_of
+from .._run.run import Run
 from .._run.running_nodes import profiles_of
 
 RESTART_PENDING = "restart-pending"
 
 
-def config_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
     """Yield the reasons of the Raft members. Other runs than ``status`` have listed drift and changes themselves."""
-    members = {name: status for name, status in statuses.items() if status["mode"] == "raft"}
+    members = {name: status for name, status in statuses.items() if status["mode"] == Mode.RAFT}
     if not members:
         return
-    errors = override_errors(inventory)
-    states = config_states(inventory, is_invalid=bool(errors), addresses=_raft_addresses(members))
+    errors = override_errors(run)
+    states = config_states(run, is_invalid=bool(errors), addresses=_raft_addresses(members))
     states = {name: state for name, state in states.items() if name in members}
-    restart = f"Run {inventory.values['commands']['restart']}"
-    is_status = "status" in inventory.run_tags
+    restart = f"Run {run.commands['restart']}"
+    is_status = "status" in run.tags.selected
     # A member that was down during a change differs from the others. A change that no member has is only pending.
     is_partly_applied = any(not state["changes"] for state in states.values())
     for name, state in states.items():
@@ -46,7 +48,7 @@ def config_reasons(inventory: Inventory, statuses: Mapping[str, Status], _produc
     for name, state in states.items():
         yield from (reason("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
     yield from (reason("config-invalid", NOTICE, None, error, "") for error in errors)
-    for name, result in inventory.results("node_config_on_disk", list(members)).items():
+    for name, result in run.results.by_member("node_config_on_disk", list(members)).items():
         if result and (why := reason_of(result)):
             yield reason("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
 

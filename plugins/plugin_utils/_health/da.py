@@ -16,7 +16,8 @@ from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._config.effective import SettingError, seconds
 from .._findings.finding import DEGRADED, NOTICE, OK, WARN, CheckResult, Reason, as_sentence, declare_rule, reason
-from .._run.inventory import Inventory, reason_of
+from .._run.results import reason_of
+from .._run.run import Run
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
 MIN_SUBMIT_TIMEOUT_S = 60.0
@@ -154,43 +155,43 @@ def _span(lag_s: float | None) -> str:
     return f" ({lag_s:.0f} s)" if lag_s < 120 else f" ({lag_s / 60:.0f} min)"
 
 
-def node_settings(inventory: Inventory, profile: Profile | None) -> dict[str, object]:
+def node_settings(run: Run, profile: Profile | None) -> dict[str, object]:
     """Return the members' settings, from which the checks take their thresholds."""
     settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
-    return {**settings, **_overrides(inventory, inventory.sequencer)}
+    return {**settings, **_overrides(run, run.sequencer)}
 
 
-def _overrides(inventory: Inventory, name: str) -> dict[str, object]:
+def _overrides(run: Run, name: str) -> dict[str, object]:
     try:
-        return dict(inventory.setting("evnode_config_overrides", name))
+        return dict(run.settings.get("evnode_config_overrides", name))
     except HaError:  # status works with an invalid inventory too
         return {}
 
 
-def da_readings(inventory: Inventory) -> dict[str, DaReading]:
+def da_readings(run: Run) -> dict[str, DaReading]:
     """Return the result of da_info on each member on which it has run."""
     return {
         name: {"msg": error} if (error := reason_of(result)) else result
-        for name, result in inventory.results("da").items()
+        for name, result in run.results.by_member("da").items()
         if result and not result.get("skipped")
     }
 
 
-def health_reasons(inventory: Inventory, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Reason]:
+def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Reason]:
     """Yield a reason for each DA problem of a running node."""
     caught_up = []
     for name, status in statuses.items():
-        settings = node_settings(inventory, status.get("profile"))
+        settings = node_settings(run, status.get("profile"))
         for result in check_node(name, status, settings, is_producer=name == producer):
             if result.severity == WARN:
                 yield reason(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
         da = status["da"]
         if status["raft"] and da and da["included"] and not is_inclusion_behind(da, settings):
             caught_up.append(name)
-    if pinned := [name for name in caught_up if _overrides(inventory, name).get("da.start_height")]:
+    if pinned := [name for name in caught_up if _overrides(run, name).get("da.start_height")]:
         message = (
             f"da.start_height is still set for {', '.join(pinned)}. A follower reads the DA layer from that height at "
             "every restart, and its DA-included height freezes once the DA node has pruned it."
         )
-        remedy = f"Remove it from evnode_config_overrides, and run {inventory.values['commands']['restart']}"
+        remedy = f"Remove it from evnode_config_overrides, and run {run.commands['restart']}"
         yield reason("da-start-height-set", NOTICE, None, message, remedy)

@@ -10,13 +10,14 @@ import typing as t
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timezone
 
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._findings.finding import DEGRADED, DOWN, HEALTHY, NOTICE, Reason, reason
 from .._run.chain import StatusRow
-from .._run.hosts import UnreadableHost
-from .._run.inventory import Inventory, cluster_suffix, failure_of
 from .._run.members import quorum
+from .._run.results import UnreadableHost, failure_of
+from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import block_age_s, height_of, profiles_of
 from . import table as status_table
 from .config import RESTART_PENDING, config_reasons
@@ -25,7 +26,7 @@ from .member import NOT_RESPONDING, STOPPED, member_problem, other_hosts
 from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, Hosts, Production, production
 from .protections import protection_reasons
 
-Source = Callable[[Inventory, Mapping[str, Status], str | None], Iterable[Reason]]
+Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Reason]]
 
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
@@ -46,19 +47,19 @@ class Health(t.TypedDict):
     members: t.Sequence[StatusRow]
 
 
-def orphaned_blocks(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
     for name, status in statuses.items():
         if status["history"] and (forks := status["history"]["forks"]):
             message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
-            remedy = f"For details, run {inventory.values['commands']['verify']}"
+            remedy = f"For details, run {run.commands['verify']}"
             yield reason("second-history", DEGRADED, name, message, remedy)
 
 
-def backup_jobs(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def backup_jobs(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
     """Remind the operator of the changed paths, in the run that has migrated the chain."""
-    chain = inventory.find_chain()
-    if chain and chain["state"] == "single" and any(status["mode"] == "raft" for status in statuses.values()):
-        path = inventory.sequencer_profile["db_path"]
+    chain = run.find_chain()
+    if chain and chain["state"] == "single" and any(status["mode"] == Mode.RAFT for status in statuses.values()):
+        path = run.sequencer_profile["db_path"]
         message = f"{path} is now a symlink, so a backup of it contains no blocks."
         yield reason("backup-jobs", NOTICE, None, message, f"Add {path}.store to your backup jobs.")
 
@@ -73,30 +74,30 @@ SOURCES: tuple[Source, ...] = (
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
 
 
-def read_hosts(inventory: Inventory) -> Hosts:
+def read_hosts(run: Run) -> Hosts:
     """Return the results of the task that has read the health of each host."""
     statuses: dict[str, Status] = {}
     unread = {}
-    for name, result in inventory.results("status").items():
+    for name, result in run.results.by_member("status").items():
         if (result or {}).get("status"):
             statuses[name] = result["status"]
         elif not result:
             unread[name] = UnreadableHost("an earlier task failed on it")
         else:
             # A host that discovery could not reach is skipped, to save another timeout.
-            failure = failure_of(inventory.readings[name] if result.get("skipped") else result)
+            failure = failure_of(run.results.discovered[name] if result.get("skipped") else result)
             unread[name] = failure if failure and failure.reason else UnreadableHost("no answer")
-    members = raft_members(inventory, profiles_of(statuses))
-    if not members and any(status["mode"] in ("raft", "lost") for status in statuses.values()):
-        members = inventory.names  # no host has its Raft configuration any more
-    return Hosts(statuses, inventory.earlier_statuses("status"), unread, inventory.sequencer, members)
+    members = raft_members(run, profiles_of(statuses))
+    if not members and any(status["mode"] in (Mode.RAFT, Mode.LOST) for status in statuses.values()):
+        members = run.names  # no host has its Raft configuration any more
+    return Hosts(statuses, run.results.earlier_statuses("status"), unread, run.sequencer, members)
 
 
-def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Health:
+def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
-    migrate = inventory.values["commands"]["migrate"]
+    migrate = run.commands["migrate"]
     blocks = production(hosts, migrate)
-    problems = {name: member_problem(hosts, name, inventory.values["commands"]) for name in blocks.members}
+    problems = {name: member_problem(hosts, name, run.commands) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
     is_leaderless = any(entry["id"] in ("no-quorum", "no-leader") for entry in blocks.reasons)
@@ -112,7 +113,7 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
             and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
         *other_hosts(hosts, blocks.members, blocks.producer, migrate),
-        *(entry for source in SOURCES for entry in source(inventory, hosts.statuses, blocks.producer)),
+        *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
     reasons.sort(key=lambda entry: list(_LABELS).index(entry["severity"]))
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
@@ -120,9 +121,9 @@ def health(inventory: Inventory, hosts: Hosts, *, was_down: bool = False) -> Hea
     newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
     sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
     if blocks.is_running and blocks.members:
-        margin = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
-        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are in sync, and {margin}.")
-    rows = status_table.member_rows({name: hosts.statuses.get(name) or hosts.unread[name] for name in inventory.names})
+        spare = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
+        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are in sync, and {spare}.")
+    rows = status_table.member_rows({name: hosts.statuses.get(name) or hosts.unread[name] for name in run.names})
     for row in rows:
         own = [entry for entry in reasons if entry["member"] == row["member"]]
         row["trouble"] = [entry["message"] for entry in own]
@@ -175,7 +176,7 @@ def format_reasons(reasons: Sequence[Reason]) -> list[str]:
     return lines
 
 
-def raft_members(inventory: Inventory, profiles: Mapping[str, Profile]) -> list[str]:
+def raft_members(run: Run, profiles: Mapping[str, Profile]) -> list[str]:
     """Return the members of the newest cluster that a host is configured for, or an empty list if there is none.
 
     Each is given by its inventory name, or by its node id if it is not in the inventory.
@@ -185,7 +186,7 @@ def raft_members(inventory: Inventory, profiles: Mapping[str, Profile]) -> list[
         return []
     newest = max(configured.values(), key=lambda profile: profile["cluster"] or 1)
     number = int(newest["cluster"] or 1)
-    names = {f"{node_id}{cluster_suffix(number)}": name for name, node_id in inventory.ids.items()}
+    names = {f"{node_id}{cluster_suffix(number)}": name for name, node_id in run.ids.items()}
     # A member lists itself first, whatever evnode_node_id is by now.
     names |= {
         next(iter(profile["membership"])): name
@@ -193,7 +194,7 @@ def raft_members(inventory: Inventory, profiles: Mapping[str, Profile]) -> list[
         if (profile["cluster"] or 1) == number
     }
     members = [names.get(node_id, node_id) for node_id in newest["membership"]]
-    return [name for name in inventory.names if name in members] + sorted(set(members) - set(inventory.names))
+    return [name for name in run.names if name in members] + sorted(set(members) - set(run.names))
 
 
 def fault_tolerance(size: int, in_sync: int) -> int:

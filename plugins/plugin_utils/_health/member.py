@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import DEGRADED, NOTICE, Reason, reason
-from .._run.hosts import UnreadableHost
+from .._run.results import UnreadableHost
 from .._run.running_nodes import MAX_LAG, block_age_s, height_of, profiles_of
 from .production import Hosts
 
@@ -33,9 +34,9 @@ def member_problem(hosts: Hosts, name: str, commands: Mapping[str, str]) -> Reas
         return degraded("not-in-inventory", message, f"Add it to the inventory again. {_REPLACE}")
     status = hosts.statuses[name]
     errors = status["reasons"]
-    if status["mode"] == "absent":
+    if status["mode"] == Mode.ABSENT:
         return degraded("not-joined", "is a member of the Raft cluster, but its host has no node.", _REPLACE)
-    if status["mode"] not in ("raft", None) or _is_in_older_cluster(hosts, name):
+    if status["mode"] not in (Mode.RAFT, None) or _is_in_older_cluster(hosts, name):
         message = "is a member of the Raft cluster, but is not configured to run in it."
         return degraded("not-joined", message, f"Run {migrate}")
     if "start" in errors:
@@ -87,11 +88,11 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
     for name, status in hosts.statuses.items():
         if name in members:
             continue
-        if status["mode"] == "raft":
+        if status["mode"] == Mode.RAFT:
             message = f"{name} is still configured as a member of a cluster that no longer runs."
             remedy = "Run --tags rollback again" if not members else f"Run {migrate}"
             yield reason("old-member", NOTICE, name, message, f"{remedy} to clean it up.")
-        elif status["mode"] == "follower" and status["height"] is None:
+        elif status["mode"] == Mode.FOLLOWER and status["height"] is None:
             yield reason("full-node-silent", NOTICE, name, f"{name} is a full node, and does not respond.", _JOURNAL)
         elif problem := client_problem(name, status, DEGRADED if name == producer else NOTICE):
             yield problem

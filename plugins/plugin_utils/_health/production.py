@@ -9,10 +9,11 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import DEGRADED, DOWN, NOTICE, Reason, reason
-from .._run.hosts import UnreadableHost
 from .._run.members import quorum
+from .._run.results import UnreadableHost
 from .._run.running_nodes import block_age_s, has_recent_block, is_aggregator, profiles_of
 from . import stranded_blocks
 from .strays import describe_process, describe_strays, possible_producers
@@ -78,11 +79,11 @@ def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
     """Return the only host with a node that may produce blocks, if no member's unit runs one; None otherwise."""
     for status in statuses.values():
         # A unit that only starts a container is active too, but has no node that responds.
-        is_member = status["unit_active"] and status["mode"] in ("raft", "lost")
+        is_member = status["unit_active"] and status["mode"] in (Mode.RAFT, Mode.LOST)
         if is_member or (_signs_alone(status) and status["height"] is not None):
             return None
     hosts = [name for name, status in statuses.items() if possible_producers(status)]
-    return hosts[0] if len(hosts) == 1 and statuses[hosts[0]]["mode"] != "raft" else None
+    return hosts[0] if len(hosts) == 1 and statuses[hosts[0]]["mode"] != Mode.RAFT else None
 
 
 def _chain_id(status: Status) -> str | None:
@@ -101,9 +102,9 @@ def _single_sequencers(hosts: Hosts) -> list[str]:
 
 
 def _signs_alone(status: Status) -> bool:
-    if not status["unit_active"] or status["raft"] or status["mode"] == "follower":
+    if not status["unit_active"] or status["raft"] or status["mode"] == Mode.FOLLOWER:
         return False
-    if status["mode"] in ("raft", "lost"):
+    if status["mode"] in (Mode.RAFT, Mode.LOST):
         return status["raft"] is False
     aggregator = is_aggregator(status.get("profile"))
     return status["height"] is not None if aggregator is None else aggregator
@@ -163,7 +164,7 @@ def _has_recent_block(hosts: Hosts, name: str) -> bool:
     intervals = [
         profile["longest_interval_s"]
         for host, profile in profiles.items()
-        if profile["settings_known"] and (host == name or profile["mode"] == "raft")
+        if profile["settings_known"] and (host == name or profile["mode"] == Mode.RAFT)
     ]
     status = hosts.statuses[name]
     # A node outside of its unit, or with a pending restart, may be in lazy mode whatever the files say. It reports that
@@ -213,7 +214,7 @@ def _stranded(hosts: Hosts, members: Sequence[str]) -> Reason | None:
 
 def _running_members(hosts: Hosts) -> list[str]:
     statuses = {name: hosts.statuses[name] for name in hosts.raft_members if name in hosts.statuses}
-    return [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != "follower"]
+    return [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != Mode.FOLLOWER]
 
 
 def _unseen_members(hosts: Hosts) -> list[str]:

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from ...module_utils._types.status import ProtectionProblem, Status
 from .._findings.finding import DEGRADED, Reason, reason
-from .._run.inventory import Inventory
+from .._run.run import Run
 
 # By id: the name for the operator, and what can happen without it.
 _PROTECTIONS = {
@@ -38,14 +38,14 @@ class MissingProtection(ProtectionProblem):
     risk: str
 
 
-def missing_protections(inventory: Inventory, statuses: Mapping[str, Status]) -> list[MissingProtection]:
-    wants_firewall = inventory.setting("evnode_close_raft_ports")
+def missing_protections(run: Run, statuses: Mapping[str, Status]) -> list[MissingProtection]:
+    wants_firewall = run.settings.get("evnode_close_raft_ports")
     return [
         {
             "member": name,
             "protection": entry["protection"],
             "risk": _PROTECTIONS[entry["protection"]][1],
-            "reason": " ".join(inventory.hide(entry["reason"]).split()),
+            "reason": " ".join(run.settings.hide(entry["reason"]).split()),
             "remedy": entry["remedy"] + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
         }
         for name, status in statuses.items()
@@ -54,13 +54,13 @@ def missing_protections(inventory: Inventory, statuses: Mapping[str, Status]) ->
     ]
 
 
-def protection_reasons(inventory: Inventory, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
-    for entry in missing_protections(inventory, statuses):
+def protection_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+    for entry in missing_protections(run, statuses):
         member, label = entry["member"], _PROTECTIONS[entry["protection"]][0]
         message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
         yield reason(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
     for name, status in statuses.items():
         if why := status["reasons"].get("missing_protections"):
             message = f"Its Raft firewall and store link could not be checked: {why}."
-            remedy = f"To check again, run {inventory.values['commands']['status']}"
+            remedy = f"To check again, run {run.commands['status']}"
             yield reason("protections-unknown", DEGRADED, name, message, remedy)

@@ -12,9 +12,10 @@ import typing as t
 from pathlib import Path
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, DOWN
 from .._run.chain import Statistics, StatusRow
-from .._run.inventory import Inventory
+from .._run.run import Run
 from . import table as status_table
 from .health import Health, format_reasons, health, read_hosts
 from .production import SPLIT_BRAIN, Hosts
@@ -42,52 +43,52 @@ class RunSummary(_ClosingRequired, total=False):
     stats: Statistics
 
 
-def summarize_run(inventory: Inventory) -> RunSummary:
+def summarize_run(run: Run) -> RunSummary:
     """Return the ``health``, its ``lines``, the ``status_table``, and the ``failure`` with which the run has to end."""
-    hosts = read_hosts(inventory)
-    is_status = "status" in inventory.run_tags
-    if inventory.variable("ansible_limit"):
-        return _summarize_with_limit(inventory, hosts)
-    if inventory.values.get("others_continue") and not all(inventory.results("status").values()):
+    hosts = read_hosts(run)
+    is_status = "status" in run.tags.selected
+    if run.variable("ansible_limit"):
+        return _summarize_with_limit(run, hosts)
+    if run.values.get("others_continue") and not all(run.results.by_member("status").values()):
         return {"lines": [], "failure": ""}  # they show the health at the end of the run
-    resumed = _began_in_outage(inventory)
-    state = health(inventory, hosts, was_down=resumed)
-    if state["state"] == DOWN and not _has_split_brain(state) and not all(inventory.results("status").values()):
+    resumed = _began_in_outage(run)
+    state = health(run, hosts, was_down=resumed)
+    if state["state"] == DOWN and not _has_split_brain(state) and not all(run.results.by_member("status").values()):
         # After a failure, Ansible leaves some hosts out, and the producer may be among them.
-        skipped = ", ".join(name for name, result in inventory.results("status").items() if not result)
+        skipped = ", ".join(name for name, result in run.results.by_member("status").items() if not result)
         unknown = f"No host was seen producing blocks, but {skipped} could not be queried after the failure."
         return {"lines": [unknown], "producing": unknown, "failure": ""}
-    summary = " ".join(filter(None, [state["summary"], _handover_note(inventory)]))
-    peers = "" if _has_split_brain(state) else status_table.full_node_peers(hosts.statuses, inventory.addresses)
-    missing = missing_protections(inventory, hosts.statuses)
+    summary = " ".join(filter(None, [state["summary"], _handover_note(run)]))
+    peers = "" if _has_split_brain(state) else status_table.full_node_peers(hosts.statuses, run.addresses)
+    missing = missing_protections(run, hosts.statuses)
     result: RunSummary = {
         "health": state,
         "resumed": resumed and state["state"] != DOWN,
-        "lines": [*format_reasons(state["reasons"]), *_new_peers_note(inventory, peers), summary],
+        "lines": [*format_reasons(state["reasons"]), *_new_peers_note(run, peers), summary],
         "producing": state["summary"],
         "members": state["members"],
         "missing_protections": missing,
-        "failure": _failure(inventory, state),
-        "stats": {**_statistics(inventory, state, summary), "evnode_missing_protections": missing},
+        "failure": _failure(run, state),
+        "stats": {**_statistics(run, state, summary), "evnode_missing_protections": missing},
     }
     if is_status:
         result["status_table"] = status_table.table(state["members"]) + _peers_line(peers)
-        result["status_file"] = str(inventory.setting("evnode_status_file") or "")
+        result["status_file"] = str(run.settings.get("evnode_status_file") or "")
     return result
 
 
-def _summarize_with_limit(inventory: Inventory, hosts: Hosts) -> RunSummary:
+def _summarize_with_limit(run: Run, hosts: Hosts) -> RunSummary:
     """Return the rows of the hosts that --limit selects. They are not enough to compute the chain's health."""
-    if inventory.setting("evnode_fail_on_degraded") or inventory.setting("evnode_status_file"):
+    if run.settings.get("evnode_fail_on_degraded") or run.settings.get("evnode_status_file"):
         raise HaError(
             "evnode_fail_on_degraded and evnode_status_file need the health of all members. Run again without --limit."
         )
-    asked = [name for name, result in inventory.results("status").items() if result]
-    state = health(inventory, hosts)
+    asked = [name for name, result in run.results.by_member("status").items() if result]
+    state = health(run, hosts)
     reasons = [entry for entry in state["reasons"] if entry["member"] in asked or entry["id"] == SPLIT_BRAIN]
     failure = state["summary"] if _has_split_brain(state) else ""
     rows = [row for row in state["members"] if row["member"] in asked]
-    peers = "" if failure else status_table.full_node_peers(hosts.statuses, inventory.addresses)
+    peers = "" if failure else status_table.full_node_peers(hosts.statuses, run.addresses)
     return {
         "members": rows,
         "status_table": status_table.table(rows) + _peers_line(peers),
@@ -104,51 +105,51 @@ def _has_split_brain(state: Health) -> bool:
     return any(entry["id"] == SPLIT_BRAIN for entry in state["reasons"])
 
 
-def _is_read_only(inventory: Inventory) -> bool:
-    return bool(inventory.variable("ansible_check_mode")) or inventory.run_tags <= {"plan", "preflight"}
+def _is_read_only(run: Run) -> bool:
+    return bool(run.variable("ansible_check_mode")) or run.tags.selected <= {"plan", "preflight"}
 
 
-def _failure(inventory: Inventory, state: Health) -> str:
-    is_status = "status" in inventory.run_tags
+def _failure(run: Run, state: Health) -> str:
+    is_status = "status" in run.tags.selected
     # A plan or a dry run may precede the run that ends an outage, and must not block it in a workflow.
-    if state["state"] == DOWN and (is_status or _has_split_brain(state) or not _is_read_only(inventory)):
+    if state["state"] == DOWN and (is_status or _has_split_brain(state) or not _is_read_only(run)):
         return state["summary"]
-    if state["state"] == DEGRADED and is_status and inventory.setting("evnode_fail_on_degraded"):
+    if state["state"] == DEGRADED and is_status and run.settings.get("evnode_fail_on_degraded"):
         return "The chain is degraded, and evnode_fail_on_degraded is set."
     return ""
 
 
-def _began_in_outage(inventory: Inventory) -> bool:
+def _began_in_outage(run: Run) -> bool:
     """Return whether the cluster had no quorum when this run began, and the run has acted on that."""
-    chain, values, sequencer = inventory.find_chain(), inventory.values, inventory.find_sequencer_profile()
+    chain, values, sequencer = run.find_chain(), run.values, run.find_sequencer_profile()
     is_leader = sequencer and sequencer["node"]["leads"]
-    had_cluster = any(profile["mode"] in ("raft", "lost") for profile in inventory.profiles.values())
+    had_cluster = any(profile["mode"] in (Mode.RAFT, Mode.LOST) for profile in run.profiles.values())
     # Hosts that are only unreachable for Ansible do not stop the chain.
     if not chain or not chain["lacks_quorum"] or not had_cluster or chain["state"] == "single" or is_leader:
         return False
-    has_started = (values.get("revival") or {}).get("start") or (chain["changes"] and chain["starting"])
-    has_rolled_back = (values.get("way_back") or {}).get("verdict") == "healthy"
-    return bool(has_started or has_rolled_back) and not _is_read_only(inventory)
+    has_started = (values.get("recovery") or {}).get("start") or (chain["changes"] and chain["starting"])
+    has_rolled_back = (values.get("rollback") or {}).get("verdict") == "healthy"
+    return bool(has_started or has_rolled_back) and not _is_read_only(run)
 
 
-def _handover_note(inventory: Inventory) -> str:
+def _handover_note(run: Run) -> str:
     """Return the downtime of this run's last handover, and what a rollback leaves behind."""
-    cutover, way_back = (inventory.values.get(name) or {} for name in ("cutover", "way_back"))
+    cutover, rollback = (run.values.get(name) or {} for name in ("cutover", "rollback"))
     if cutover.get("verdict") == "healthy":
         return str(cutover["short"])
-    return str(way_back.get("note") or "")
+    return str(rollback.get("note") or "")
 
 
-def _new_peers_note(inventory: Inventory, peers: str) -> list[str]:
-    chain = inventory.find_chain()
-    if not chain or chain["state"] not in ("replace", "regroup") or not peers or _is_read_only(inventory):
+def _new_peers_note(run: Run, peers: str) -> list[str]:
+    chain = run.find_chain()
+    if not chain or chain["state"] not in ("replace", "regroup") or not peers or _is_read_only(run):
         return []
-    if "rebuild" in inventory.run_tags:  # the member keeps its node key
+    if "rebuild" in run.tags.selected:  # the member keeps its node key
         return []
     return ["NOTE: A new host has a new peer ID. Update p2p.peers on your other full nodes:", f"  {peers}"]
 
 
-def _statistics(inventory: Inventory, state: Health, summary: str) -> Statistics:
+def _statistics(run: Run, state: Health, summary: str) -> Statistics:
     statistics: dict[str, object] = {
         "evnode_health": state["state"],
         "evnode_health_summary": state["summary"],
@@ -156,7 +157,7 @@ def _statistics(inventory: Inventory, state: Health, summary: str) -> Statistics
         "evnode_fault_tolerance": state["fault_tolerance"],
     }
     # A later job of a workflow would take evnode_leader for its own setting, so other runs do not export it.
-    if inventory.values.get("verified") or "finalize" in inventory.run_tags or _handover_note(inventory):
+    if run.values.get("verified") or "finalize" in run.tags.selected or _handover_note(run):
         leader = state["producer"] if state["raft_members"] else None
         statistics |= {"evnode_leader": leader, "evnode_summary": summary}
     return statistics

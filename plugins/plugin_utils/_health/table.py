@@ -9,10 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._run.addresses import is_address
 from .._run.chain import StatusRow
-from .._run.hosts import UnreadableHost, only_readable
+from .._run.results import UnreadableHost, only_readable
 from .._run.running_nodes import block_age_s, height_of, is_aggregator
 from .production import sequencer_without_unit
 
@@ -24,13 +25,13 @@ _SERVICE_COLUMNS = ("member", "watch_service", "guard_service", "da_service")
 # As in /ip4/127.0.0.1/tcp/7676/p2p/12D3KooW…
 _LISTEN_ADDRESS = re.compile(r"/ip[46]/[\w.:]+(/tcp/\d+|/udp/\d+/quic-v1)(?:/p2p/\w+)?")
 _UNIT = {True: "active", False: "not active", None: None}
-_ROLES = {
-    "unmanaged": "single sequencer",
-    "single": "single sequencer",
-    "follower": "full node",
-    "raft": "cluster member",
-    "absent": "not set up",
-    "lost": "without its configuration",
+_ROLES: Mapping[str, str] = {
+    Mode.UNMANAGED: "single sequencer",
+    Mode.SINGLE: "single sequencer",
+    Mode.FOLLOWER: "full node",
+    Mode.RAFT: "cluster member",
+    Mode.ABSENT: "not set up",
+    Mode.LOST: "without its configuration",
 }
 
 
@@ -83,7 +84,7 @@ def _row(name: str, status: Status, tip: int) -> StatusRow:
         "version": status["version"],
         "da_access": da["access"]["result"] if da and "access" in da else None,
         # A full node does not learn what the leader has submitted: only Raft replicates that.
-        "da_submitted": da["submitted"] if da and status["mode"] != "follower" else None,
+        "da_submitted": da["submitted"] if da and status["mode"] != Mode.FOLLOWER else None,
         "da_included": da["included"] if da else None,
         "services": status["services"] or {},
     }
@@ -97,8 +98,8 @@ def rounded_age_s(status: Status) -> float | None:
 def _role(status: Status) -> str | None:
     if status["leader"] is not None:
         return "leader" if status["leader"] else "follower"
-    if status["mode"] == "unmanaged" and is_aggregator(status.get("profile")) is False:
-        return _ROLES["follower" if status["height"] is not None else "absent"]
+    if status["mode"] == Mode.UNMANAGED and is_aggregator(status.get("profile")) is False:
+        return _ROLES[Mode.FOLLOWER if status["height"] is not None else Mode.ABSENT]
     return _ROLES.get(status["mode"] or "")
 
 
@@ -144,7 +145,9 @@ def full_node_peers(statuses: Mapping[str, Status], addresses: Mapping[str, str]
     It lists the cluster members that respond, or the single sequencer.
     """
     producers = {
-        name: status for name, status in statuses.items() if status["raft"] or status["mode"] in ("single", "unmanaged")
+        name: status
+        for name, status in statuses.items()
+        if status["raft"] or status["mode"] in (Mode.SINGLE, Mode.UNMANAGED)
     }
     peers = []
     for name, status in producers.items():

@@ -12,9 +12,9 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._types.status import LastBlock, Receipt, Status
 from .._findings.finding import CheckResult, CheckTable, format_table, is_blocked, sort_by_severity
 from .._run.chain import Statistics, StatusRow
-from .._run.hosts import only_readable
-from .._run.inventory import Inventory
 from .._run.members import quorum
+from .._run.results import only_readable
+from .._run.run import Run
 from .._run.running_nodes import block_times
 from .da import check_da_health, node_settings
 from .table import full_node_peers, member_rows
@@ -32,9 +32,9 @@ class VerifyResult(CheckTable):
     stats: Statistics
 
 
-def without_members_down(inventory: Inventory, results: Sequence[CheckResult]) -> list[CheckResult]:
+def without_members_down(run: Run, results: Sequence[CheckResult]) -> list[CheckResult]:
     """Leave out that members do not respond if a rolling restart has worked without them, and has reported that."""
-    down = (inventory.registered("restart_scope", inventory.sequencer) or {}).get("down") or []
+    down = (run.results.get("restart_scope", run.sequencer) or {}).get("down") or []
     return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]
 
 
@@ -68,24 +68,22 @@ def heights_to_compare(statuses: Mapping[str, Status], last_block: LastBlock, co
     return sorted(heights)
 
 
-def verify_cluster(inventory: Inventory) -> VerifyResult:
+def verify_cluster(run: Run) -> VerifyResult:
     """Return the ``verdicts`` on the cluster, their ``table``, whether it ``passed``, and who is ``producing``."""
-    results = inventory.status_results("status")
-    statuses, earlier = only_readable(results), inventory.earlier_statuses("status")
-    last_block = recorded_last_block(inventory, "status")
+    results = run.results.status_results("status")
+    statuses, earlier = only_readable(results), run.results.earlier_statuses("status")
+    last_block = recorded_last_block(run, "status")
     chain = Chain(
         statuses=results,
         last_height=last_block.get("n"),
         last_hash=last_block.get("hash"),
         window=heights_to_compare(statuses, last_block),
-        quorum=quorum(len(inventory.names)),
+        quorum=quorum(len(run.names)),
     )
+    check_results = sort_by_severity([*verify(chain), *check_stalled_leader(chain, earlier, _longest_interval_s(run))])
+    da_settings = node_settings(run, run.find_sequencer_profile())
     check_results = sort_by_severity(
-        [*verify(chain), *check_stalled_leader(chain, earlier, _longest_interval_s(inventory))]
-    )
-    da_settings = node_settings(inventory, inventory.find_sequencer_profile())
-    check_results = sort_by_severity(
-        [*without_members_down(inventory, check_results), *check_da_health(statuses, da_settings)]
+        [*without_members_down(run, check_results), *check_da_health(statuses, da_settings)]
     )
     members = member_rows(results)
     producer_sentence = describe_production(chain, earlier)
@@ -95,26 +93,26 @@ def verify_cluster(inventory: Inventory) -> VerifyResult:
         "table": format_table(check_results),
         "producing": producer_sentence,
         "members": members,
-        "peers": full_node_peers(statuses, inventory.addresses),
+        "peers": full_node_peers(statuses, run.addresses),
         "blocks": block_times(statuses),
-        "stats": _cluster_stats(inventory, members, producer_sentence),
+        "stats": _cluster_stats(run, members, producer_sentence),
     }
 
 
-def _cluster_stats(inventory: Inventory, members: Sequence[StatusRow], sentence: str) -> Statistics:
-    downtime = (inventory.values.get("cutover") or {}).get("short")
+def _cluster_stats(run: Run, members: Sequence[StatusRow], sentence: str) -> Statistics:
+    downtime = (run.values.get("cutover") or {}).get("short")
     return {
         "evnode_leader": next((row["member"] for row in members if row["role"] == "leader"), None),
         "evnode_summary": f"{sentence} {downtime}" if downtime else sentence,
     }
 
 
-def _longest_interval_s(inventory: Inventory) -> float:
+def _longest_interval_s(run: Run) -> float:
     """Return the maximum time between two blocks of a healthy chain."""
-    profile = inventory.find_sequencer_profile()
+    profile = run.find_sequencer_profile()
     return float((profile["longest_interval_s"] if profile else None) or 1.0)
 
 
-def recorded_last_block(inventory: Inventory, status: str) -> LastBlock:
+def recorded_last_block(run: Run, status: str) -> LastBlock:
     """Return height and hash of the last block before the latest handover to a cluster, if a member recorded them."""
-    return last_block_of(inventory.receipts(status), inventory.sequencer)
+    return last_block_of(run.results.receipts(status), run.sequencer)

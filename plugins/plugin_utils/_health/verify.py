@@ -16,7 +16,7 @@ from ...module_utils._node.rpc import bare_hex
 from ...module_utils._types.status import Header, Status
 from .._config.unfit import NAMESPACE_DIFFERS
 from .._findings.finding import ALL, BLOCK, OK, WARN, CheckResult, Rule, declare_rule, sort_by_severity
-from .._run.hosts import UnreadableHost, only_readable
+from .._run.results import UnreadableHost, only_readable
 from .._run.running_nodes import MAX_LAG, block_age_s, block_times, height_of, responding
 from .strays import check_second_nodes
 

@@ -15,7 +15,7 @@ from .._config.timings import HEARTBEAT, duration_ms, timings
 from .._findings.finding import BLOCK, WARN, format_table
 from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
 from .._health.da_access import MANUAL
-from .._run.inventory import Inventory
+from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders
 
 
@@ -42,33 +42,33 @@ class DaDrill(t.TypedDict):
     sentence: str
 
 
-def measure_drill(inventory: Inventory) -> DrillResult:
+def measure_drill(run: Run) -> DrillResult:
     """Return the downtime after each fault of this drill (``faults``, ``longest_s``), and ``lines`` to print.
 
     ``waits`` describes how long followers wait for an unresponsive leader, which is usually most of the downtime.
     Raises HaError if the blocks that were read do not reach back to the fault.
     """
-    last = max((status["height"] or 0 for status in inventory.statuses("level").values()), default=0)
-    times = {int(height): time / 1e9 for height, time in block_times(inventory.statuses("after")).items()}
+    last = max((status["height"] or 0 for status in run.results.statuses("current").values()), default=0)
+    times = {int(height): time / 1e9 for height, time in block_times(run.results.statuses("after")).items()}
     if last not in times:
         raise HaError(
             f"Cannot measure the downtime: the last block before the fault is {last}, but only the blocks from "
             f"{min(times, default=0)} on were read. Run the drill again."
         )
     since = [time for height, time in times.items() if height >= last]
-    leaders = {variable: ", ".join(find_leaders(inventory.statuses(variable))) for variable in ("level", "after")}
+    leaders = {variable: ", ".join(find_leaders(run.results.statuses(variable))) for variable in ("current", "after")}
     fault: Fault = {
-        "kind": str(inventory.values["kind"]),
+        "kind": str(run.values["kind"]),
         "pause_s": round(max((after - before for before, after in pairwise(since)), default=0.0), 1),
-        "led": leaders["level"],
+        "led": leaders["current"],
         "leads": leaders["after"],
     }
-    faults = [*inventory.values["earlier"], fault]
+    faults = [*run.values["earlier"], fault]
     lines = [
         f"{one['led']} {one['kind']}: downtime {one['pause_s']:.1f} s, leader afterwards {one['leads']}"
         for one in faults
     ]
-    waits = _describe_election_delay(inventory)
+    waits = _describe_election_delay(run)
     return {
         "faults": faults,
         "longest_s": max(one["pause_s"] for one in faults),
@@ -77,11 +77,11 @@ def measure_drill(inventory: Inventory) -> DrillResult:
     }
 
 
-def _describe_election_delay(inventory: Inventory) -> str:
-    profiles = inventory.profiles
+def _describe_election_delay(run: Run) -> str:
+    profiles = run.profiles
     now_ms = max((float(profile["heartbeat_ms"]) for profile in profiles.values()), default=0.0)
-    round_trip_ms = inventory.sequencer_profile["round_trip_ms"]
-    final = timings(round_trip_ms, inventory.setting("evnode_config_overrides"))
+    round_trip_ms = run.sequencer_profile["round_trip_ms"]
+    final = timings(round_trip_ms, run.settings.get("evnode_config_overrides"))
     final_ms = duration_ms(final[HEARTBEAT])
 
     def span(shortest_ms: float) -> str:
@@ -91,15 +91,15 @@ def _describe_election_delay(inventory: Inventory) -> str:
     if now_ms <= final_ms:
         return text
     # The drill has stopped the node whose lease needed the longer timeouts.
-    return f"{text} To shorten this to {span(final_ms)}, run {inventory.values['commands']['migrate']}"
+    return f"{text} To shorten this to {span(final_ms)}, run {run.commands['migrate']}"
 
 
-def before_drill(inventory: Inventory) -> DaDrill:
+def before_drill(run: Run) -> DaDrill:
     """Return the ``timeout_s`` for a submission after each fault, 0 if there is none to wait for, and a ``sentence``.
 
     Raises HaError if a member could not publish, because the drill may make it the leader.
     """
-    statuses, settings = inventory.statuses("status"), node_settings(inventory, inventory.find_sequencer_profile())
+    statuses, settings = run.results.statuses("status"), node_settings(run, run.find_sequencer_profile())
     problems = [
         result._replace(severity=BLOCK)
         for result in check_da_health(statuses, settings)
@@ -113,9 +113,9 @@ def before_drill(inventory: Inventory) -> DaDrill:
     return {"timeout_s": timeout_s, "sentence": "Publishing to the DA layer continued after each failure."}
 
 
-def after_fault(inventory: Inventory) -> None:
+def after_fault(run: Run) -> None:
     """Raise HaError unless the leader after a fault has submitted a block that was produced since."""
-    submissions: Mapping[str, Mapping[str, object]] = inventory.parts("submission", "submission")
+    submissions: Mapping[str, Mapping[str, object]] = run.results.parts("submission", "submission")
     waited = {name: submission for name, submission in submissions.items() if submission}
     if any(submission["done"] for submission in waited.values()):
         return
@@ -125,7 +125,7 @@ def after_fault(inventory: Inventory) -> None:
         if submission["submitted"] is not None
     )
     raise HaError(
-        f"Blocks were not published to the DA layer within {float(inventory.values['timeout_s']):g} s after the leader "
-        f"was {inventory.values['kind']} ({seen or 'no member responded'}). Run --tags status, and see "
+        f"Blocks were not published to the DA layer within {float(run.values['timeout_s']):g} s after the leader "
+        f"was {run.values['kind']} ({seen or 'no member responded'}). Run --tags status, and see "
         f"{MANUAL}#nothing-is-published."
     )

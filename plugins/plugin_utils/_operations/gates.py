@@ -12,8 +12,8 @@ from collections.abc import Callable, Mapping
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import Status
 from .._discovery.availability import REPLACE_HINT
-from .._run.hosts import UnreadableHost
-from .._run.inventory import Inventory
+from .._run.results import UnreadableHost
+from .._run.run import Run
 from .._run.running_nodes import MAX_LAG, find_leaders, find_raft_nodes
 
 
@@ -25,9 +25,9 @@ class SyncCheck(t.TypedDict, total=False):
     successor: str
 
 
-def check_replacement(inventory: Inventory) -> SyncCheck:
+def check_replacement(run: Run) -> SyncCheck:
     """Return ``in_sync``, the members that are in sync. Raises HaError if a replacement may not join yet."""
-    joining = ", ".join(inventory.chain["joining"])
+    joining = ", ".join(run.chain["joining"])
 
     def refusal(quorum: int, in_sync: int, lag: str) -> str:
         return (
@@ -36,46 +36,46 @@ def check_replacement(inventory: Inventory) -> SyncCheck:
             "double-sign blocks. Wait until they have caught up, or fix them, and run again."
         )
 
-    return {"in_sync": require_quorum_without_joiners(inventory, refusal)}
+    return {"in_sync": require_quorum_without_joiners(run, refusal)}
 
 
-def require_quorum_without_joiners(inventory: Inventory, refusal: Callable[[int, int, str], str]) -> list[str]:
+def require_quorum_without_joiners(run: Run, refusal: Callable[[int, int, str], str]) -> list[str]:
     """Return the members in sync, not counting joiners. Raises HaError unless they are a quorum.
 
     A member with an empty Raft log votes for any candidate. Together with lagging members it could form a quorum that
     lacks the latest blocks, and sign those heights again. So a quorum of the other members must have every log entry.
     ``refusal`` builds the message from the quorum, the number of members in sync, and what the others lack.
     """
-    quorum = inventory.chain["cluster"]["quorum"]
-    in_sync, lagging = split_by_sync(inventory)
+    quorum = run.chain["cluster"]["quorum"]
+    in_sync, lagging = split_by_sync(run)
     if len(in_sync) < quorum:
         raise HaError(refusal(quorum, len(in_sync), describe_lag(lagging)))
     return in_sync
 
 
-def require_spare_member(inventory: Inventory) -> SyncCheck:
+def require_spare_member(run: Run) -> SyncCheck:
     """Return ``in_sync`` and the ``leader``. Raises HaError if losing one member would cost the quorum.
 
     Exactly one member must report that it is the leader. Leadership moves within milliseconds and members are not read
     at the same moment, so several may report it. Stopping all of these could cost the quorum.
     """
-    in_sync, lagging = split_by_sync(inventory)
-    if len(in_sync) <= inventory.chain["cluster"]["quorum"]:
+    in_sync, lagging = split_by_sync(run)
+    if len(in_sync) <= run.chain["cluster"]["quorum"]:
         raise HaError(
             f"Stopping the leader would leave no quorum of members in sync (in sync now: {len(in_sync)} of "
-            f"{len(inventory.names)}). Not in sync: {describe_lag(lagging)}. Nothing was changed. Fix these members, "
+            f"{len(run.names)}). Not in sync: {describe_lag(lagging)}. Nothing was changed. Fix these members, "
             "and run again."
         )
-    return {"in_sync": in_sync, "leader": find_leader(inventory)}
+    return {"in_sync": in_sync, "leader": find_leader(run)}
 
 
-def check_leadership_transfer(inventory: Inventory) -> SyncCheck:
+def check_leadership_transfer(run: Run) -> SyncCheck:
     """Return the ``leader`` and its ``successor``. Raises HaError if leadership must not be transferred.
 
     The old leader's node exits, so a quorum of the other members must be in sync.
     """
-    successor, quorum = inventory.successor, inventory.chain["cluster"]["quorum"]
-    (in_sync, lagging), leader = split_by_sync(inventory), find_leader(inventory)
+    successor, quorum = run.settings.successor, run.chain["cluster"]["quorum"]
+    (in_sync, lagging), leader = split_by_sync(run), find_leader(run)
     peers_in_sync = [name for name in in_sync if name != leader]
     if successor != leader and (successor in lagging or len(peers_in_sync) < quorum):
         raise HaError(
@@ -86,9 +86,9 @@ def check_leadership_transfer(inventory: Inventory) -> SyncCheck:
     return {"leader": leader, "successor": successor}
 
 
-def find_leader(inventory: Inventory) -> str:
-    leaders = find_leaders(inventory.statuses("level"))
-    if not leaders and (down := inventory.chain["down"]):
+def find_leader(run: Run) -> str:
+    leaders = find_leaders(run.results.statuses("current"))
+    if not leaders and (down := run.chain["down"]):
         raise HaError(
             f"No reachable member is the leader. Either an election is in progress, or the leader is among the members "
             f"that could not be queried ({', '.join(down)}). Nothing was changed. Check with --tags status, and run "
@@ -102,21 +102,21 @@ def find_leader(inventory: Inventory) -> str:
     return leaders[0]
 
 
-def require_peers_in_sync(inventory: Inventory) -> SyncCheck:
+def require_peers_in_sync(run: Run) -> SyncCheck:
     """Return the other members that are in sync. Raises HaError if ``member`` must not be restarted now.
 
     All other members have to be in sync, except those that were ``down`` before the first restart. A member that has
     failed since then stops the run, because the run itself may be the cause.
     """
-    member, down = str(inventory.values["member"]), inventory.values.get("down") or []
-    in_sync, lagging = split_by_sync(inventory)
+    member, down = str(run.values["member"]), run.values.get("down") or []
+    in_sync, lagging = split_by_sync(run)
     in_sync = [name for name in in_sync if name != member]
     lagging.pop(member, None)
-    if member not in find_raft_nodes(inventory.statuses("level")):
-        if inventory.chain["down"]:
+    if member not in find_raft_nodes(run.results.statuses("current")):
+        if run.chain["down"]:
             raise HaError(
                 f"{member} has stopped during this run, and was not started while another host is unreachable. To "
-                f"start it, run {inventory.values['commands']['migrate']}"
+                f"start it, run {run.commands['migrate']}"
             )
         # A member without a role does not count for the quorum, and its restart may restore it.
         return {"in_sync": in_sync}
@@ -125,7 +125,7 @@ def require_peers_in_sync(inventory: Inventory) -> SyncCheck:
             f"{member} was not restarted, because all other members must be in sync first. Not in sync: "
             f"{describe_lag(failed)}. Fix these members, and run again."
         )
-    if len(in_sync) < inventory.chain["cluster"]["quorum"]:
+    if len(in_sync) < run.chain["cluster"]["quorum"]:
         raise HaError(
             f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
             f"{describe_lag(lagging)}. {REPLACE_HINT}"
@@ -133,7 +133,7 @@ def require_peers_in_sync(inventory: Inventory) -> SyncCheck:
     return {"in_sync": in_sync}
 
 
-def split_by_sync(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
+def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
     """Return the members that are in sync, and what each of the others lacks.
 
     A member is in sync if it has every Raft log entry that any member had at the first reading, and nearly every block,
@@ -141,13 +141,13 @@ def split_by_sync(inventory: Inventory) -> tuple[list[str], dict[str, str]]:
     lags produces no blocks. Members are not read at the same moment, but the second reading starts after the first has
     finished on all of them.
     """
-    earlier = inventory.statuses("reference").values()
+    earlier = run.results.statuses("reference").values()
     raft_index = max((status["raft_index"] or 0 for status in earlier), default=0)
     height = max((status["height"] or 0 for status in earlier), default=0)
     lags = {
         name: _describe_missing(status, raft_index, height)
-        for name, status in inventory.status_results("level").items()
-        if name not in inventory.chain["joining"]
+        for name, status in run.results.status_results("current").items()
+        if name not in run.chain["joining"]
     }
     return [name for name, lag in lags.items() if not lag], {name: lag for name, lag in lags.items() if lag}
 

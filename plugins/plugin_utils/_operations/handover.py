@@ -10,10 +10,12 @@ import re
 import typing as t
 from collections.abc import Callable, Mapping
 
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Receipt
 from .._health.table import rows_from_modes
 from .._run.chain import Statistics, StatusRow
-from .._run.inventory import Inventory, Registered, reason_of
+from .._run.results import Registered, reason_of
+from .._run.run import Run
 
 
 class Outcome(t.NamedTuple):
@@ -208,63 +210,61 @@ def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
     )
 
 
-def cutover_outcome(inventory: Inventory) -> HandoverResult:
+def cutover_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the cluster: ``verdict``, ``stragglers``, ``reason`` and ``sentence``."""
-    results = inventory.results("handover")
-    required = inventory.chain["cluster"]["quorum"]
-    outcome = _with_names(inventory, handover_outcome(results, inventory.sequencer, required))
-    handover = _handover_result(inventory, outcome, cutover_sentence)
+    results = run.results.by_member("handover")
+    required = run.chain["cluster"]["quorum"]
+    outcome = _with_names(run, handover_outcome(results, run.sequencer, required))
+    handover = _handover_result(run, outcome, cutover_sentence)
     # A change of members creates a new cluster, so this run has rolled back the old one first.
-    way_back = inventory.values.get("way_back") or {}
-    if way_back.get("pause_s") is not None:
-        handover["short"] = f"{way_back['short']} {handover['short']}"
+    rollback = run.values.get("rollback") or {}
+    if rollback.get("pause_s") is not None:
+        handover["short"] = f"{rollback['short']} {handover['short']}"
         handover["stats"] = {**handover["stats"], "evnode_summary": handover["short"]}
     return handover
 
 
-def rollback_outcome(inventory: Inventory) -> HandoverResult:
+def rollback_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the single sequencer, with the same keys."""
-    results = inventory.results("handover", inventory.chain["raft_members"])
-    outcome = _with_names(inventory, handover_outcome(results, inventory.sequencer, 1))
-    handover = _handover_result(inventory, outcome, rollback_sentence)
+    results = run.results.by_member("handover", run.chain["raft_members"])
+    outcome = _with_names(run, handover_outcome(results, run.sequencer, 1))
+    handover = _handover_result(run, outcome, rollback_sentence)
     if outcome.verdict == "healthy":
-        handover["producing"] = f"{inventory.sequencer} produces blocks as the single sequencer. {handover['short']}"
+        handover["producing"] = f"{run.sequencer} produces blocks as the single sequencer. {handover['short']}"
         # A change of members rolls back too, but then builds a new cluster.
-        if inventory.chain["state"] != "regroup":
-            handover["note"] = f"{handover['short']} {_leftover_keys_note(inventory)}".rstrip()
-            summary = f"{inventory.sequencer} produces blocks as the single sequencer. {handover['note']}"
+        if run.chain["state"] != "regroup":
+            handover["note"] = f"{handover['short']} {_leftover_keys_note(run)}".rstrip()
+            summary = f"{run.sequencer} produces blocks as the single sequencer. {handover['note']}"
             handover["stats"] = {**handover["stats"], "evnode_summary": summary}
-        receipts = inventory.receipts("handover")
+        receipts = run.results.receipts("handover")
         handover["members"] = rows_from_modes(
-            {name: "single" if name == inventory.sequencer else "follower" for name in results},
+            {name: Mode.SINGLE if name == run.sequencer else Mode.FOLLOWER for name in results},
             {name: receipts[name].get("height") for name in results},
         )
     return handover
 
 
-def _leftover_keys_note(inventory: Inventory) -> str:
-    if not inventory.joiners:
+def _leftover_keys_note(run: Run) -> str:
+    if not run.joiners:
         return ""
     return (
-        f"The signing key is still on {', '.join(inventory.joiners)}. To remove it and the nodes from there, run "
-        f"{inventory.values['commands']['remove']}"
+        f"The signing key is still on {', '.join(run.joiners)}. To remove it and the nodes from there, run "
+        f"{run.commands['remove']}"
     )
 
 
-def _with_names(inventory: Inventory, outcome: Outcome) -> Outcome:
+def _with_names(run: Run, outcome: Outcome) -> Outcome:
     """Return the outcome with the names of the inventory in place of the node ids that the hosts know."""
     reason = outcome.reason
-    for cluster in filter(None, (inventory.chain["cluster"], inventory.chain["old"])):
+    for cluster in filter(None, (run.chain["cluster"], run.chain["old"])):
         for member in cluster["members"]:
             reason = re.sub(rf"(?<![\w.-]){re.escape(str(member['node_id']))}(?![\w-])", str(member["name"]), reason)
     return outcome._replace(reason=reason)
 
 
-def _handover_result(
-    inventory: Inventory, outcome: Outcome, describe: Callable[[Outcome, Receipt], str]
-) -> HandoverResult:
+def _handover_result(run: Run, outcome: Outcome, describe: Callable[[Outcome, Receipt], str]) -> HandoverResult:
     """Return the outcome of a handover together with the receipt of the sequencer's host."""
-    receipt = inventory.receipts("handover").get(inventory.sequencer) or {}
+    receipt = run.results.receipts("handover").get(run.sequencer) or {}
     summary, pause = handover_summary(receipt), pause_s(receipt)
     short = describe_downtime(receipt) or summary
     statistics = {"evnode_summary": short, "evnode_last_block": outcome.height, "evnode_pause_s": pause}

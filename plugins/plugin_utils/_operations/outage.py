@@ -14,8 +14,9 @@ import types
 import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 
-from .._run.inventory import Inventory, cluster_suffix
+from ...module_utils._types.mode import Mode
 from .._run.members import quorum
+from .._run.run import Run, cluster_suffix
 
 
 class Report(t.NamedTuple):
@@ -39,7 +40,7 @@ class Report(t.NamedTuple):
     """What prevents a start, as text: a fence, handover, promise, checkpoint or incomplete copy."""
 
 
-class Revival(t.NamedTuple):
+class StartDecision(t.NamedTuple):
     """``start``: the members to start. ``reason``: why others stay stopped, empty if none does.
 
     ``awaited``: the host that has to come back first, empty if no host is awaited.
@@ -55,43 +56,47 @@ class OutageRecovery(t.TypedDict):
     sentence: str
 
 
-def revival(reports: Sequence[Report], members: Sequence[str]) -> Revival:
+def choose_members_to_start(reports: Sequence[Report], members: Sequence[str]) -> StartDecision:
     """Return which stopped members may start. ``members``: the names of all members of the cluster.
 
     No member starts if a quorum would need one whose state may be outdated.
     """
     stopped = [report for report in reports if report.name in members and not report.runs]
     if not stopped:
-        return Revival(())
+        return StartDecision(())
     if alone := [report.name for report in reports if _produces_alone(report)]:
         names = " and ".join(alone)
-        return Revival((), f"{names} is set up as a single sequencer, so starting a member could cause a split brain")
-    running = [report for report in reports if report.name in members and report.runs and report.mode == "raft"]
+        return StartDecision(
+            (), f"{names} is set up as a single sequencer, so starting a member could cause a split brain"
+        )
+    running = [report for report in reports if report.name in members and report.runs and report.mode == Mode.RAFT]
     needed = quorum(len(members))
     refused = {report.name: why for report in stopped if (why := _why_stopped(report, reports))}
     # The running members are no quorum yet. A start could give an outdated one the votes that it lacks.
     outdated = {report.name: why for report in running if (why := next(_outdated_reasons(report, reports), ""))}
     if len(running) < needed and outdated:
-        return Revival(
+        return StartDecision(
             (),
             f"{_join_reasons(outdated)}. Stop that node before you start another member",
             _awaited_member(reports, members),
         )
     start = tuple(report.name for report in stopped if report.name not in refused)
     if len(running) + len(start) >= needed:
-        return Revival(start, _join_reasons(refused))
+        return StartDecision(start, _join_reasons(refused))
     reason = f"a quorum is {needed} of {len(members)} members, but only {len(running) + len(start)} can run"
-    return Revival((), "; ".join(filter(None, [reason, _join_reasons(refused)])), _awaited_member(reports, members))
+    return StartDecision(
+        (), "; ".join(filter(None, [reason, _join_reasons(refused)])), _awaited_member(reports, members)
+    )
 
 
 def _produces_alone(report: Report) -> bool:
     """Return whether a host produces blocks without a cluster, or does so once its node starts."""
-    return report.mode == "single" or (report.runs and report.mode not in ("raft", "follower"))
+    return report.mode == Mode.SINGLE or (report.runs and report.mode not in (Mode.RAFT, Mode.FOLLOWER))
 
 
 def _why_stopped(report: Report, reports: Sequence[Report]) -> str:
     """Return why a stopped member may not start; empty if it may."""
-    if report.mode != "raft":
+    if report.mode != Mode.RAFT:
         return f"is in mode {report.mode}"
     if report.obstacles:
         return f"has {' and '.join(report.obstacles)}"
@@ -126,9 +131,9 @@ def _join_reasons(refused: Mapping[str, str]) -> str:
     return "; ".join(f"{name} {why}" for name, why in refused.items())
 
 
-def recover_from_outage(inventory: Inventory) -> OutageRecovery:
+def recover_from_outage(run: Run) -> OutageRecovery:
     """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
-    profiles = inventory.profiles
+    profiles = run.profiles
     newest = max((int(profile["cluster"]) for profile in profiles.values()), default=0)
     membership: Mapping[str, str] = next(
         (
@@ -138,8 +143,8 @@ def recover_from_outage(inventory: Inventory) -> OutageRecovery:
         ),
         {},
     )
-    names = {f"{node_id}{cluster_suffix(newest)}": name for name, node_id in inventory.ids.items()}
-    recorded = inventory.parts("recorded", "report")
+    names = {f"{node_id}{cluster_suffix(newest)}": name for name, node_id in run.ids.items()}
+    recorded = run.results.parts("recorded", "report")
     reports = [
         Report(
             name=name,
@@ -150,13 +155,13 @@ def recover_from_outage(inventory: Inventory) -> OutageRecovery:
                 },
             },
         )
-        for name, report in inventory.parts("outage", "report").items()
+        for name, report in run.results.parts("outage", "report").items()
         if report and recorded[name]
     ]
     # Every member had lost its configuration, and has one again that was built from the inventory.
-    members = [names.get(node_id, node_id) for node_id in membership] or inventory.names
-    decision = revival(reports, members)
-    reason = "another host is unreachable" if inventory.chain["unread"] else "too few members were running for a quorum"
+    members = [names.get(node_id, node_id) for node_id in membership] or run.names
+    decision = choose_members_to_start(reports, members)
+    reason = "another host is unreachable" if run.chain["unread"] else "too few members were running for a quorum"
     sentences = [f"Started {', '.join(decision.start)}, because {reason}."] if decision.start else []
     if decision.reason:
         awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""

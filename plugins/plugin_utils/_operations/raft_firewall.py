@@ -9,7 +9,7 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Mapping, Sequence
 
-from .._run.inventory import Inventory
+from .._run.run import Run
 
 Addresses = Mapping[str, Sequence[str]]
 
@@ -25,17 +25,16 @@ class RaftPorts(t.TypedDict):
     differ: t.Sequence[str]
 
 
-def raft_ports(inventory: Inventory) -> RaftPorts:
+def raft_ports(run: Run) -> RaftPorts:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
-    connecting, accepted = inventory.parts("ports", "addresses"), inventory.parts("ports", "accepted")
-    acts = {name: (result or {}).get("acts", False) for name, result in inventory.results("ports").items()}
+    connecting, accepted = run.results.parts("ports", "addresses"), run.results.parts("ports", "accepted")
+    acts = {name: (result or {}).get("acts", False) for name, result in run.results.by_member("ports").items()}
     addresses = {
-        name: {other: connecting[other].get(name) or [] for other in inventory.names if other != name}
-        for name in inventory.names
+        name: {other: connecting[other].get(name) or [] for other in run.names if other != name} for name in run.names
     }
     return {
         "addresses": addresses,
-        "differ": [name for name in inventory.names if acts[name] and _differ(accepted[name], addresses[name])],
+        "differ": [name for name in run.names if acts[name] and _differ(accepted[name], addresses[name])],
     }
 
 

@@ -10,8 +10,9 @@ import typing as t
 from collections.abc import Iterator
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
-from .._run.inventory import Inventory
+from .._run.run import Run
 from .._run.running_nodes import height_of
 from .gates import find_leader, require_quorum_without_joiners
 
@@ -27,13 +28,13 @@ class RebuildPlan(t.TypedDict):
     steps: t.Sequence[str]
 
 
-def rebuild(inventory: Inventory) -> RebuildPlan:
+def rebuild(run: Run) -> RebuildPlan:
     """Return the block that the member has to reach. Raises HaError if the cluster still needs its data.
 
     A rebuilt member has forgotten its Raft log and its votes, like a new host, so the rules of a replacement apply.
     """
-    (member,), quorum = inventory.chain["joining"], inventory.chain["cluster"]["quorum"]
-    _refuse_during_fork(inventory, member)
+    (member,), quorum = run.chain["joining"], run.chain["cluster"]["quorum"]
+    _refuse_during_fork(run, member)
 
     def refusal(needed: int, in_sync: int, lag: str) -> str:
         return (
@@ -42,31 +43,31 @@ def rebuild(inventory: Inventory) -> RebuildPlan:
             "Fix these members, and run again."
         )
 
-    in_sync = require_quorum_without_joiners(inventory, refusal)
-    leader = find_leader(inventory)
+    in_sync = require_quorum_without_joiners(run, refusal)
+    leader = find_leader(run)
     if leader == member:
         raise HaError(
             f"Cannot rebuild {member}, because it is the leader. Nothing was changed. Transfer leadership first, with "
             f"--tags lead -e evnode_leader={in_sync[0]}"
         )
-    _check_copy(inventory, member, in_sync)
-    status = inventory.statuses("level")[leader]
-    steps = list(_steps(inventory, member, is_quorum_kept=len(in_sync) > quorum))
+    _check_copy(run, member, in_sync)
+    status = run.results.statuses("current")[leader]
+    steps = list(_steps(run, member, is_quorum_kept=len(in_sync) > quorum))
     return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps}
 
 
-def _refuse_during_fork(inventory: Inventory, member: str) -> None:
+def _refuse_during_fork(run: Run, member: str) -> None:
     # The continuity check also fails for a pruned or damaged block. Readable ones are still compared by hash-differs.
     expected = [
         ("seam", name)
-        for name, status in inventory.statuses("blocks").items()
+        for name, status in run.results.statuses("blocks").items()
         if any(part.startswith("headers.") for part in status["reasons"])
     ]
-    if member in inventory.profiles and inventory.profiles[member]["mode"] == "follower":
+    if member in run.profiles and run.profiles[member]["mode"] == Mode.FOLLOWER:
         expected.append(("raft-off", member))  # an interrupted rebuild has left it running as a full node
     errors = [
         f"{check['member']} [{check['id']}] {check['message']}"
-        for check in inventory.variable("rebuild_verified")["verdicts"]
+        for check in run.variable("rebuild_verified")["verdicts"]
         if check["severity"] == BLOCK and check["id"] in _FORK_CHECKS and (check["id"], check["member"]) not in expected
     ]
     if errors:
@@ -76,16 +77,16 @@ def _refuse_during_fork(inventory: Inventory, member: str) -> None:
         )
 
 
-def _check_copy(inventory: Inventory, member: str, in_sync: list[str]) -> None:
-    chain = inventory.chain
+def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
+    chain = run.chain
     copies, source = chain["seed"] == "copy", chain["seed_from"]
-    if inventory.sequencer_profile["execution"] and not (copies and inventory.setting("evnode_execution_service")):
+    if run.sequencer_profile["execution"] and not (copies and run.settings.get("evnode_execution_service")):
         raise HaError(
             f"Cannot rebuild {member} without replacing the data of its execution client, which a node without blocks "
             "would roll back to genesis. Set evnode_execution_service to the client's unit, and run again with "
             "-e evnode_seed=copy. Nothing was changed."
         )
-    status = inventory.statuses("blocks").get(source)
+    status = run.results.statuses("blocks").get(source)
     if copies and (source not in in_sync or (status and status["history"] and status["history"]["forks"])):
         raise HaError(
             f"Cannot copy the block store from {source}: the source must be another member that is in sync and has no "
@@ -93,12 +94,12 @@ def _check_copy(inventory: Inventory, member: str, in_sync: list[str]) -> None:
         )
 
 
-def _steps(inventory: Inventory, member: str, *, is_quorum_kept: bool) -> Iterator[str]:
-    chain = inventory.chain
+def _steps(run: Run, member: str, *, is_quorum_kept: bool) -> Iterator[str]:
+    chain = run.chain
     yield f"Stop the node on {member}, and move its block store and Raft directory aside."
     if chain["seed"] == "copy":
         source = chain["seed_from"]
-        is_spare = is_quorum_kept and not inventory.statuses("level")[source]["leader"]
+        is_spare = is_quorum_kept and not run.results.statuses("current")[source]["leader"]
         downtime = "without downtime" if is_spare else "which interrupts block production"
         yield f"Copy the chain data from {source}. That member stops for a checkpoint, {downtime}."
     yield f"Sync {member} as a full node, then start it as a cluster member."

@@ -17,7 +17,7 @@ from .._findings.finding import BLOCK, format_table
 from .._health.da import da_readings
 from .._health.da_access import access_problem
 from .._plan.downtime import leader_restart_downtime
-from .._run.inventory import Inventory
+from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 
 _ALL = "all"
@@ -44,43 +44,43 @@ class RestartReport(t.TypedDict):
     lines: t.Sequence[str]
 
 
-def restart_scope(inventory: Inventory) -> RestartScope:
+def restart_scope(run: Run) -> RestartScope:
     """Return the members that this run may restart, and those that it works without.
 
     Raises HaError if a restart would leave no quorum.
     """
-    chain, raft_nodes = inventory.chain, find_raft_nodes(inventory.statuses("before"))
+    chain, raft_nodes = run.chain, find_raft_nodes(run.results.statuses("before"))
     unreadable = list(chain["down"])
-    setting = inventory.setting("evnode_restart")
+    setting = run.settings.get("evnode_restart")
     named = [] if _ALL in setting else setting
-    stopped = [name for name in inventory.names if name not in unreadable and name not in raft_nodes]
+    stopped = [name for name in run.names if name not in unreadable and name not in raft_nodes]
     # While a host is unreadable, only a run without tags starts members: it first checks for outdated Raft logs.
     down = [*unreadable, *(name for name in stopped if unreadable or (named and name not in named))]
-    selected = [name for name in inventory.names if name in (named or inventory.names) and name not in down]
-    start = f"To start stopped members, run {inventory.values['commands']['migrate']}"
+    selected = [name for name in run.names if name in (named or run.names) and name not in down]
+    start = f"To start stopped members, run {run.commands['migrate']}"
     if refused := [name for name in named if name in down]:
         remedy = start if set(refused) & set(stopped) else REPLACE_HINT
         raise HaError(
             f"Cannot restart {', '.join(refused)}, because {', '.join(unreadable)} could not be queried. Nothing was "
             f"changed. {remedy}"
         )
-    available = len(inventory.names) - len(down)
+    available = len(run.names) - len(down)
     if available <= chain["cluster"]["quorum"] and (not selected or set(selected) - set(stopped)):
         raise HaError(
-            f"Members are down: {', '.join(down)}. {describe_quorum(len(inventory.names), available)} Nothing was "
+            f"Members are down: {', '.join(down)}. {describe_quorum(len(run.names), available)} Nothing was "
             f"changed. {REPLACE_HINT}. {start}"
         )
     return {"selected": selected, "down": down, "requested": selected if setting else []}
 
 
-def restart_order(inventory: Inventory) -> RestartOrder:
+def restart_order(run: Run) -> RestartOrder:
     """Return the members that need a restart, in order, and the ``steps`` for check mode.
 
     Raises HaError if the node of one of them would fail to start.
     """
-    scope, statuses = inventory.variable("restart_scope"), inventory.statuses("before")
-    examined = {name: result or {} for name, result in inventory.results("examined").items()}
-    reboots = inventory.setting("evnode_reboot")
+    scope, statuses = run.variable("restart_scope"), run.results.statuses("before")
+    examined = {name: result or {} for name, result in run.results.by_member("examined").items()}
+    reboots = run.settings.get("evnode_reboot")
     reasons = {
         name: reason
         for name in scope["selected"]
@@ -96,80 +96,80 @@ def restart_order(inventory: Inventory) -> RestartOrder:
         key=lambda name: (name in find_raft_nodes(statuses), name in find_leaders(statuses)),
     )
     restarts = [name for name in order if name in reasons]
-    steps = [*_planned_steps(inventory, restarts, reasons), *_remaining_work(inventory, scope)]
+    steps = [*_planned_steps(run, restarts, reasons), *_remaining_work(run, scope)]
     return {"order": order, "steps": steps}
 
 
-def _planned_steps(inventory: Inventory, order: Sequence[str], reasons: Mapping[str, str]) -> Iterator[str]:
+def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -> Iterator[str]:
     if not order:
-        yield _nothing_to_apply(inventory)
+        yield _nothing_to_apply(run)
         return
-    reboots = ", rebooting each host" if inventory.setting("evnode_reboot") else ""
+    reboots = ", rebooting each host" if run.settings.get("evnode_reboot") else ""
     yield (
-        f"Restart {', '.join(order)} one at a time, with {_describe_update(inventory)}{reboots}. Each restart waits "
+        f"Restart {', '.join(order)} one at a time, with {_describe_update(run)}{reboots}. Each restart waits "
         "until the other members are in sync."
     )
     yield from (f"{name}: {reasons[name]}." for name in order)
-    if order[-1] in find_leaders(inventory.statuses("before")):
-        yield f"{order[-1]} is the leader, so its restart transfers leadership. {leader_restart_downtime(inventory)}"
+    if order[-1] in find_leaders(run.results.statuses("before")):
+        yield f"{order[-1]} is the leader, so its restart transfers leadership. {leader_restart_downtime(run)}"
 
 
-def restart_report(inventory: Inventory) -> RestartReport:
+def restart_report(run: Run) -> RestartReport:
     """Return ``lines`` about each restart of this run, the downtime, and the members that are not up to date."""
-    scope, order = inventory.variable("restart_scope"), inventory.variable("restart_ordered")["order"]
+    scope, order = run.variable("restart_scope"), run.variable("restart_ordered")["order"]
 
     def restarts(variable: str, names: Sequence[str]) -> dict[str, str]:
-        results = inventory.results(variable, names)
+        results = run.results.by_member(variable, names)
         return {name: result["restart_reason"] for name, result in results.items() if _has_restarted(result)}
 
     lines = [f"Restarted {name}: {reason}." for name, reason in restarts("joined", order).items()]
-    if inventory.setting("evnode_reboot"):
+    if run.settings.get("evnode_reboot"):
         lines += [f"Rebooted {name}." for name in order]
-    lines += [f"Restarted {name}: its Raft timeouts were shortened." for name in restarts("shortened", inventory.names)]
+    lines += [f"Restarted {name}: its Raft timeouts were shortened." for name in restarts("shortened", run.names)]
     if lines:
         selected = scope["selected"]
-        who = "All members" if len(selected) == len(inventory.names) else ", ".join(selected)
+        who = "All members" if len(selected) == len(run.names) else ", ".join(selected)
         verb = "runs" if len(selected) == 1 else "run"
-        lines.append(f"{who} {verb} with {_describe_update(inventory)}. {_describe_max_gap(inventory)}")
+        lines.append(f"{who} {verb} with {_describe_update(run)}. {_describe_max_gap(run)}")
     else:
-        lines.append(_nothing_to_apply(inventory))
-    return {"lines": [*lines, *_remaining_work(inventory, scope)]}
+        lines.append(_nothing_to_apply(run))
+    return {"lines": [*lines, *_remaining_work(run, scope)]}
 
 
 def _has_restarted(result: Mapping[str, object] | None) -> bool:
     return bool((result or {}).get("restart_reason"))
 
 
-def _describe_update(inventory: Inventory) -> str:
-    binary = str(inventory.setting("evnode_program") or "")
+def _describe_update(run: Run) -> str:
+    binary = str(run.settings.get("evnode_program") or "")
     return f"the binary {binary}" if binary else "the settings from the inventory"
 
 
-def _nothing_to_apply(inventory: Inventory) -> str:
-    members = "running member" if inventory.variable("restart_scope")["down"] else "member"
+def _nothing_to_apply(run: Run) -> str:
+    members = "running member" if run.variable("restart_scope")["down"] else "member"
     return f"Nothing to apply: no {members} needs a restart. To restart them anyway, add -e evnode_restart=all."
 
 
-def _remaining_work(inventory: Inventory, scope: RestartScope) -> Iterator[str]:
+def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
     """Yield a line for each member that this run leaves out of date."""
-    command = inventory.values["commands"]["restart"]
-    for name, result in inventory.results("examined").items():
-        if name in (inventory.chain["down"]):
-            binary = " with the same evnode_program" if inventory.setting("evnode_program") else ""
+    command = run.commands["restart"]
+    for name, result in run.results.by_member("examined").items():
+        if name in (run.chain["down"]):
+            binary = " with the same evnode_program" if run.settings.get("evnode_program") else ""
             yield (
                 f"{name} could not be queried and was not updated. The Raft timeouts stay as they are until all "
                 f"members are reachable. When it is back, run {command}{binary}"
             )
         elif name in scope["down"]:
-            yield f"{name} is down and was not started. To start it, run {inventory.values['commands']['migrate']}"
+            yield f"{name} is down and was not started. To start it, run {run.commands['migrate']}"
         elif name not in scope["selected"] and _has_restarted(result):
             yield f"Restart pending on {name}: {result['restart_reason']}. To apply it, run {command}"
 
 
-def _describe_max_gap(inventory: Inventory) -> str:
+def _describe_max_gap(run: Run) -> str:
     """Return a sentence about the longest time between two blocks since the run began, as far as they were read."""
-    first = max((status["height"] or 0 for status in inventory.statuses("before").values()), default=0)
-    times = {int(height): time for height, time in block_times(inventory.statuses("after")).items()}
+    first = max((status["height"] or 0 for status in run.results.statuses("before").values()), default=0)
+    times = {int(height): time for height, time in block_times(run.results.statuses("after")).items()}
     since = [time for height, time in times.items() if height >= first]
     if len(since) < 2:
         return "The downtime is unknown, because the new blocks could not be read."
@@ -178,7 +178,7 @@ def _describe_max_gap(inventory: Inventory) -> str:
     return f"Longest gap between {blocks}: {longest_s:.1f} s."
 
 
-def require_access(inventory: Inventory) -> None:
+def require_access(run: Run) -> None:
     """Raise HaError if a DA node refuses the settings with which a member is about to be restarted.
 
     A member whose current settings are refused too may be restarted, because that makes nothing worse.
@@ -186,7 +186,7 @@ def require_access(inventory: Inventory) -> None:
     refusals = (da_client.TOKEN_REJECTED, da_client.READ_ONLY, da_client.CANNOT_SUBMIT)
     problems = [
         problem
-        for name, reading in da_readings(inventory).items()
+        for name, reading in da_readings(run).items()
         if "access" in reading
         and reading["access"]["result"] in refusals
         and not ("current_access" in reading and reading["current_access"]["result"] in refusals)

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import LastBlock, Status
 from .._findings.finding import WARN, as_sentence
 from .._health.da import DA_INCLUDED_BEHIND, da_readings, describe_inclusion_lag, is_inclusion_behind, node_settings
@@ -26,8 +27,9 @@ from .._health.stranded_blocks import (
 )
 from .._health.verification import recorded_last_block
 from .._plan.approval import check_start
-from .._run.inventory import Inventory, Registered, reason_of
 from .._run.members import quorum
+from .._run.results import Registered, reason_of
+from .._run.run import Run
 from .._run.running_nodes import MAX_LAG, height_of
 
 NOTHING_TO_DO: RollbackCheck = {
@@ -64,8 +66,8 @@ class RollbackCheck(t.TypedDict):
     is_sequencer_complete: bool
 
 
-def _read_cluster(inventory: Inventory) -> _Cluster:
-    chain, statuses = inventory.chain, inventory.statuses("status")
+def _read_cluster(run: Run) -> _Cluster:
+    chain, statuses = run.chain, run.results.statuses("status")
     names = [*chain["raft_members"], *chain["waiting"]]
     return _Cluster({name: statuses[name] for name in names if name in statuses}, len(names) + chain["away"])
 
@@ -74,20 +76,18 @@ def _find_crashing(members: Mapping[str, Status]) -> list[str]:
     return [name for name, status in members.items() if status["crashes"] or "start" in status["reasons"]]
 
 
-def check_automatic(inventory: Inventory, last_block: LastBlock) -> RollbackCheck:
+def check_automatic(run: Run, last_block: LastBlock) -> RollbackCheck:
     """Prepare the rollback after a failed cutover. It is never refused, because block production has stopped.
 
     This run has created the cluster, so its members were reachable a minute ago. The handover counts them itself.
     """
-    cluster, statuses = _read_cluster(inventory), inventory.statuses("status")
-    joiners = {name: status for name, status in cluster.members.items() if name != inventory.sequencer}
+    cluster, statuses = _read_cluster(run), run.results.statuses("status")
+    joiners = {name: status for name, status in cluster.members.items() if name != run.sequencer}
     floor = max_height(statuses, last_block)
-    own_height = max(
-        height_of(statuses[inventory.sequencer]) if inventory.sequencer in statuses else 0, last_block.get("n") or 0
-    )
+    own_height = max(height_of(statuses[run.sequencer]) if run.sequencer in statuses else 0, last_block.get("n") or 0)
     # Once the joiners have left the cluster, no further block can be committed, and their logs are final.
     are_logs_final = len(joiners) == cluster.size - 1 and all(
-        status["mode"] == "follower" and status["logged_height"] is not None for status in joiners.values()
+        status["mode"] == Mode.FOLLOWER and status["logged_height"] is not None for status in joiners.values()
     )
     return {
         **NOTHING_TO_DO,
@@ -97,13 +97,13 @@ def check_automatic(inventory: Inventory, last_block: LastBlock) -> RollbackChec
     }
 
 
-def check_requested(inventory: Inventory, last_block: LastBlock) -> RollbackCheck:
+def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
     """Check a rollback that the operator has asked for, also as part of a membership change. Raise HaError."""
-    cluster, statuses, results = _read_cluster(inventory), inventory.statuses("status"), inventory.results("status")
-    sequencer, trust = inventory.sequencer, str(inventory.setting("evnode_rollback_trust") or "")
-    error = rollback_error(results, last_block, sequencer, trust, inventory.chain["missing"])
+    cluster, statuses, results = _read_cluster(run), run.results.statuses("status"), run.results.by_member("status")
+    sequencer, trust = run.sequencer, str(run.settings.get("evnode_rollback_trust") or "")
+    error = rollback_error(results, last_block, sequencer, trust, run.chain["missing"])
     if not error and not trust:
-        error = _describe_stranded(cluster, sequencer) or _describe_crash_loop(inventory, cluster)
+        error = _describe_stranded(cluster, sequencer) or _describe_crash_loop(run, cluster)
     if error:
         raise HaError(f"Cannot roll back. {error} Nothing was changed.")
     hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
@@ -132,15 +132,15 @@ def _describe_stranded(cluster: _Cluster, sequencer: str) -> str:
     )
 
 
-def _describe_crash_loop(inventory: Inventory, cluster: _Cluster) -> str:
+def _describe_crash_loop(run: Run, cluster: _Cluster) -> str:
     crashing = _find_crashing(cluster.members)
     if not crashing:
         return ""
     return (
         f"The node on {' and '.join(crashing)} keeps crashing, so it could not confirm the last block. Its journal has "
-        f"the cause. If its data is damaged, run {inventory.values['commands']['rebuild']} -e "
-        f"evnode_rebuild={crashing[0]} first. Or pass -e evnode_rollback_trust={inventory.sequencer} to continue from "
-        f"the block store of {inventory.sequencer}, at the risk of losing blocks that only other members have."
+        f"the cause. If its data is damaged, run {run.commands['rebuild']} -e "
+        f"evnode_rebuild={crashing[0]} first. Or pass -e evnode_rollback_trust={run.sequencer} to continue from "
+        f"the block store of {run.sequencer}, at the risk of losing blocks that only other members have."
     )
 
 
@@ -161,10 +161,10 @@ def _describe_risk(cluster: _Cluster, sequencer: str, floor: int) -> str:
     )
 
 
-def rollback_warnings(inventory: Inventory) -> DaWarnings:
+def rollback_warnings(run: Run) -> DaWarnings:
     """Return warnings about the DA access of the single sequencer that a rollback will start. Never raises."""
-    name = inventory.sequencer
-    reading = da_readings(inventory).get(name, {})
+    name = run.sequencer
+    reading = da_readings(run).get(name, {})
     access, progress = reading.get("access"), reading.get("progress")
     problem = access_problem(
         name,
@@ -178,7 +178,7 @@ def rollback_warnings(inventory: Inventory) -> DaWarnings:
         lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {as_sentence(problem.remedy)}")
     elif reading.get("msg"):
         lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
-    if progress and is_inclusion_behind(progress, node_settings(inventory, inventory.find_sequencer_profile())):
+    if progress and is_inclusion_behind(progress, node_settings(run, run.find_sequencer_profile())):
         lines.append(
             f"WARNING: {name}: [{DA_INCLUDED_BEHIND.id}] Its {describe_inclusion_lag(progress)}. A "
             "single sequencer does not catch up, so it will neither prune nor finalize later blocks. See "
@@ -267,17 +267,17 @@ def max_height(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
     return max([*heights, int(last_block.get("n") or 0)])
 
 
-def check_rollback(inventory: Inventory) -> RollbackCheck:
+def check_rollback(run: Run) -> RollbackCheck:
     """Return what the handover of a rollback has to know. Raises HaError if the rollback is refused."""
-    check_start(inventory)
-    chain, last_block = inventory.chain, recorded_last_block(inventory, "status")
+    check_start(run)
+    chain, last_block = run.chain, recorded_last_block(run, "status")
     if chain["state"] == "single":
         return NOTHING_TO_DO
     if chain["hosts_without_config"]:
         lost = ", ".join(chain["hosts_without_config"])
         raise HaError(
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
-            f"run {inventory.values['commands']['migrate']}, then run --tags rollback again."
+            f"run {run.commands['migrate']}, then run --tags rollback again."
         )
-    check = check_automatic if inventory.values.get("cutover") else check_requested
-    return check(inventory, last_block)
+    check = check_automatic if run.values.get("cutover") else check_requested
+    return check(run, last_block)

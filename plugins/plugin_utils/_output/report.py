@@ -140,7 +140,7 @@ class Decisions(t.TypedDict, total=False):
     preflight: Preflight
     plan: PlanResult
     cutover: HandoverResult
-    back: HandoverResult
+    rollback_outcome: HandoverResult
     verify: VerifyResult
     health: RunSummary
     drill: DrillResult
@@ -151,7 +151,7 @@ def report(
 ) -> Report:
     """Return the report of a run as plain data."""
     chain = decisions["chain"]
-    ends = {"cluster": decisions.get("cutover"), "single sequencer": decisions.get("back")}
+    ends = {"cluster": decisions.get("cutover"), "single sequencer": decisions.get("rollback_outcome")}
     handovers = [_handover(way, end) for way, end in ends.items() if end]
     # A change of members creates a new cluster, so the run rolls back the old one first.
     handovers.sort(key=lambda handover: handover["height"] or math.inf)
@@ -165,7 +165,7 @@ def report(
     failures = [text for stage in stages.all for text in stage.failures if text not in tables]
     has_failed = any(stage.failed for stage in stages.all)
     closing: RunSummary = decisions.get("health") or {"lines": [], "failure": ""}
-    readings = (closing, verified, decisions.get("back"))
+    readings = (closing, verified, decisions.get("rollback_outcome"))
     asked_last = next((reading["members"] for reading in readings if reading and reading.get("members")), [])
     profile = t.cast("Profile | None", chain["sequencer"] or None)
     has_changed = any(stage.changed for stage in stages.all)

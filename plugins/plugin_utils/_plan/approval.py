@@ -11,14 +11,15 @@ import typing as t
 from ...module_utils._node.flags import mask_settings
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.host_facts import ClientData, HostFacts
+from ...module_utils._types.mode import Mode
 from .._config.changes import planned_choices
 from .._config.raft_log import estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
 from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurements
 from .._run.chain import Statistics
-from .._run.inventory import Inventory
 from .._run.rules import RULES
+from .._run.run import Run
 from .._run.specs import specs
 from .plan import Plan, PlanInputs, build_plan, changed_parts, expand, shorten
 from .text import format_next_command, format_plan, wrap_sentences
@@ -49,33 +50,33 @@ class PlanResult(t.TypedDict):
     stats: Statistics
 
 
-def plan_run(inventory: Inventory) -> PlanResult:
+def plan_run(run: Run) -> PlanResult:
     """Return ``steps``, ``failures``, ``pauses`` and ``fingerprint``. Raises HaError if another was approved."""
-    _refuse_without_node(inventory)
-    chain = inventory.chain
-    sequencer, members = inventory.sequencer_profile, chain["cluster"]["members"]
-    round_trip_ms = max_rtt_ms(peer for peers in rtt_measurements(inventory).values() for peer in peers)
-    facts = inspected_hosts(inventory)
-    host, source = facts.get(inventory.sequencer), facts.get(chain["seed_from"])
-    overrides = inventory.setting("evnode_config_overrides")
-    client = host["client"] if host and client_unit(inventory) else None
+    _refuse_without_node(run)
+    chain = run.chain
+    sequencer, members = run.sequencer_profile, chain["cluster"]["members"]
+    round_trip_ms = max_rtt_ms(peer for peers in rtt_measurements(run).values() for peer in peers)
+    facts = inspected_hosts(run)
+    host, source = facts.get(run.sequencer), facts.get(chain["seed_from"])
+    overrides = run.settings.get("evnode_config_overrides")
+    client = host["client"] if host and client_unit(run) else None
     copied: list[HostFacts | ClientData] = [source] if source else []
     if client and source and source["client"]:
         copied.append(source["client"])
-    free_disk, free_memory = _min_free_resources(inventory) or (None, None)
+    free_disk, free_memory = _min_free_resources(run) or (None, None)
     options: PlanInputs = {
         "state": chain["state"],
         "joining": chain["joining"],
         "hosts_without_config": chain["hosts_without_config"],
-        "waiting": [name for name, profile in inventory.profiles.items() if profile["mode"] not in ("raft", "lost")],
+        "waiting": [name for name, profile in run.profiles.items() if profile["mode"] not in (Mode.RAFT, Mode.LOST)],
         "membership_differences": chain["membership_differences"],
         "following": [
             name
-            for name, profile in inventory.profiles.items()
-            if profile["mode"] == "follower" and profile["active_state"] == "active"
+            for name, profile in run.profiles.items()
+            if profile["mode"] == Mode.FOLLOWER and profile["active_state"] == "active"
         ],
-        "new_clients": clients(inventory).step,
-        "wiped": inventory.setting("evnode_wiped"),
+        "new_clients": clients(run).step,
+        "wiped": run.settings.get("evnode_wiped"),
         "seed": chain["seed"],
         "raft_dir": chain["cluster"]["raft_dir"],
         "raft_port": chain["cluster"]["port"],
@@ -87,22 +88,22 @@ def plan_run(inventory: Inventory) -> PlanResult:
         "seed_from": chain["seed_from"],
         "checkpoint_bytes": sum(int(part.get("checkpoint_bytes") or 0) for part in copied),
         "changing_bytes": sum(int(part.get("changing_bytes") or 0) for part in copied),
-        "bandwidth": inventory.setting("evnode_copy_bandwidth"),
+        "bandwidth": run.settings.get("evnode_copy_bandwidth"),
         "free_disk": free_disk,
         "free_memory": free_memory,
         "node_memory": host["memory"]["node"] if host else None,
         # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from it by guessing.
-        "choices": inventory.hide(
+        "choices": run.settings.hide(
             {
-                **{rules.planned: inventory.setting(name) for name, rules in RULES.items() if rules.planned},
-                **planned_choices(inventory),
-                "application_flags": inventory_flags(inventory),
-                "seed": " from ".join(filter(None, (chain["seed"], inventory.setting("evnode_seed_from")))),
+                **{rules.planned: run.settings.get(name) for name, rules in RULES.items() if rules.planned},
+                **planned_choices(run),
+                "application_flags": inventory_flags(run),
+                "seed": " from ".join(filter(None, (chain["seed"], run.settings.get("evnode_seed_from")))),
             }
         ),
     }
     migration_plan = build_plan(sequencer, members, options)
-    approved = expand(str(inventory.setting("evnode_approved_plan") or ""), migration_plan.fingerprint)
+    approved = expand(str(run.settings.get("evnode_approved_plan") or ""), migration_plan.fingerprint)
     changed = changed_parts(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
     if changed:
         raise HaError(
@@ -113,8 +114,8 @@ def plan_run(inventory: Inventory) -> PlanResult:
     pauses: dict[str, DowntimeRange] = {
         way: {"low": pause.low, "high": pause.high} for way, pause in migration_plan.pauses.items()
     }
-    settings = _chosen_settings(inventory)
-    text, shown = _plan_lines(inventory, migration_plan, settings)
+    settings = _chosen_settings(run)
+    text, shown = _plan_lines(run, migration_plan, settings)
     return {
         "text": text,
         "shown": shown,
@@ -130,30 +131,30 @@ def plan_run(inventory: Inventory) -> PlanResult:
     }
 
 
-def _plan_lines(inventory: Inventory, migration_plan: Plan, settings: str) -> tuple[list[str], list[str]]:
+def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str], list[str]]:
     """Return the whole plan and the lines to print: only the headline in a run that continues to apply the plan."""
     steps = [step for step in migration_plan.steps if step not in migration_plan.headline]
     rows = [*migration_plan.rows, ["Your settings", settings]]
     # Mask secrets first: one that is wrapped over two lines would not be recognized.
-    headline, rows, steps, failures = inventory.hide([migration_plan.headline, rows, steps, migration_plan.failures])
+    headline, rows, steps, failures = run.settings.hide([migration_plan.headline, rows, steps, migration_plan.failures])
     text = format_plan(headline, rows, steps, failures)
-    if inventory.everything and not inventory.variable("ansible_check_mode"):
+    if run.tags.selects_all and not run.variable("ansible_check_mode"):
         return text, wrap_sentences(headline)
     return text, text + format_next_command(
-        inventory.values["commands"]["migrate"],
+        run.commands["migrate"],
         shorten(migration_plan.fingerprint) if migration_plan.pauses else None,
-        has_extra_vars=inventory.values["has_extra_vars"],
+        has_extra_vars=run.values["has_extra_vars"],
     )
 
 
-def _chosen_settings(inventory: Inventory) -> str:
+def _chosen_settings(run: Run) -> str:
     """Return a list of the settings that are not at their defaults.
 
     A settings file under a name that Ansible does not read would go unnoticed otherwise.
     """
     chosen = []
     for name in (name for name, rules in RULES.items() if rules.listed):
-        value = inventory.setting(name)
+        value = run.settings.get(name)
         if value == specs()[name].get("default"):
             continue
         if isinstance(value, dict):
@@ -162,13 +163,13 @@ def _chosen_settings(inventory: Inventory) -> str:
             chosen.append(f"{name} ({len(value)})")
         else:
             chosen.append(f"{name} {mask_settings({name: value})[name]}")
-    return str(inventory.hide(", ".join(chosen) or "none, all have their defaults"))
+    return str(run.settings.hide(", ".join(chosen) or "none, all have their defaults"))
 
 
-def check_start(inventory: Inventory) -> None:
+def check_start(run: Run) -> None:
     """Raise HaError if the run must not change anything: unknown producer, or another plan was approved."""
-    _refuse_without_node(inventory)
-    chain, name = inventory.chain, inventory.sequencer
+    _refuse_without_node(run)
+    chain, name = run.chain, run.sequencer
     if outdated := chain["outdated"]:
         raise HaError(f"{outdated['finding']} {outdated['remedy']} Nothing was changed.")
     if chain["state"] == "unknown":
@@ -179,26 +180,26 @@ def check_start(inventory: Inventory) -> None:
             "produces blocks into evnode_sequencer, and run again. --tags status shows the other members. Nothing was "
             "changed."
         )
-    if inventory.setting("evnode_approved_plan"):
-        plan_run(inventory)
+    if run.settings.get("evnode_approved_plan"):
+        plan_run(run)
 
 
-def _refuse_without_node(inventory: Inventory) -> None:
+def _refuse_without_node(run: Run) -> None:
     """Raise if the sequencer's unit runs another binary, whose command line members would get."""
-    profile = inventory.find_sequencer_profile()
+    profile = run.find_sequencer_profile()
     for problem in profile["problems"] if profile else []:
         # Without the unit, what the host runs is unknown.
-        if problem["id"] in ("unit_missing", "not_evnode") and inventory.chain["state"] in ("single", "unknown"):
+        if problem["id"] in ("unit_missing", "not_evnode") and run.chain["state"] in ("single", "unknown"):
             raise HaError(
                 f"evnode_service is not the sequencer's systemd unit: {problem['found'].rstrip('.')}. Run --tags "
                 "preflight to find the right unit. Nothing was changed."
             )
 
 
-def _min_free_resources(inventory: Inventory) -> tuple[int, int] | None:
+def _min_free_resources(run: Run) -> tuple[int, int] | None:
     """Return the minimum disk space and memory that a joiner has for its node, including what that already uses."""
-    joining = inventory.chain["joining"]
-    facts = inspected_hosts(inventory)
+    joining = run.chain["joining"]
+    facts = inspected_hosts(run)
     hosts = [facts[name] for name in joining if name in facts]
     if not hosts or len(hosts) < len(joining):
         return None

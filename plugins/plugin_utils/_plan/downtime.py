@@ -10,7 +10,7 @@ import typing as t
 from collections.abc import Sequence
 
 from ...module_utils._types.profile import Profile
-from .._run.inventory import Inventory
+from .._run.run import Run
 from .._run.running_nodes import is_lazy
 
 # Seconds from the last block until the new producer leads, min and max, as measured on two cores (make bench).
@@ -48,20 +48,20 @@ def expected_downtime(profile: Profile, takes: tuple[float, float], rtt_max_ms: 
 _LEADER_CHANGE_S = (0.3, 2.0)
 
 
-def leader_restart_downtime(inventory: Inventory) -> str:
+def leader_restart_downtime(run: Run) -> str:
     """Return a sentence with the downtime to expect when the leader is restarted."""
-    return _describe_downtime(inventory, _LEADER_CHANGE_S)
+    return _describe_downtime(run, _LEADER_CHANGE_S)
 
 
-def rollback_steps(inventory: Inventory) -> list[str]:
+def rollback_steps(run: Run) -> list[str]:
     """Return the steps of ``--tags rollback``, with the expected downtime."""
-    others = ", ".join(name for name in inventory.names if name != inventory.sequencer)
+    others = ", ".join(name for name in run.names if name != run.sequencer)
     return [
         f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
-        f"{inventory.sequencer} will continue as the single sequencer. {_describe_downtime(inventory, TO_SINGLE)}",
+        f"{run.sequencer} will continue as the single sequencer. {_describe_downtime(run, TO_SINGLE)}",
     ]
 
 
-def _describe_downtime(inventory: Inventory, takes: Sequence[float]) -> str:
-    low, high = expected_downtime(inventory.sequencer_profile, (takes[0], takes[1]))
+def _describe_downtime(run: Run, takes: Sequence[float]) -> str:
+    low, high = expected_downtime(run.sequencer_profile, (takes[0], takes[1]))
     return f"Expected downtime: {low} to {high} s."

@@ -10,7 +10,7 @@ import typing as t
 from types import MappingProxyType
 
 from ...module_utils._types.host_facts import ClientSource, NewClient
-from .._run.inventory import Inventory
+from .._run.run import Run
 
 
 class Clients(t.NamedTuple):
@@ -38,14 +38,14 @@ class Clients(t.NamedTuple):
         )
 
 
-def clients(inventory: Inventory) -> Clients:
+def clients(run: Run) -> Clients:
     """Return the clients that the provision stage installs, as the tasks of this run have read them."""
-    result = inventory.registered("client_source", inventory.sequencer) or {}
+    result = run.results.get("client_source", run.sequencer) or {}
     source = result.get("source")
     # A task that was skipped or has failed returns no ``needed``.
     results: dict[str, NewClient] = {
         name: client
-        for name, client in inventory.results("new_clients", inventory.chain["joining"]).items()
+        for name, client in run.results.by_member("new_clients", run.chain["joining"]).items()
         if client and "needed" in client
     }
     # Variables, contents of files and the command line may hold secrets.
@@ -67,8 +67,8 @@ def clients(inventory: Inventory) -> Clients:
     )
 
 
-def client_unit(inventory: Inventory) -> str:
+def client_unit(run: Run) -> str:
     """Return the unit of the execution clients if their data are copied, else an empty string."""
-    profile = inventory.find_sequencer_profile()
-    copied = inventory.chain["seed"] == "copy" and profile and profile["execution"]
-    return str(inventory.setting("evnode_execution_service") or "") if copied else ""
+    profile = run.find_sequencer_profile()
+    copied = run.chain["seed"] == "copy" and profile and profile["execution"]
+    return str(run.settings.get("evnode_execution_service") or "") if copied else ""

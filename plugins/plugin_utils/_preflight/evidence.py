@@ -17,8 +17,8 @@ from ...module_utils._types.profile import Profile
 from .._config.timings import max_rtt_ms, timings
 from .._findings.finding import CheckResult
 from .._run.chain import MemberFacts, OutdatedSequencer
-from .._run.hosts import UnreadableHost, only_readable
-from .._run.inventory import Inventory, host_facts_of
+from .._run.results import UnreadableHost, host_facts_of, only_readable
+from .._run.run import Run
 from .client import Clients
 
 # The name of the chain's DA node among the peers whose ports were tried.
@@ -168,15 +168,15 @@ def size(count: float) -> str:
     return f"{count:.1f} TiB"
 
 
-def inspected_hosts(inventory: Inventory) -> dict[str, HostFacts]:
+def inspected_hosts(run: Run) -> dict[str, HostFacts]:
     """Return the facts of the hosts that preflight has read; none in a run without preflight."""
-    return only_readable({name: host_facts_of(result) for name, result in inventory.results("host_facts").items()})
+    return only_readable({name: host_facts_of(result) for name, result in run.results.by_member("host_facts").items()})
 
 
-def inventory_flags(inventory: Inventory) -> dict[str, list[str]]:
+def inventory_flags(run: Run) -> dict[str, list[str]]:
     """Return the application flags that the inventory sets for each member."""
-    return {name: inventory.setting("evnode_application_flags", name) or [] for name in inventory.names}
+    return {name: run.settings.get("evnode_application_flags", name) or [] for name in run.names}
 
 
-def rtt_measurements(inventory: Inventory) -> dict[str, list[RttMeasurement]]:
-    return {name: (result or {}).get("rtt") or [] for name, result in inventory.results("connections").items()}
+def rtt_measurements(run: Run) -> dict[str, list[RttMeasurement]]:
+    return {name: (result or {}).get("rtt") or [] for name, result in run.results.by_member("connections").items()}

@@ -12,10 +12,11 @@ from collections.abc import Iterator
 from itertools import combinations
 
 from ...module_utils._types.host_facts import HostFacts
+from ...module_utils._types.mode import Mode
 from .._config.raft_log import estimate_raft_log
 from .._config.timings import TimingError, duration_ms
 from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
-from .._run.hosts import UnreadableHost
+from .._run.results import UnreadableHost
 from .evidence import Evidence, raft_timings, size
 from .platform import missing_features
 from .tools import missing_tools
@@ -312,7 +313,7 @@ def check_ports(evidence: Evidence) -> Iterator[CheckResult]:
             owner = str(listeners.get(str(port), "an unknown process"))
             pid = owner.rpartition("[")[2].rstrip("]")
             by_unit = pid == str(host["unit_pid"])
-            is_member = evidence.migrated or host["mode"] == "raft"
+            is_member = evidence.migrated or host["mode"] == Mode.RAFT
             # A handover process may still wait for a lost host. The next handover stops it.
             by_handover = pid == str(host["handover_pid"])
             if not listening[str(port)] or by_handover or (by_unit and (purpose == "P2P" or is_member)):

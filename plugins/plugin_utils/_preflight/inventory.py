@@ -10,6 +10,7 @@ import ipaddress
 import math
 from collections.abc import Iterator
 
+from ...module_utils._types.mode import Mode
 from .._config.member_files import NODE_ID, address_problem
 from .._config.overrides import CONFIG_OVERRIDE, check_listen_address, check_members
 from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
@@ -109,7 +110,7 @@ def check_groups(evidence: Evidence) -> Iterator[CheckResult]:
     source = evidence.seed_source
     if source and source not in evidence.sequencers:
         mode = evidence.answering[source]["mode"] if source in evidence.answering else None
-        if mode not in ("follower", "raft"):
+        if mode not in (Mode.FOLLOWER, Mode.RAFT):
             source_mode = f"{source}, mode {mode}" if source in names else f"{source}, not in the inventory"
             yield SEED_SOURCE(source, "a member that holds the chain", source_mode)
 

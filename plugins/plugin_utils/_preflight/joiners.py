@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ...module_utils._types.host_facts import HostFacts
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.strays import StrayReport
 from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
@@ -53,10 +54,10 @@ def check_joiners(evidence: Evidence) -> Iterator[CheckResult]:
         if host is None:
             continue
         mode = host["mode"]
-        foreign = mode in (None, "unmanaged")
-        if mode == "raft" and (evidence.migrated or evidence.options["state"] == "unknown"):
+        foreign = mode in (None, Mode.UNMANAGED)
+        if mode == Mode.RAFT and (evidence.migrated or evidence.options["state"] == "unknown"):
             continue  # a member that stays, or one of a cluster whose state could not be read
-        if mode == "raft":
+        if mode == Mode.RAFT:
             yield OLD_MEMBER(name, "a host that is not a member", "a member of a former cluster")
         if foreign and host["unit_exists"]:
             state = "running" if host["unit_active"] else "stopped"

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ...module_utils._types.host_facts import PortProbe
+from ...module_utils._types.mode import Mode
 from .._config.member_files import address_problem
 from .._config.timings import TimingError
 from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
@@ -245,7 +246,7 @@ def _is_reached(evidence: Evidence, source: str, answer: PortProbe) -> bool:
     if answer["state"] != "refused":
         return answer["state"] in ("open", "silent")
     host = evidence.answering.get(answer["peer"])
-    by_member = host and host["mode"] == "raft" and host["listening"].get(str(answer["port"]))
+    by_member = host and host["mode"] == Mode.RAFT and host["listening"].get(str(answer["port"]))
     is_raft_port = answer["port"] in (evidence.options["raft_port"], evidence.options["handover_port"])
     # The Raft firewall refuses a new member until the run has acquired the lock. The run tests the port again then.
     is_admitted = source not in evidence.options["joining"]

@@ -13,8 +13,9 @@ from ...module_utils._types.host_facts import PortProbe, RttMeasurement
 from .._config.changes import by_member
 from .._findings.finding import OK, CheckResult, CheckTable, format_table, is_blocked, merge_equal, sort_by_severity
 from .._health.da import da_readings
-from .._run.inventory import Inventory, host_facts_of, unreadable
+from .._run.results import host_facts_of, unreadable
 from .._run.rules import RULES
+from .._run.run import Run
 from . import execution, guard, hosts, inventory, joiners, network, own_addresses, producer, quorum_latency, sequencer
 from .client import client_unit, clients
 from .da import check_da
@@ -149,30 +150,32 @@ def _drop_consequences(results: Iterable[CheckResult]) -> Iterator[CheckResult]:
     )
 
 
-def preflight(inventory: Inventory) -> Preflight:
+def preflight(run: Run) -> Preflight:
     """Return the ``verdicts`` of preflight, the same as a ``table``, and whether the run is ``blocked``."""
-    chain = inventory.chain
-    read = {name: result or inventory.readings[name] for name, result in inventory.results("host_facts").items()}
-    hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(inventory)
+    chain = run.chain
+    read = {
+        name: result or run.results.discovered[name] for name, result in run.results.by_member("host_facts").items()
+    }
+    hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(run)
     check_results = run_preflight(
         Evidence(
-            sequencer=inventory.find_sequencer_profile(),
+            sequencer=run.find_sequencer_profile(),
             hosts=hosts,
             members=chain["cluster"]["members"],
-            sequencers=inventory.sequencers,
-            joiners=inventory.joiners,
-            rtt=rtt_measurements(inventory),
-            unmeasured=unreadable(inventory.results("connections"), "rtt"),
-            ports=_port_probes(inventory),
-            da=da_readings(inventory),
+            sequencers=run.sequencers,
+            joiners=run.joiners,
+            rtt=rtt_measurements(run),
+            unmeasured=unreadable(run.results.by_member("connections"), "rtt"),
+            ports=_port_probes(run),
+            da=da_readings(run),
             outside=[
                 port
-                for result in inventory.results("connections").values()
+                for result in run.results.by_member("connections").values()
                 for port in (result or {}).get("outside") or []
             ],
             options={
-                "unknown": inventory.unknown,
-                "unread": chain["unread"].get(inventory.sequencer),
+                "unknown": run.settings.unknown,
+                "unread": chain["unread"].get(run.sequencer),
                 "seed": chain["seed"],
                 "seed_from": chain["seed_from"],
                 "raft_port": chain["cluster"]["port"],
@@ -181,19 +184,19 @@ def preflight(inventory: Inventory) -> Preflight:
                 "state": chain["state"],
                 "outdated": chain["outdated"],
                 "joining": chain["joining"],
-                "profiles": inventory.profiles,
-                "overrides": inventory.setting("evnode_config_overrides"),
-                "member_overrides": by_member(inventory, "evnode_config_overrides"),
-                "environments": by_member(inventory, "evnode_environment"),
+                "profiles": run.profiles,
+                "overrides": run.settings.get("evnode_config_overrides"),
+                "member_overrides": by_member(run, "evnode_config_overrides"),
+                "environments": by_member(run, "evnode_environment"),
                 "starts_members": bool(chain["starting"]),
-                "settings": (inventory.registered("host", inventory.sequencer) or {}).get("settings"),
-                "numbers": {name: inventory.setting(name) for name, rules in RULES.items() if rules.limits},
-                "intake_ports": inventory.setting("evnode_intake_ports"),
-                "close_raft_ports": inventory.setting("evnode_close_raft_ports"),
-                "forks": int(inventory.variable("ansible_forks") or 0),
-                "execution_service": client_unit(inventory),
+                "settings": (run.results.get("host", run.sequencer) or {}).get("settings"),
+                "numbers": {name: run.settings.get(name) for name, rules in RULES.items() if rules.limits},
+                "intake_ports": run.settings.get("evnode_intake_ports"),
+                "close_raft_ports": run.settings.get("evnode_close_raft_ports"),
+                "forks": int(run.variable("ansible_forks") or 0),
+                "execution_service": client_unit(run),
                 "clients": new_clients,
-                "application_flags": inventory_flags(inventory),
+                "application_flags": inventory_flags(run),
             },
         )
     )
@@ -201,17 +204,17 @@ def preflight(inventory: Inventory) -> Preflight:
         "verdicts": [check_result.as_dict() for check_result in check_results],
         "blocked": is_blocked(check_results),
         "table": "\n".join(filter(None, [new_clients.step, format_table(check_results)])),
-        "round_trips": rtt_measurements(inventory),
+        "round_trips": rtt_measurements(run),
     }
 
 
-def _port_probes(inventory: Inventory) -> dict[str, list[PortProbe]]:
+def _port_probes(run: Run) -> dict[str, list[PortProbe]]:
     """Return the results of each member's port checks, and whether the probe had opened the port itself."""
-    opened = {name: host["opened"] for name, host in inspected_hosts(inventory).items()}
+    opened = {name: host["opened"] for name, host in inspected_hosts(run).items()}
     return {
         name: [
             {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}
             for answer in t.cast("list[PortProbe]", (result or {}).get("ports") or [])
         ]
-        for name, result in inventory.results("connections").items()
+        for name, result in run.results.by_member("connections").items()
     }

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._types.mode import Mode
 from .._run.chain import Endpoint, MemberFacts
-from .._run.inventory import Inventory
+from .._run.run import Run
 
 _MAX_PORT = 65535
 
@@ -27,60 +28,60 @@ class PreflightPorts(t.TypedDict):
     for_copy: list[int]
 
 
-def preflight_ports(inventory: Inventory) -> PreflightPorts:
+def preflight_ports(run: Run) -> PreflightPorts:
     """Return the ports that preflight tests on the task's host."""
-    chain, profile = inventory.chain, inventory.find_sequencer_profile()
+    chain, profile = run.chain, run.find_sequencer_profile()
     node_ports = {name: port for name, port in (profile["ports"] if profile else {}).items() if port}
     raft = [chain["cluster"]["port"], chain["cluster"]["handover_port"]]
     probed = [*raft, node_ports["p2p"]] if "p2p" in node_ports else raft
     # Never open a port that a live node needs, because the node might be restarting right now.
     if chain["state"] != "single":
         opened = []
-    elif inventory.host == inventory.sequencer:
+    elif run.host == run.sequencer:
         opened = [port for port in raft if port not in node_ports.values()]
     else:
         opened = probed
     # Other checks report a copy port that is out of range or in use.
     taken = {*raft, *node_ports.values()}
-    copy = [port for port in _copy_ports(inventory) if 0 <= port <= _MAX_PORT and port not in taken]
+    copy = [port for port in _copy_ports(run) if 0 <= port <= _MAX_PORT and port not in taken]
     return {"raft": raft, "probed": probed, "opened": opened, "for_copy": copy}
 
 
-def _copy_ports(inventory: Inventory) -> list[int]:
+def _copy_ports(run: Run) -> list[int]:
     """Return the ports from which the task's host would serve a copy. An execution client's data uses the next one."""
-    chain, host = inventory.chain, inventory.host
-    if host != chain["seed_from"] or not _copy_targets(inventory):
+    chain, host = run.chain, run.host
+    if host != chain["seed_from"] or not _copy_targets(run):
         return []
-    port = inventory.setting("evnode_copy_port", host)
-    has_client = inventory.setting("evnode_execution_service", host) and chain["execution_rpc"].get(host)
+    port = run.settings.get("evnode_copy_port", host)
+    has_client = run.settings.get("evnode_execution_service", host) and chain["execution_rpc"].get(host)
     return [port, port + 1] if port and has_client else [port]
 
 
-def _copy_targets(inventory: Inventory) -> list[str]:
+def _copy_targets(run: Run) -> list[str]:
     """Return the joiners that may copy a block store. One that is configured as a full node already has its copy."""
-    if inventory.chain["seed"] != "copy":
+    if run.chain["seed"] != "copy":
         return []
-    following = [name for name, profile in inventory.profiles.items() if profile["mode"] == "follower"]
-    return [name for name in inventory.chain["joining"] if name not in following]
+    following = [name for name, profile in run.profiles.items() if profile["mode"] == Mode.FOLLOWER]
+    return [name for name in run.chain["joining"] if name not in following]
 
 
-def copy_endpoints(inventory: Inventory) -> list[Endpoint]:
+def copy_endpoints(run: Run) -> list[Endpoint]:
     """Return the ports that preflight has opened on the source of the copy, if the task's host would copy from it."""
-    if inventory.host not in _copy_targets(inventory):
+    if run.host not in _copy_targets(run):
         return []
-    source = inventory.chain["seed_from"]
-    ports = inventory.parts("preflight_host", "host").get(source, {}).get("copy_ports") or []
+    source = run.chain["seed_from"]
+    ports = run.results.parts("preflight_host", "host").get(source, {}).get("copy_ports") or []
     return [
         {"name": source, "address": member["address"], "port": port}
-        for member in inventory.chain["cluster"]["members"]
+        for member in run.chain["cluster"]["members"]
         if member["name"] == source
         for port in dict.fromkeys(ports)
     ]
 
 
-def listening_members(inventory: Inventory) -> list[MemberFacts]:
+def listening_members(run: Run) -> list[MemberFacts]:
     """Return the members of the running cluster that preflight has seen listening on its Raft port."""
-    chain, hosts = inventory.chain, inventory.parts("preflight_host", "host")
+    chain, hosts = run.chain, run.results.parts("preflight_host", "host")
     port = str((chain["old"] or chain["cluster"])["port"])
     return [
         member

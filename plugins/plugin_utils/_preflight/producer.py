@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ...module_utils._facts import origin
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.strays import Stray
 from .._findings.finding import BLOCK, CheckResult, declare_rule
 from .._health.strays import describe_process, possible_producers
@@ -147,7 +148,7 @@ def check_second_sequencers(evidence: Evidence) -> Iterator[CheckResult]:
     if not is_active or evidence.options["outdated"] or not chain_id:
         return
     for name, profile in evidence.options["profiles"].items():
-        is_alone = profile["mode"] in ("single", "unmanaged") and profile["active_state"] == "active"
+        is_alone = profile["mode"] in (Mode.SINGLE, Mode.UNMANAGED) and profile["active_state"] == "active"
         if name not in evidence.sequencers and is_alone and is_aggregator(profile) and profile["chain_id"] == chain_id:
             yield SECOND_SEQUENCER(
                 name, "one sequencer", f"a single sequencer of {chain_id}, in {profile['unit']}.service"
@@ -218,5 +219,5 @@ def _on_other_hosts(evidence: Evidence, *, by_unit: bool) -> list[str]:
         name
         for name, host in evidence.answering.items()
         if name not in evidence.sequencers
-        and (possible_producers(host) or (by_unit and host["unit_active"] and host["mode"] in (None, "unmanaged")))
+        and (possible_producers(host) or (by_unit and host["unit_active"] and host["mode"] in (None, Mode.UNMANAGED)))
     ]

@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Iterator
 
 from ...module_utils._system.tools import install_command
+from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK, WARN, CheckResult, declare_rule
 from .evidence import Evidence
 
@@ -72,7 +73,7 @@ def missing_tools(evidence: Evidence, name: str) -> Iterator[CheckResult]:
 def _needs(evidence: Evidence, name: str) -> Iterator[Need]:
     host, options = evidence.answering[name], evidence.options
     joining = options["joining"]
-    followers = [other for other, facts in evidence.answering.items() if facts["mode"] == "follower"]
+    followers = [other for other, facts in evidence.answering.items() if facts["mode"] == Mode.FOLLOWER]
     # A joiner that follows the chain already has its copy.
     copying = [other for other in joining if other not in followers]
     if host["systemd_version"] is not None:  # otherwise no-systemd reports the cause

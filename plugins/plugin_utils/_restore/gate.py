@@ -8,27 +8,29 @@ from __future__ import annotations
 
 from ...module_utils._backup.manifest import BackupError
 from ...module_utils._types.backup import DaScan, Sync
-from .._run.inventory import Inventory, reason_of
+from ...module_utils._types.mode import Mode
+from .._run.results import reason_of
+from .._run.run import Run
 
 SURVEY = "restore_survey"
 """The variable in which the role registers the survey of each host."""
 
 
-def refuse_other_nodes(inventory: Inventory) -> None:
+def refuse_other_nodes(run: Run) -> None:
     """Raise BackupError if a reachable host produces blocks, could start to, or belongs to the cluster."""
-    for name, survey in inventory.results(SURVEY).items():
-        is_target = name == inventory.sequencer
+    for name, survey in run.results.by_member(SURVEY).items():
+        is_target = name == run.sequencer
         if not is_target and (survey or {}).get("unreachable"):
             continue
         if reason := reason_of(survey):
             raise BackupError(f"Cannot tell whether {name} runs a node: {reason}. Fix this, and run again")
-        if survey["mode"] in ("raft", "lost"):
+        if survey["mode"] in (Mode.RAFT, Mode.LOST):
             raise BackupError(
                 f"{name} still belongs to the cluster, and its blocks may be newer than the backup. Recover from it "
                 "instead (docs/troubleshoot/outage.md#quorum-lost), or wipe that host"
             )
         # The host itself decides whether its unit is that of an interrupted restore.
-        has_unit = not is_target and survey["mode"] in ("single", "unmanaged")
+        has_unit = not is_target and survey["mode"] in (Mode.SINGLE, Mode.UNMANAGED)
         if producers := [*survey["producers"], *(["the node's unit"] if has_unit else [])]:
             raise BackupError(
                 f"{name} has a node that can produce blocks: {', '.join(producers)}. A second sequencer would "
@@ -58,28 +60,28 @@ def nodes_ahead(sync: Sync) -> list[str]:
     ]
 
 
-def describe_sync(inventory: Inventory, sync: Sync) -> list[str]:
+def describe_sync(run: Run, sync: Sync) -> list[str]:
     """Return what the operator needs to confirm the height."""
     full_nodes = [
         f"{node['address']} "
         + (f"agrees, at height {node['height']}" if node["height"] else f"FAILED: {node['error']}")
         for node in sync["full_nodes"]
     ]
-    unreachable = [name for name, survey in inventory.results(SURVEY).items() if (survey or {}).get("unreachable")]
+    unreachable = [name for name, survey in run.results.by_member(SURVEY).items() if (survey or {}).get("unreachable")]
     block_hash = f" (hash {sync['hash']})" if sync["hash"] else ""
     read = f"read up to its head, DA height {sync['da']['head']}, and has no later block"
     return [
-        f"{inventory.sequencer} runs as a full node at height {sync['height']}{block_hash}.",
+        f"{run.sequencer} runs as a full node at height {sync['height']}{block_hash}.",
         f"  DA layer      {da_problem(sync) or read}",
         *(f"  Full node     {line}" for line in full_nodes or ["none in evnode_restore_full_nodes"]),
         *([f"  Unreachable   {', '.join(unreachable)}"] if unreachable else []),
     ]
 
 
-def require_confirmation(inventory: Inventory, sync: Sync, signer_address: str | None) -> None:
+def require_confirmation(run: Run, sync: Sync, signer_address: str | None) -> None:
     """Raise BackupError unless block production may start at this height."""
-    height, accepted = sync["height"], inventory.setting("evnode_restore_accept_fork")
-    waiting = f"{inventory.sequencer} keeps running as a full node, and produces no blocks."
+    height, accepted = sync["height"], run.settings.get("evnode_restore_accept_fork")
+    waiting = f"{run.sequencer} keeps running as a full node, and produces no blocks."
     if ahead := nodes_ahead(sync):
         raise BackupError(
             f"The restored node is at height {height}, but the full node {', and '.join(ahead)}. Add that node's P2P "
@@ -103,8 +105,8 @@ def require_confirmation(inventory: Inventory, sync: Sync, signer_address: str |
             f"{' '.join(unaccepted)} To risk signing heights above {height} a second time, which forks the chain, add "
             f"-e evnode_restore_accept_fork={','.join(risks)}. {waiting}"
         )
-    confirmed = inventory.setting("evnode_restore_height")
-    if confirmed != height or not inventory.setting("evnode_restore_old_hosts_destroyed"):
+    confirmed = run.settings.get("evnode_restore_height")
+    if confirmed != height or not run.settings.get("evnode_restore_old_hosts_destroyed"):
         mismatch = f"The node is at height {height}, not at {confirmed}. " if confirmed not in (0, height) else ""
         raise BackupError(
             f"{mismatch}Confirmation required. Check that {height} is the chain's last block, and that no old member "

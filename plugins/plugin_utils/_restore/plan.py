@@ -31,7 +31,7 @@ from .._config.original import Original, without_generated
 from .._config.secret_files import SecretFile, secret_files
 from .._config.snapshot import APPLICATION_FLAGS, Snapshot
 from .._config.sources import inventory_inputs
-from .._run.inventory import Inventory, cluster_suffix
+from .._run.run import Run, cluster_suffix
 from .source import Source
 
 _MAX_COPY_TIMEOUT_S = 10**6
@@ -46,23 +46,23 @@ class Restore(t.NamedTuple):
     signer_address: str | None
 
 
-def build_restore(inventory: Inventory, source: Source) -> Restore:
+def build_restore(run: Run, source: Source) -> Restore:
     """Raises BackupError for a missing or wrong input."""
-    manifest, address = source.manifest, inventory.addresses[inventory.sequencer]
-    contents = {**source.files, **_read_given_secrets(inventory, source)}
+    manifest, address = source.manifest, run.addresses[run.sequencer]
+    contents = {**source.files, **_read_given_secrets(run, source)}
     _require_secrets(source, contents)
     node = _with_genesis(manifest["node"], contents[GENESIS], manifest.get("chain_id"))
     signer_address = _check_signer(source, node, contents)
-    node["binary_sha256"] = _binary_checksum(inventory, node.get("binary_sha256") if source.backup_id else None)
+    node["binary_sha256"] = _binary_checksum(run, node.get("binary_sha256") if source.backup_id else None)
 
     old_settings = Snapshot(source.yaml, source.arguments, {}).settings()
     old_address = host_of(str(old_settings.get("raft.raft_addr"))) or address
-    modes = _build_modes(inventory, source, node, old_address)
+    modes = _build_modes(run, source, node, old_address)
     single = modes["single"]
     _refuse_masked_values(single)
     settings = single.settings()
     rpc_address = effective.on_loopback(str(effective.effective({}, settings)["rpc.address"].value))
-    node["rpc_address"] = inventory.setting("evnode_overrides").get("rpc_address") or rpc_address
+    node["rpc_address"] = run.settings.get("evnode_overrides").get("rpc_address") or rpc_address
     node["application_flags"] = flags.parse(single.arguments).application
     variables = unit_file.parse_environment_file(contents.get(VARIABLES, b"").decode("utf-8", "replace"))
     node["environment"] = list(variables)
@@ -70,9 +70,9 @@ def build_restore(inventory: Inventory, source: Source) -> Restore:
     files += [file for mode, snapshot in modes.items() for file in _mode_files(node, mode, snapshot)]
 
     cluster = max(int(manifest["cluster"]), 1)
-    raft_dir = inventory.setting("evnode_config_overrides").get("raft.raft_dir") or f"{node['home']}/raft"
+    raft_dir = run.settings.get("evnode_config_overrides").get("raft.raft_dir") or f"{node['home']}/raft"
     plan = Plan(
-        source=inventory.setting("evnode_restore_from"),
+        source=run.settings.get("evnode_restore_from"),
         backup_id=source.backup_id,
         file_count=manifest.get("file_count", 0),
         height=int(manifest.get("height", 0)),
@@ -81,22 +81,22 @@ def build_restore(inventory: Inventory, source: Source) -> Restore:
         environment=list(
             rewrite_for_host([f"{name}={value}" for name, value in variables.items()], old_address, address)
         ),
-        confirmed=list(inventory.setting("evnode_overrides")),
+        confirmed=list(run.settings.get("evnode_overrides")),
         cluster=cluster,
         raft_dir=f"{raft_dir}{cluster_suffix(cluster + 1)}",
         old_members=effective.raft_members(old_settings, _MAX_MEMBERS),
-        client=_execution_client(inventory, node),
+        client=_execution_client(run, node),
         client_kind=manifest.get("execution_client"),
         da=DaSettings.from_node_settings(settings)._asdict(),
-        full_nodes=inventory.setting("evnode_restore_full_nodes"),
-        timeout=inventory.setting("evnode_health_timeout") + node["longest_interval_s"],
-        copy_timeout=min(inventory.setting("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
+        full_nodes=run.settings.get("evnode_restore_full_nodes"),
+        timeout=run.settings.get("evnode_health_timeout") + node["longest_interval_s"],
+        copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
     )
     return Restore(plan, files, signer_address)
 
 
-def _read_given_secrets(inventory: Inventory, source: Source) -> dict[str, bytes]:
-    directory = inventory.setting("evnode_restore_secrets")
+def _read_given_secrets(run: Run, source: Source) -> dict[str, bytes]:
+    directory = run.settings.get("evnode_restore_secrets")
     names = {*file_names(source.manifest["node"]).values(), VARIABLES} - {GENESIS} if directory else set()
     contents = {}
     for path in (Path(os.path.expanduser(directory), name) for name in names):
@@ -153,8 +153,8 @@ def _check_signer(source: Source, node: Profile, contents: Mapping[str, bytes]) 
     return address
 
 
-def _binary_checksum(inventory: Inventory, backed_up: str | None) -> str:
-    binary, stated = inventory.setting("evnode_program"), inventory.setting("evnode_program_sha256").lower()
+def _binary_checksum(run: Run, backed_up: str | None) -> str:
+    binary, stated = run.settings.get("evnode_program"), run.settings.get("evnode_program_sha256").lower()
     found = str(stated)
     if "://" not in binary:
         digest = hashlib.sha256()
@@ -172,10 +172,10 @@ def _binary_checksum(inventory: Inventory, backed_up: str | None) -> str:
     return found
 
 
-def _build_modes(inventory: Inventory, source: Source, node: Profile, old_address: str) -> dict[str, Snapshot]:
+def _build_modes(run: Run, source: Source, node: Profile, old_address: str) -> dict[str, Snapshot]:
     """Return the modes follower and single: the member's configuration without its cluster, plus the inventory's."""
-    name = inventory.sequencer
-    inputs = inventory_inputs(inventory, name)
+    name = run.sequencer
+    inputs = inventory_inputs(run, name)
     member = Original(name, old_address, f"{MARK}\n".encode() + source.yaml, source.arguments, (), {})
     original = without_generated(member, (), ())
     request = member_files.Request(
@@ -183,7 +183,7 @@ def _build_modes(inventory: Inventory, source: Source, node: Profile, old_addres
         base=original.yaml,
         arguments=original.arguments,
         member=name,
-        members=[member_files.Member(name, name, inventory.addresses[name], peer_id="", sequencer=True)],
+        members=[member_files.Member(name, name, run.addresses[name], peer_id="", sequencer=True)],
         raft_port=0,
         raft_dir="",
         round_trip_ms=0,
@@ -242,8 +242,8 @@ def _encode(content: bytes) -> str:
     return base64.b64encode(content).decode()
 
 
-def _execution_client(inventory: Inventory, node: Profile) -> tuple[str, str] | None:
-    url, unit = flags.execution_url(node["application_flags"]), inventory.setting("evnode_execution_service")
+def _execution_client(run: Run, node: Profile) -> tuple[str, str] | None:
+    url, unit = flags.execution_url(node["application_flags"]), run.settings.get("evnode_execution_service")
     if url and not unit:
         raise BackupError(
             "This is an EVM chain. Install its execution client on this host, and set evnode_execution_service to the "

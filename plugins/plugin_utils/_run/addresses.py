@@ -16,10 +16,6 @@ from netaddr import IPNetwork
 from ...module_utils._system.errors import HaError
 
 
-class AddressError(HaError):
-    """Addresses cannot be compared on this controller."""
-
-
 def is_address(text: str) -> bool:
     """Return whether a text is an IP address, and not a name."""
     try:
@@ -57,7 +53,7 @@ def _network(text: str) -> IPNetwork:
     try:
         from netaddr import IPNetwork
     except ImportError as exc:
-        raise AddressError(
+        raise HaError(
             "The Python package netaddr is not installed on this controller. It is needed to find the private "
             "addresses of members with DNS names. Install it with pip install netaddr, or set evnode_address."
         ) from exc

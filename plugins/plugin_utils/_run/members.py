@@ -15,9 +15,9 @@ import typing as t
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 
-from ...module_utils._member.mode import LOST
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import split_address
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .chain import MemberFacts, OutdatedSequencer
 
@@ -43,10 +43,6 @@ class MembersByMode(t.NamedTuple):
     raft_members: list[str]
     waiting: list[str]
     away: int
-
-
-class ProfileError(HaError):
-    """A host returned a profile without a value that decisions need."""
 
 
 class Host(t.NamedTuple):
@@ -92,14 +88,14 @@ def migration_state(modes: Mapping[str, str | None], sequencer: str | None) -> s
     then produce blocks, or a handover is under way, so the run must not decide anything.
     """
     sequencer_mode = modes.get(sequencer) if sequencer else None
-    if sequencer_mode == LOST:
+    if sequencer_mode == Mode.LOST:
         # This includes the case that all have lost it. After a rollback the others are full nodes.
-        return "unknown" if set(modes.values()) & {"follower", "single", "unmanaged"} else "committed"
-    if sequencer_mode in (None, "absent", "follower"):
+        return "unknown" if set(modes.values()) & {Mode.FOLLOWER, Mode.SINGLE, Mode.UNMANAGED} else "committed"
+    if sequencer_mode in (None, Mode.ABSENT, Mode.FOLLOWER):
         return "unknown"
-    if sequencer_mode != "raft":
+    if sequencer_mode != Mode.RAFT:
         return "single"
-    return "cluster" if all(mode == "raft" for mode in modes.values()) else "committed"
+    return "cluster" if all(mode == Mode.RAFT for mode in modes.values()) else "committed"
 
 
 def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> OutdatedSequencer | None:
@@ -109,8 +105,8 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
     has left a cluster that still has a quorum, the controller cannot tell which side is right.
     """
     host = hosts.get(sequencer, Host())
-    members = [name for name, other in hosts.items() if name != sequencer and other.mode in ("raft", LOST)]
-    if host.mode in (None, "absent", LOST) or not members:
+    members = [name for name, other in hosts.items() if name != sequencer and other.mode in (Mode.RAFT, Mode.LOST)]
+    if host.mode in (None, Mode.ABSENT, Mode.LOST) or not members:
         return None
     number, newest = host.cluster, max(hosts[name].cluster for name in members)
     wipe = (
@@ -126,7 +122,7 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
             "remedy": f"Stop its unit immediately to prevent double-signing. {wipe}",
         }
     size = max(len(hosts[name].membership) for name in members)
-    if host.mode == "raft" or not size or len(members) < quorum(size):
+    if host.mode == Mode.RAFT or not size or len(members) < quorum(size):
         return None
     return {
         "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but "
@@ -151,8 +147,8 @@ def is_full_node_of_own_cluster(hosts: Mapping[str, Host], sequencer: str) -> bo
     others = [other for name, other in hosts.items() if name != sequencer]
     return (
         bool(host.cluster)
-        and host.mode == "follower"
-        and all(other.mode == "raft" and other.cluster == host.cluster for other in others)
+        and host.mode == Mode.FOLLOWER
+        and all(other.mode == Mode.RAFT and other.cluster == host.cluster for other in others)
     )
 
 
@@ -182,7 +178,7 @@ def compare_membership(
             )
         elif _is_in_older_cluster(hosts, name, sequencer):
             differences.append(f"{name} ({node_id}) belongs to an older cluster, not to the running one.")
-        elif hosts.get(name, Host()).mode == "absent" and name != wiped:
+        elif hosts.get(name, Host()).mode == Mode.ABSENT and name != wiped:
             differences.append(
                 f"{name} ({node_id}) is a member of the cluster, but its host no longer has any cluster state. If the "
                 f"old host was wiped or permanently destroyed, run with -e evnode_wiped={name} to replace it with this "
@@ -198,7 +194,7 @@ def compare_membership(
 def _is_in_older_cluster(hosts: Mapping[str, Host], name: str, sequencer: str) -> bool:
     """Return whether a host still runs as a member of an earlier cluster, for example after a long downtime."""
     host, current = hosts.get(name, Host()), hosts.get(sequencer, Host())
-    return host.mode == "raft" and host.cluster < current.cluster
+    return host.mode == Mode.RAFT and host.cluster < current.cluster
 
 
 def membership_of(hosts: Mapping[str, Host], sequencer: str) -> Mapping[str, str]:
@@ -207,7 +203,7 @@ def membership_of(hosts: Mapping[str, Host], sequencer: str) -> Mapping[str, str
     The sequencer's host has it, or another member if that host has lost its configuration.
     """
     host = hosts.get(sequencer, Host())
-    if host.mode not in (LOST, "follower"):
+    if host.mode not in (Mode.LOST, Mode.FOLLOWER):
         return host.membership
     others = [other for other in hosts.values() if other.cluster == host.cluster]
     return next((other.membership for other in others if other.membership), {})
@@ -221,13 +217,13 @@ def group_by_mode(hosts: Mapping[str, Host], sequencer: str, members: Sequence[M
         for name, host in hosts.items()
         if not _is_in_older_cluster(hosts, name, sequencer)
         # The sequencer's host may have left first, to fetch blocks that it lacked. It coordinates every rollback.
-        and (host.mode == "raft" or (name == sequencer and host.mode == "follower"))
+        and (host.mode == Mode.RAFT or (name == sequencer and host.mode == Mode.FOLLOWER))
     ]
     ids = {str(member["name"]): str(member["node_id"]) for member in members}
     waiting = [
         name
         for name, host in hosts.items()
-        if name != sequencer and host.mode == "follower" and ids.get(name) in membership
+        if name != sequencer and host.mode == Mode.FOLLOWER and ids.get(name) in membership
     ]
     return MembersByMode(raft_members, waiting, max(0, len(membership) - len(raft_members) - len(waiting)))
 
@@ -240,7 +236,7 @@ def quorum(members: int) -> int:
 def membership_change_error(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
     """Return why the members of the cluster cannot be changed, empty if they can."""
     mode = hosts.get(sequencer, Host()).mode
-    if mode != "raft":
+    if mode != Mode.RAFT:
         return (
             f"{sequencer}, the host in evnode_sequencer, is in mode {mode} and is not a member of the running cluster. "
             "Put a member that will remain in the cluster into that group."
@@ -263,13 +259,13 @@ def _normalize_address(address: str) -> str:
 
 
 def hosts_from(profiles: Mapping[str, Profile | None]) -> dict[str, Host]:
-    """Return each host by its name in the inventory. Raises ProfileError for a profile that lacks a value."""
+    """Return each host by its name in the inventory. Raises HaError for a profile that lacks a value."""
     hosts = {}
     for name, profile in profiles.items():
         try:
             hosts[name] = _host(profile) if profile else Host()
         except KeyError as exc:
-            raise ProfileError(
+            raise HaError(
                 f"The result from {name} has no {exc.args[0]}. Nothing was changed. Use the same version of the "
                 "collection for the whole run"
             ) from exc

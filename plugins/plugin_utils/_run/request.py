@@ -24,8 +24,8 @@ from ansible.utils.vars import load_extra_vars
 from ansible.vars.manager import VariableManager
 
 from ...module_utils._system.errors import HaError
-from .inventory import Inventory
 from .rules import RULES
+from .run import Run
 from .specs import PASSED_ON, SettingError, describe_unknown_setting, specs
 
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
@@ -45,43 +45,39 @@ _HOST_AND_PORT = re.compile(r"([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}")
 _COLLECTION = Path(__file__).resolve().parents[3]
 
 
-class RequestError(HaError):
-    """The tags or settings of the run are invalid. No host was contacted."""
-
-
-def request(inventory: Inventory) -> dict[str, t.Any]:
+def request(run: Run) -> dict[str, t.Any]:
     """Return ``tags``, the stages or the action to run (``all`` by default), and a ``warning``.
 
     ``facts``: whether settings use host facts, which then have to be gathered. ``plans_alone``: whether only the tag
     ``plan`` was given, which includes preflight. ``single_run_settings``: settings in the inventory that are meant for
-    a single run. Raises RequestError.
+    a single run. Raises HaError.
     """
-    if not inventory.names:
-        raise RequestError(
+    if not run.names:
+        raise HaError(
             "The inventory has no host in the group evnode_members, which needs the child groups evnode_sequencer and "
             "evnode_joiners. Check for warnings above, compare with inventory.example/hosts.yml, and run again."
         )
-    requested_tags, skipped = inventory.given_tags, inventory.skipped_tags
+    requested_tags, skipped = run.tags.given, run.tags.skipped
     # A playbook that imports this one may have put its own tag on all tasks.
-    inherited = inventory.task_tags - _TAGS - _SPECIAL
+    inherited = run.tags.of_task - _TAGS - _SPECIAL
     _refuse_unknown_tags((requested_tags | (skipped - _MOLECULE)) - _TAGS - _SPECIAL - inherited)
     verbs = sorted(requested_tags.intersection(ACTIONS) - skipped)
     if len(verbs) > 1:
         named = " and ".join(verbs)
-        raise RequestError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")
+        raise HaError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")
     given = load_extra_vars(DataLoader())  # as Ansible has read them at the start of this run
     _refuse_unknown_settings(given)
-    _refuse_wrong_types(inventory)
+    _refuse_wrong_types(run)
     if verbs == ["lead"]:
-        _refuse_successor(inventory)
-    _refuse_wrong_members(inventory, verbs, given)
-    _refuse_incomplete_rotation(inventory, verbs, given)
-    _refuse_incomplete_restore(inventory, verbs, given)
+        _refuse_successor(run)
+    _refuse_wrong_members(run, verbs, given)
+    _refuse_incomplete_rotation(run, verbs, given)
+    _refuse_incomplete_restore(run, verbs, given)
     if not verbs:
         _refuse_old_ansible()
-        _refuse_unknown_members(inventory)
-        _refuse_wiped_sequencer(inventory)
-    _refuse_unit_names(inventory)
+        _refuse_unknown_members(run)
+        _refuse_wiped_sequencer(run)
+    _refuse_unit_names(run)
     tags = requested_tags & (_TAGS | {"all", "tagged"}) or ({"all"} if requested_tags & inherited else set())
     # The plan computes its figures from the measurements of preflight.
     plans_alone = tags - skipped == {"plan"} and "preflight" not in skipped
@@ -89,91 +85,89 @@ def request(inventory: Inventory) -> dict[str, t.Any]:
         tags |= {"preflight"}
     if "prepare" in tags - skipped:
         tags |= PREPARE
-    facts = any(map(inventory.uses_facts, specs()))
+    facts = any(map(run.settings.uses_facts, specs()))
     single_run_settings = [
         setting
         for setting, rules in RULES.items()
-        if rules.once and setting not in given and any(inventory.setting(setting, host) for host in inventory.names)
+        if rules.once and setting not in given and any(run.settings.get(setting, host) for host in run.names)
     ]
     return {
         "tags": sorted(tags),
         "facts": facts,
         "plans_alone": plans_alone,
-        "warning": " ".join(f"{notice}." for notice in inventory.outdated),
+        "warning": " ".join(f"{notice}." for notice in run.settings.outdated),
         "single_run_settings": single_run_settings,
     }
 
 
-def _refuse_successor(inventory: Inventory) -> None:
-    """Raise RequestError unless an operator has named a member that is to lead."""
-    name, successor = "evnode_leader", inventory.successor
+def _refuse_successor(run: Run) -> None:
+    """Raise HaError unless an operator has named a member that is to lead."""
+    name, successor = "evnode_leader", run.settings.successor
     # An earlier job of an AWX workflow sets both, to the member that led then.
-    if not inventory.setting("evnode_successor") and inventory.registered("evnode_summary", inventory.sequencer):
+    if not run.settings.get("evnode_successor") and run.results.get("evnode_summary", run.sequencer):
         name, successor = "evnode_successor", ""
-    if successor not in inventory.names:
-        raise RequestError(
-            f"{name} must name the new leader, one of {', '.join(inventory.names)}, but it is {successor!r}. "
+    if successor not in run.names:
+        raise HaError(
+            f"{name} must name the new leader, one of {', '.join(run.names)}, but it is {successor!r}. "
             f"Set it with -e {name}=<member>. Nothing was changed."
         )
 
 
-def _refuse_wrong_members(inventory: Inventory, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise RequestError unless ``evnode_restart`` and ``evnode_rebuild`` name members, in a run that uses them."""
-    members = ", ".join(inventory.names)
+def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise HaError unless ``evnode_restart`` and ``evnode_rebuild`` name members, in a run that uses them."""
+    members = ", ".join(run.names)
     for verb, setting in (("restart", "evnode_restart"), ("rebuild", "evnode_rebuild")):
-        if not verbs and setting in given and inventory.setting(setting):
-            raise RequestError(f"{setting} has no effect in this run. Add --tags {verb}. Nothing was changed.")
-    unknown = [name for name in inventory.setting("evnode_restart") if name not in ("all", *inventory.names)]
+        if not verbs and setting in given and run.settings.get(setting):
+            raise HaError(f"{setting} has no effect in this run. Add --tags {verb}. Nothing was changed.")
+    unknown = [name for name in run.settings.get("evnode_restart") if name not in ("all", *run.names)]
     if verbs == ["restart"] and unknown:
-        raise RequestError(
+        raise HaError(
             f"evnode_restart contains {unknown[0]!r}, which is not a member. Set it to all, or to some of {members}. "
             "Nothing was changed."
         )
-    if verbs == ["rebuild"] and (member := inventory.setting("evnode_rebuild")) not in inventory.names:
-        raise RequestError(
+    if verbs == ["rebuild"] and (member := run.settings.get("evnode_rebuild")) not in run.names:
+        raise HaError(
             f"evnode_rebuild must name the member to rebuild, one of {members}, but it is {member!r}. Set it with "
             "-e evnode_rebuild=<member>. Nothing was changed."
         )
 
 
-def _refuse_incomplete_rotation(inventory: Inventory, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise RequestError for a rotation without a new secret or the client's unit, or a new secret without the tag."""
+def _refuse_incomplete_rotation(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise HaError for a rotation without a new secret or the client's unit, or a new secret without the tag."""
     passphrase, jwt = "evnode_new_passphrase_file", "evnode_new_jwt_secret_file"
-    settings = [setting for setting in (passphrase, jwt) if inventory.setting(setting)]
+    settings = [setting for setting in (passphrase, jwt) if run.settings.get(setting)]
     if verbs != ["rotate"]:
         if unused := [setting for setting in settings if setting in given]:
-            raise RequestError(f"{unused[0]} has no effect in this run. Use --tags rotate. Nothing was changed.")
+            raise HaError(f"{unused[0]} has no effect in this run. Use --tags rotate. Nothing was changed.")
     elif not settings:
-        raise RequestError(
+        raise HaError(
             f"--tags rotate needs a file with the new secret. Set -e {passphrase}=FILE, -e {jwt}=FILE or both. For the "
             "DA token, see docs/operate/rotation.md#da-token. Nothing was changed."
         )
-    elif jwt in settings and not inventory.setting("evnode_execution_service"):
-        raise RequestError(
+    elif jwt in settings and not run.settings.get("evnode_execution_service"):
+        raise HaError(
             "Rotating the JWT secret restarts the execution client, whose systemd unit is unknown. Set "
             "evnode_execution_service to that unit. Nothing was changed."
         )
     for setting in settings if verbs == ["rotate"] else ():
         # The message omits the value: an operator may have passed the secret itself by mistake.
-        if not os.path.isfile(os.path.expanduser(inventory.setting(setting))):
-            raise RequestError(
+        if not os.path.isfile(os.path.expanduser(run.settings.get(setting))):
+            raise HaError(
                 f"{setting} must be the path of a regular file on the controller that contains the new secret. "
                 "Correct the path. Nothing was changed."
             )
 
 
-def _refuse_incomplete_restore(inventory: Inventory, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise RequestError for a restore without its inputs, or a backup to restore without the tag."""
-    source, binary = inventory.setting("evnode_restore_from"), inventory.setting("evnode_program")
+def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise HaError for a restore without its inputs, or a backup to restore without the tag."""
+    source, binary = run.settings.get("evnode_restore_from"), run.settings.get("evnode_program")
     if verbs != ["restore"]:
         if source and "evnode_restore_from" in given:
-            raise RequestError(
-                "evnode_restore_from has no effect in this run. Use --tags restore. Nothing was changed."
-            )
+            raise HaError("evnode_restore_from has no effect in this run. Use --tags restore. Nothing was changed.")
         return
-    secrets, checksum = inventory.setting("evnode_restore_secrets"), inventory.setting("evnode_program_sha256")
+    secrets, checksum = run.settings.get("evnode_restore_secrets"), run.settings.get("evnode_program_sha256")
     requirements = {
-        "exactly one host in the group evnode_sequencer": len(inventory.sequencers) == 1,
+        "exactly one host in the group evnode_sequencer": len(run.sequencers) == 1,
         "evnode_restore_from, the absolute path of the backup on the host in evnode_sequencer": source.startswith("/"),
         "evnode_program, the node binary: an absolute path on the controller, or a URL with evnode_program_sha256": (
             re.fullmatch("[0-9a-fA-F]{64}", checksum)
@@ -184,43 +178,43 @@ def _refuse_incomplete_restore(inventory: Inventory, verbs: list[str], given: Ma
             not secrets or os.path.isdir(os.path.expanduser(secrets))
         ),
         "RPC addresses such as 10.0.0.9:7331 in evnode_restore_full_nodes": all(
-            _HOST_AND_PORT.fullmatch(address) for address in inventory.setting("evnode_restore_full_nodes")
+            _HOST_AND_PORT.fullmatch(address) for address in run.settings.get("evnode_restore_full_nodes")
         ),
     }
     if missing := [text for text, is_met in requirements.items() if not is_met]:
-        raise RequestError(
+        raise HaError(
             f"--tags restore needs {'; and '.join(missing)}. See docs/operate/backup.md#restore. Nothing was changed."
         )
 
 
-def _refuse_unit_names(inventory: Inventory) -> None:
-    """Raise RequestError for a unit that cannot exist, such as one in the quotes of a word processor."""
+def _refuse_unit_names(run: Run) -> None:
+    """Raise HaError for a unit that cannot exist, such as one in the quotes of a word processor."""
     for setting in ("evnode_service", "evnode_execution_service"):
-        for host in inventory.names:
-            unit = str(inventory.setting(setting, host) or "")
+        for host in run.names:
+            unit = str(run.settings.get(setting, host) or "")
             if not _UNIT.fullmatch(unit):
-                raise RequestError(
+                raise HaError(
                     f"{setting} is {unit!r}, which is not a valid systemd unit name (letters, digits and :-_.@\\). "
                     "Write it with straight quotes or without quotes. Nothing was changed."
                 )
 
 
-def _refuse_unknown_members(inventory: Inventory) -> None:
-    """Raise RequestError for a setting that names a member which is not in the inventory."""
+def _refuse_unknown_members(run: Run) -> None:
+    """Raise HaError for a setting that names a member which is not in the inventory."""
     for name in ("evnode_seed_from", "evnode_wiped"):
-        member = str(inventory.setting(name) or "")
-        if member and member not in inventory.names:
-            raise RequestError(
-                f"{name} is {member!r}, which is not a member. Set it to one of {', '.join(inventory.names)}. "
+        member = str(run.settings.get(name) or "")
+        if member and member not in run.names:
+            raise HaError(
+                f"{name} is {member!r}, which is not a member. Set it to one of {', '.join(run.names)}. "
                 "Nothing was changed."
             )
 
 
-def _refuse_wiped_sequencer(inventory: Inventory) -> None:
-    """Raise RequestError if the host whose settings all members get is the one that has lost them."""
-    wiped = str(inventory.setting("evnode_wiped") or "")
-    if wiped and wiped == inventory.sequencer:
-        raise RequestError(
+def _refuse_wiped_sequencer(run: Run) -> None:
+    """Raise HaError if the host whose settings all members get is the one that has lost them."""
+    wiped = str(run.settings.get("evnode_wiped") or "")
+    if wiped and wiped == run.sequencer:
+        raise HaError(
             f"{wiped} is marked as lost by evnode_wiped, but it is in the group evnode_sequencer. That group needs a "
             f"running member, from which the new host gets its keys and settings. Move {wiped} to evnode_joiners and "
             "another member to evnode_sequencer, then run the same command again. Nothing was changed."
@@ -228,11 +222,11 @@ def _refuse_wiped_sequencer(inventory: Inventory) -> None:
 
 
 def _refuse_old_ansible() -> None:
-    """Raise RequestError for a version that the collection does not support; Ansible only warns of it."""
+    """Raise HaError for a version that the collection does not support; Ansible only warns of it."""
     supported = yaml_load((_COLLECTION / "meta" / "runtime.yml").read_text("utf-8"))["requires_ansible"]
     found, minimum = ([int(number) for number in re.findall(r"\d+", text)[:2]] for text in (ANSIBLE, supported))
     if found < minimum and C.COLLECTIONS_ON_ANSIBLE_VERSION_MISMATCH != "ignore":
-        raise RequestError(
+        raise HaError(
             f"Migrations are tested with ansible-core {supported}, but this is {ANSIBLE}. Install the version from "
             "requirements.txt in a virtual environment, as shown in the README. Nothing was changed. --tags status, "
             "rollback and the other actions still work with this version."
@@ -240,7 +234,7 @@ def _refuse_old_ansible() -> None:
 
 
 def _refuse_unknown_tags(tags: set[str]) -> None:
-    """Raise RequestError for a tag that the playbook of this run does not have, and suggest a similar one."""
+    """Raise HaError for a tag that the playbook of this run does not have, and suggest a similar one."""
     if not tags:
         return
     only_own_plays, playbook_tags = _playbook_tags()
@@ -250,7 +244,7 @@ def _refuse_unknown_tags(tags: set[str]) -> None:
         # refused.
         if similar or only_own_plays:
             hint = f"Did you mean {similar[0]}?" if similar else f"Valid tags: {', '.join(sorted(_TAGS))}."
-            raise RequestError(f"There is no tag {tag}. {hint} Nothing was changed.")
+            raise HaError(f"There is no tag {tag}. {hint} Nothing was changed.")
 
 
 def _playbook_tags() -> tuple[bool, set[str]]:
@@ -274,26 +268,24 @@ def _playbook_tags() -> tuple[bool, set[str]]:
 
 
 def _refuse_unknown_settings(given: Mapping[str, t.Any]) -> None:
-    """Raise RequestError for an unknown setting on the command line, because the run would silently ignore it.
+    """Raise HaError for an unknown setting on the command line, because the run would silently ignore it.
 
     Preflight reports unknown settings in the inventory, since those also concern runs that do not use them.
     """
     unknown = sorted(filter(None, map(describe_unknown_setting, map(str, given.keys() - PASSED_ON))))
     if unknown:
-        raise RequestError(
-            f"Unknown setting passed with -e: {'; '.join(unknown)}. Correct the name. Nothing was changed."
-        )
+        raise HaError(f"Unknown setting passed with -e: {'; '.join(unknown)}. Correct the name. Nothing was changed.")
 
 
-def _refuse_wrong_types(inventory: Inventory) -> None:
+def _refuse_wrong_types(run: Run) -> None:
     problems: dict[str, list[str]] = {}
-    settings = [setting for setting in specs() if not inventory.uses_facts(setting)]
-    for name in inventory.names:
+    settings = [setting for setting in specs() if not run.settings.uses_facts(setting)]
+    for name in run.names:
         for setting in settings:
             try:
-                inventory.setting(setting, name)
+                run.settings.get(setting, name)
             except SettingError as exc:
                 problems.setdefault(exc.message, []).append(name)
     if problems:
         named = " ".join(f"{', '.join(hosts)}: {problem}" for problem, hosts in problems.items())
-        raise RequestError(f"{named} Nothing was changed.")
+        raise HaError(f"{named} Nothing was changed.")

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
-from .hosts import UnreadableHost, only_readable
+from .results import UnreadableHost, only_readable
 
 MAX_LAG = 5
 """How many blocks a node or its execution client may be behind and still count as in sync."""

@@ -7,7 +7,7 @@
 - name: Choose a follower that can stop without a loss of quorum
   evnode.sequencer_ha.decide:
     about: backup
-    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
   run_once: true
   register: backup_choice
 

@@ -1,7 +1,7 @@
 ---
 - name: Remove the leftovers of an earlier cluster
   evnode.sequencer_ha.member:
-    state: left
+    state: cleaned_up
     keep_staged: true
   when: evnode_joins and discovery_self.sequencer.mode != 'absent'
 

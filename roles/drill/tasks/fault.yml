@@ -6,16 +6,16 @@
 
 - name: Check that the cluster tolerates one failure
   evnode.sequencer_ha.decide:
-    about: margin
-    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    about: spare_member
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
   run_once: true
-  register: drill_margin
+  register: drill_gate
 
 - name: "Fail the leader for ten seconds: {{ drill_kind }}"
   evnode.sequencer_ha.member:
-    state: failing
+    state: fault_injected
     fault: "{{ drill_kind }}"
-  when: inventory_hostname == drill_margin.leader # not its successor, which leads before all hosts have been read
+  when: inventory_hostname == drill_gate.leader # not its successor, which leads before all hosts have been read
   register: drill_fault
 
 - name: Check that the target was still the leader
@@ -25,7 +25,7 @@
     fail_msg: >-
       {{ inventory_hostname }} is no longer the leader, so no failure was injected. Run the drill again.
     quiet: true
-  when: inventory_hostname == drill_margin.leader
+  when: inventory_hostname == drill_gate.leader
 
 - name: Wait for all members to be in sync
   ansible.builtin.include_role:
@@ -38,7 +38,7 @@
     unit: "{{ evnode_unit }}"
     newest: "{{ (drill_seconds | float / (evnode_node.block_time_s | default(1, true))) | int + 3 }}"
   vars: # since the reading before the fault; the two clocks may differ
-    drill_seconds: "{{ now().timestamp() - verification_level.status.read_at + 10 }}"
+    drill_seconds: "{{ now().timestamp() - verification_current.status.read_at + 10 }}"
   timeout: 300
   register: drill_after
   when: not ansible_check_mode
@@ -46,7 +46,7 @@
 - name: Measure the downtime
   evnode.sequencer_ha.decide:
     about: drill
-    needs: { chain: discovery_chain, level: verification_level, after: drill_after }
+    needs: { chain: discovery_chain, current: verification_current, after: drill_after }
     values:
       kind: "{{ drill_kind }}"
       earlier: "{{ drill_ended.faults | default([]) }}"

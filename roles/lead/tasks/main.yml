@@ -22,13 +22,13 @@
 - name: Check that the new leader can produce blocks
   evnode.sequencer_ha.decide:
     about: lead
-    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
   run_once: true
   register: lead_decision
 
 - name: Transfer leadership and wait for the old leader to rejoin
   evnode.sequencer_ha.member:
-    state: relieved
+    state: leadership_transferred
     successor: "{{ lead_decision.successor }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"

@@ -1,7 +1,7 @@
 ---
 - name: Check block production and the plan approval
   evnode.sequencer_ha.decide:
-    about: start
+    about: approval
     needs: { chain: discovery_chain }
     uses:
       host_facts: preflight_host

@@ -12,5 +12,5 @@
 
 - name: Switch the member back to Raft mode
   evnode.sequencer_ha.member:
-    state: restored
+    state: mode_restored
   when: inventory_hostname in discovery_chain.hosts_without_config

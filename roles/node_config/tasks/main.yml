@@ -7,7 +7,7 @@
 - name: Check the inventory's settings in a run without preflight
   ansible.builtin.include_tasks:
     file: check.yml
-  when: node_config_checked is not defined and preflight_judged is not defined
+  when: node_config_checked is not defined and preflight_result is not defined
 
 - name: Write the member's evnode.yaml and command line
   evnode.sequencer_ha.member_config:

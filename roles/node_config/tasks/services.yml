@@ -1,7 +1,7 @@
 ---
 - name: Check the watch and guard services
   evnode.sequencer_ha.member:
-    state: watched
+    state: services_installed
     watch_port: "{{ evnode_watch_port }}"
   check_mode: true
   changed_when: false
@@ -10,7 +10,7 @@
 # First, so that every guard is running before another one restarts.
 - name: Install and start the services on members without a running guard
   evnode.sequencer_ha.member:
-    state: watched
+    state: services_installed
     watch_port: "{{ evnode_watch_port }}"
   when: node_config_services.changes | default([]) | length > 0 and not node_config_services.guard_was_active
 

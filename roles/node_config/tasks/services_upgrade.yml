@@ -1,7 +1,7 @@
 ---
 - name: Upgrade and restart the member's services
   evnode.sequencer_ha.member:
-    state: watched
+    state: services_installed
     watch_port: "{{ evnode_watch_port }}"
   any_errors_fatal: true
   when: inventory_hostname == node_config_member

@@ -15,7 +15,7 @@
     needs: { chain: discovery_chain, host_facts: preflight_host, connections: preflight_rtt }
     uses: { client_source: provision_client_source, new_clients: provision_client, da: preflight_da }
   run_once: true
-  register: preflight_judged
+  register: preflight_result
 
 # This run may have started members, and ends here.
 - name: Show the health of the cluster
@@ -23,12 +23,12 @@
     name: evnode.sequencer_ha.verification
     tasks_from: health.yml
     rolespec_validate: false
-  when: preflight_judged.blocked and (discovery_chain.outage or discovery_chain.state not in ['single', 'unknown'])
+  when: preflight_result.blocked and (discovery_chain.outage or discovery_chain.state not in ['single', 'unknown'])
 
 - name: Stop if a preflight check failed
   ansible.builtin.assert:
     that:
-      - not preflight_judged.blocked
-    fail_msg: "{{ preflight_judged.table }}"
-    success_msg: "{{ preflight_judged.table }}"
+      - not preflight_result.blocked
+    fail_msg: "{{ preflight_result.table }}"
+    success_msg: "{{ preflight_result.table }}"
   run_once: true

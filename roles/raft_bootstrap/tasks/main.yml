@@ -12,7 +12,7 @@
     about: cutover
     needs: { chain: discovery_chain, handover: raft_bootstrap_handover }
     values:
-      way_back: "{{ rollback_outcome | default({}) }}"
+      rollback: "{{ rollback_outcome | default({}) }}"
   run_once: true
   register: raft_bootstrap_outcome
 

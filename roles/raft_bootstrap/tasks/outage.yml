@@ -24,16 +24,16 @@
     about: outage
     needs: { chain: discovery_chain, recorded: raft_bootstrap_recorded, outage: raft_bootstrap_outage }
   run_once: true
-  register: raft_bootstrap_revival
+  register: raft_bootstrap_recovery
 
 - name: Start the member's node
   ansible.builtin.systemd_service:
     name: "{{ evnode_unit }}.service"
     state: started
-  when: inventory_hostname in raft_bootstrap_revival.start
+  when: inventory_hostname in raft_bootstrap_recovery.start
 
 - name: Report which members were started
   ansible.builtin.debug:
-    msg: "{{ raft_bootstrap_revival.sentence }}"
+    msg: "{{ raft_bootstrap_recovery.sentence }}"
   run_once: true
-  when: raft_bootstrap_revival.sentence | length > 0
+  when: raft_bootstrap_recovery.sentence | length > 0

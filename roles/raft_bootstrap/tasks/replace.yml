@@ -13,7 +13,7 @@
 - name: Check that enough members have all committed Raft entries
   evnode.sequencer_ha.decide:
     about: replace
-    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
   run_once: true
 
 - name: Start the new member

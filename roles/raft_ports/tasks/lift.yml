@@ -6,7 +6,7 @@
 
 - name: Add the new members to the Raft firewall
   evnode.sequencer_ha.member:
-    state: admitting
+    state: firewall_extended
     addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
 
 # Preflight cannot tell a refusal by these rules from a refusal by another firewall.

@@ -11,10 +11,10 @@
   block:
     - name: Open test connections to the other members' Raft ports
       evnode.sequencer_ha.member:
-        state: calling
+        state: firewall_probing
     - name: Restrict the Raft port to members
       evnode.sequencer_ha.member:
-        state: closed
+        state: firewall_installed
         addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
       throttle: 1 # a wrong rule then isolates only one member
       when: inventory_hostname in raft_ports_compared.differ

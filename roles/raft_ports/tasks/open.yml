@@ -1,4 +1,4 @@
 ---
 - name: Remove the Raft firewall
   evnode.sequencer_ha.member:
-    state: opened
+    state: firewall_removed

@@ -1,7 +1,7 @@
 ---
 - name: Read the source addresses and the Raft firewall rules
   evnode.sequencer_ha.member:
-    state: reached
+    state: firewall_read
   register: raft_ports_read
 
 - name: Find missing or outdated Raft firewall rules

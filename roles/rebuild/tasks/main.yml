@@ -30,13 +30,13 @@
 - name: Check that a quorum of the other members has the whole Raft log
   evnode.sequencer_ha.decide:
     about: rebuild
-    needs: { chain: discovery_chain, blocks: rebuild_blocks, reference: verification_reference, level: verification_level }
+    needs: { chain: discovery_chain, blocks: rebuild_blocks, reference: verification_reference, current: verification_current }
   run_once: true
   register: rebuild_plan
 
 - name: Stop the member and move its data aside
   evnode.sequencer_ha.member:
-    state: emptied
+    state: data_moved
   register: rebuild_emptied
   when: evnode_joins
 

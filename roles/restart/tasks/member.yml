@@ -5,13 +5,13 @@
     tasks_from: in_sync.yml
 - name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
-    about: others
-    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    about: peers_in_sync
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
     values:
       member: "{{ restart_member }}"
       down: "{{ restart_scope.down }}"
   run_once: true
-  register: restart_others
+  register: restart_gate
 - name: Restart the member
   ansible.builtin.include_tasks:
     file: one.yml

@@ -20,14 +20,14 @@
   when: restart_upgrades and restart_from_url
 - name: Check the ev-node version of the new binary
   evnode.sequencer_ha.member:
-    state: inspected
+    state: binary_checked
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_sha256 }}"
   when: restart_upgrades
 - name: Transfer leadership before the reboot
   evnode.sequencer_ha.member:
-    state: relieved
-    successor: "{{ restart_others.in_sync | first | default(omit) }}"
+    state: leadership_transferred
+    successor: "{{ restart_gate.in_sync | first | default(omit) }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   when: evnode_reboot | bool

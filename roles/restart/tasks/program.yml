@@ -26,7 +26,7 @@
   run_once: true
 - name: Check that the binary can be replaced on every member
   evnode.sequencer_ha.member:
-    state: examined
+    state: restart_checked
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_sha256 }}"
   timeout: 300

@@ -1,7 +1,7 @@
 ---
 - name: Check whether the member needs a restart
   evnode.sequencer_ha.member:
-    state: examined
+    state: restart_checked
     restart_reason: "{{ restart_predicted or restart_forced }}"
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_wanted_sha256 }}"

@@ -45,7 +45,7 @@
 
 - name: Remove a member that never joined the cluster
   evnode.sequencer_ha.member:
-    state: left
+    state: cleaned_up
     cluster: "{{ rollback_cluster }}"
     watch_port: "{{ evnode_watch_port }}"
     role: joiner # its unit stays as it is
@@ -65,7 +65,7 @@
 
 - name: Evaluate the handover results
   evnode.sequencer_ha.decide:
-    about: back
+    about: rollback_outcome
     needs: { chain: discovery_chain, handover: raft_bootstrap_handover }
   run_once: true
   register: rollback_outcome

@@ -15,7 +15,7 @@
 # While a member is unreachable, the sequencer's host keeps serving the handover's result, which that member waits for.
 - name: Remove the cluster's files and restore the sequencer's unit
   evnode.sequencer_ha.member:
-    state: left
+    state: cleaned_up
     cluster: "{{ rollback_cluster }}"
     watch_port: "{{ evnode_watch_port }}"
   register: rollback_left

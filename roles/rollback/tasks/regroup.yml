@@ -30,7 +30,7 @@
   changed_when: false
 - name: Turn the removed members into full nodes
   evnode.sequencer_ha.member:
-    state: left
+    state: cleaned_up
     cluster: "{{ rollback_cluster }}"
     role: joiner
   delegate_to: "evnode-old-{{ item.key }}"

@@ -5,8 +5,8 @@
     tasks_from: in_sync.yml
 - name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
-    about: others
-    needs: { chain: discovery_chain, reference: verification_reference, level: verification_level }
+    about: peers_in_sync
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
     values:
       member: "{{ rotate_member }}"
   run_once: true

@@ -10,7 +10,7 @@
     newest: 1
     compare: 20 # beyond what the watch service has compared
     # Only if a block is overdue: long enough for a failover, or for members that this run has just started.
-    grow_timeout: "{{ [evnode_block_timeout | float, 300] | min if (raft_bootstrap_revival | default({})).start | default([]) else 10 }}"
+    grow_timeout: "{{ [evnode_block_timeout | float, 300] | min if (raft_bootstrap_recovery | default({})).start | default([]) else 10 }}"
   timeout: 720
   register: verification_health
   ignore_errors: true # a host that cannot be read is a finding
@@ -30,21 +30,21 @@
     needs: { status: verification_health }
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
-      way_back: "{{ rollback_outcome | default({}) }}"
-      revival: "{{ raft_bootstrap_revival | default({}) }}"
+      rollback: "{{ rollback_outcome | default({}) }}"
+      recovery: "{{ raft_bootstrap_recovery | default({}) }}"
       others_continue: "{{ verification_others_continue | default(false) }}"
-      verified: "{{ verification_judged is defined }}"
+      verified: "{{ verification_result is defined }}"
   run_once: true
-  register: verification_closing
+  register: verification_summary
 
 - name: Show the status table
   ansible.builtin.debug:
-    msg: "{{ verification_closing.status_table }}"
+    msg: "{{ verification_summary.status_table }}"
   run_once: true
-  when: verification_closing.status_table is defined
+  when: verification_summary.status_table is defined
 
 - name: Show the health of the chain
   ansible.builtin.debug:
-    msg: "{{ verification_closing.lines }}"
+    msg: "{{ verification_summary.lines }}"
   run_once: true
-  when: verification_closing.lines | length > 0
+  when: verification_summary.lines | length > 0

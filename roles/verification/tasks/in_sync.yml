@@ -12,4 +12,4 @@
     grow_by: 1
     grow_timeout: 10
   timeout: 300
-  register: verification_level
+  register: verification_current

@@ -21,14 +21,14 @@
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
   run_once: true
-  register: verification_judged
+  register: verification_result
 
 - name: Report the failed cluster checks
   ansible.builtin.assert:
     that:
-      - verification_judged.passed
+      - verification_result.passed
     fail_msg: |-
-      {{ verification_judged.producing }} Verification found these problems:
-      {{ verification_judged.table }}
-    success_msg: "{{ verification_judged.table }}"
+      {{ verification_result.producing }} Verification found these problems:
+      {{ verification_result.table }}
+    success_msg: "{{ verification_result.table }}"
   run_once: true

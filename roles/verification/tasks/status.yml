@@ -5,6 +5,6 @@
 
 - name: Fail because of the chain's health
   ansible.builtin.fail:
-    msg: "{{ verification_closing.failure }}"
+    msg: "{{ verification_summary.failure }}"
   run_once: true
-  when: verification_closing.failure | length > 0
+  when: verification_summary.failure | length > 0

@@ -34,8 +34,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.chain imp
     MemberFacts,
     OutdatedSequencer,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.hosts import UnreadableHost
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.results import UnreadableHost
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
 # For the keys whose empty value would describe an unusual host.
 _DEFAULTS: dict[t.Any, dict[str, t.Any]] = {
@@ -132,7 +132,7 @@ def complete_statuses(statuses: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Complete the status of each member. None, or a failed result of Ansible, stands for an unreadable host."""
     results = {name: {"status": complete(Status, one)} if _was_read(one) else one for name, one in statuses.items()}
     hostvars = {name: {"status": result} for name, result in results.items()}
-    return Inventory({"groups": {"evnode_members": list(results)}, "hostvars": hostvars}).status_results("status")
+    return Run({"groups": {"evnode_members": list(results)}, "hostvars": hostvars}).results.status_results("status")
 
 
 def make_evidence(*args: t.Any, **kwargs: t.Any) -> Evidence:

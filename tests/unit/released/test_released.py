@@ -18,7 +18,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.http_server import _ROUTES
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.metrics import HELP
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import request as _request
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 
 CHECKOUT = Path(__file__).parents[3]
@@ -30,9 +30,9 @@ OTHER_DEFAULTS = {"evnode_follow_timeout", "evnode_copy_timeout"}
 each_release = pytest.mark.parametrize("release", RELEASES.values(), ids=RELEASES)
 
 
-def inventory(**settings: t.Any) -> Inventory:
+def inventory(**settings: t.Any) -> Run:
     groups = {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1], "evnode_joiners": NAMES[1:]}
-    return Inventory({"groups": groups, "hostvars": dict.fromkeys(NAMES, settings), "ansible_run_tags": ["all"]})
+    return Run({"groups": groups, "hostvars": dict.fromkeys(NAMES, settings), "ansible_run_tags": ["all"]})
 
 
 @each_release
@@ -40,10 +40,10 @@ def test_an_inventory_with_every_setting_is_accepted(release: dict[str, t.Any]) 
     given = {name: value for name, value in release["settings"].items() if "{{" not in str(value)}
     members = inventory(**given)
     warning = _request.request(members)["warning"]
-    assert members.unknown == []
+    assert members.settings.unknown == []
     gone = given.keys() - specs().keys()
     assert {name for name in given if f"{name}: " in warning} == gone
-    kept = {name: members.setting(name) for name in given.keys() - gone}
+    kept = {name: members.settings.get(name) for name in given.keys() - gone}
     assert kept == {name: given[name] for name in kept} | {
         "evnode_config_overrides": {
             f"raft.{key}": given[f"evnode_raft_{key}"]
@@ -68,12 +68,12 @@ def test_settings_and_values_that_have_another_name_now_do_what_they_did() -> No
         evnode_config_overrides={"raft.snap_count": 4},
         evnode_seed="copy_then_follow",
     )
-    assert members.setting("evnode_config_overrides") == {
+    assert members.settings.get("evnode_config_overrides") == {
         "raft.raft_dir": "/srv/raft",
         "raft.heartbeat_timeout": "400ms",
         "raft.snap_count": 4,
     }
-    assert members.setting("evnode_seed") == "copy"
+    assert members.settings.get("evnode_seed") == "copy"
     assert "evnode_seed: copy_then_follow was renamed to copy." in _request.request(members)["warning"]
 
 

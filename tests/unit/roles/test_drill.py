@@ -20,7 +20,7 @@ def test_only_the_member_that_led_before_fails(tmp_path: Path, leads: bool) -> N
     hosts, answers = synced_members(leader="node-2")
     answers["member"] = {"changed": leads}
     run = run_with_stubs(tmp_path, [role("drill")], hosts, answers, "--check", code=0 if leads else 2)
-    failing = run.of("member", "failing")
+    failing = run.of("member", "fault_injected")
     assert {call.host for call in failing} == {"node-2"}
     assert len(failing) == (4 if leads else 1), "one kind of fault after the other"
     assert leads or "node-2 is no longer the leader" in " ".join(run.shown.split())

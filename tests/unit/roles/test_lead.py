@@ -18,6 +18,6 @@ from .stub_modules import run_with_stubs
 def test_the_leader_hands_over_to_the_member_that_is_named(tmp_path: Path, successor: str, relieved: list[str]) -> None:
     hosts, answers = synced_members(leader="node-2", evnode_leader=successor)
     run = run_with_stubs(tmp_path, [role("lead")], hosts, answers, "--check")
-    calls = run.of("member", "relieved")
+    calls = run.of("member", "leadership_transferred")
     assert [call.host for call in calls] == relieved, run.shown
     assert all(call.arguments["successor"] == successor for call in calls)

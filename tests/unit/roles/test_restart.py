@@ -45,7 +45,7 @@ def test_only_members_that_need_a_restart_are_waited_for(
     answers.update(member=reasons)
     tasks = [role("restart", name) for name in ("check", "rolling", "report")]
     run = run_with_stubs(tmp_path, tasks, hosts, answers)
-    assert [call.host for call in run.of("member", "examined") if call.arguments["restart_reason"]] == restarted
+    assert [call.host for call in run.of("member", "restart_checked") if call.arguments["restart_reason"]] == restarted
     assert [call.host for call in run.of("member", "joined") if call.arguments["restart_reason"]] == restarted
     assert len(run.of("member", "joined")) == len(restarted)
     assert ("Restarted node-3: it was requested." if restarted else "Nothing to apply") in run.shown

@@ -16,7 +16,7 @@ import typing as t
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_config
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import decide
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import Snapshot
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete_variables
 
 YAML = b"""\
@@ -170,8 +170,8 @@ class Cluster:
         groups = {"evnode_members": list(self.hosts), "evnode_sequencer": [self.sequencer]}
         return complete_variables({"hostvars": hostvars, "groups": groups, **self.shared})
 
-    def inventory(self, *, strict: bool = True) -> Inventory:
-        return Inventory(self.variables(), values={"strict": strict, "commands": {"restart": "RESTART"}})
+    def inventory(self, *, strict: bool = True) -> Run:
+        return Run(self.variables(), values={"strict": strict}, commands={"restart": "RESTART"})
 
     def decide(self, about: str, *, strict: bool = True) -> str:
         """Make a decision, and return the lines that the run prints."""

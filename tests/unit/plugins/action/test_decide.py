@@ -67,7 +67,7 @@ ARGUMENTS = {
     for path in [*sorted((ROOT / "roles").glob("*/tasks/*.yml")), ROOT / "roles/restart/tasks/member.yml"]
     for given in arguments(yaml.safe_load(path.read_text(encoding="utf-8")))
 }
-"""The arguments of the last task that requests each decision. The tests of `others` use the rolling restart's."""
+"""The arguments of the last task that requests each decision. The tests of `peers_in_sync` use the rolling restart's."""
 
 
 def run_decision(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.Any) -> dict[str, t.Any]:
@@ -267,7 +267,7 @@ def test_auto_stops_no_member_of_a_running_cluster() -> None:
 def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
     """Return two readings of a member's progress: the first with this Raft index, and the second a moment later."""
     status = {"raft": True, "raft_index": before, "height": 400, "execution": {"height": 400}}
-    return {"verification_reference": {"status": status}, "verification_level": {"status": {**status, **now}}}
+    return {"verification_reference": {"status": status}, "verification_current": {"status": {**status, **now}}}
 
 
 @pytest.mark.parametrize(
@@ -295,9 +295,9 @@ def test_members_of_a_fast_chain_are_in_sync_although_queried_in_turn() -> None:
         name: read_twice(index, raft_index=index + 30, leader=name == "node-1")
         for name, index in zip(NAMES, (1000, 1009, 1030), strict=True)
     }
-    assert run_decision("margin", hosts, discovery_chain=CHAIN)["in_sync"] == NAMES
-    hosts["node-3"]["verification_level"]["status"]["raft_index"] = 1029
-    refused = run_decision("margin", hosts, discovery_chain=CHAIN)["msg"]
+    assert run_decision("spare_member", hosts, discovery_chain=CHAIN)["in_sync"] == NAMES
+    hosts["node-3"]["verification_current"]["status"]["raft_index"] = 1029
+    refused = run_decision("spare_member", hosts, discovery_chain=CHAIN)["msg"]
     assert "2 of 3). Not in sync: node-3 (Raft index 1029 of 1030). Nothing was changed" in refused
 
 
@@ -314,7 +314,7 @@ def test_members_of_a_fast_chain_are_in_sync_although_queried_in_turn() -> None:
 def test_member_is_in_sync_only_if_node_and_client_are(change: t.Any, lag: str | None) -> None:
     """ev-node elects members by their Raft log, even those that cannot produce the next block."""
     hosts = {"node-1": read_twice(leader=True), "node-2": read_twice(), "node-3": read_twice(**change)}
-    decision = run_decision("margin", hosts, discovery_chain=CHAIN)
+    decision = run_decision("spare_member", hosts, discovery_chain=CHAIN)
     assert (lag is None) == ("in_sync" in decision)
     assert lag is None or f"2 of 3). Not in sync: node-3 ({lag}). Nothing was changed" in decision["msg"]
 
@@ -326,7 +326,7 @@ def test_member_is_in_sync_only_if_node_and_client_are(change: t.Any, lag: str |
 )
 def test_member_restarts_only_while_all_others_are_in_sync(member: str, raft: bool | None, refused: bool) -> None:
     hosts = {"node-1": read_twice(raft=raft), "node-2": read_twice(), "node-3": read_twice(height=200)}
-    decision = run_decision("others", hosts, discovery_chain=CHAIN, restart_member=member)
+    decision = run_decision("peers_in_sync", hosts, discovery_chain=CHAIN, restart_member=member)
     assert decision.get("failed", False) is refused
     assert not refused or "Not in sync: node-3 (height 200 of 400)" in decision["msg"]
     assert not refused or decision["msg"].startswith("node-1 was not restarted")
@@ -365,7 +365,7 @@ def test_leadership_is_transferred_only_to_a_member_that_can_produce(
 )
 def test_drill_requires_exactly_one_leader(leaders: list[str], refusal: str | None) -> None:
     hosts = {name: read_twice(leader=name in leaders) for name in NAMES}
-    decision = run_decision("margin", hosts, discovery_chain=CHAIN)
+    decision = run_decision("spare_member", hosts, discovery_chain=CHAIN)
     assert decision.get("leader") == (None if refusal else leaders[0])
     assert refusal is None or re.search(rf"one leader \(leaders: {refusal}\).* Nothing was changed", decision["msg"])
 
@@ -377,7 +377,7 @@ def drill_decision(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str,
     }
     known = {
         "discovery_self": {"sequencer": {"heartbeat_ms": heartbeat_ms}},
-        "verification_level": {"status": {"height": 100, "leader": True}},
+        "verification_current": {"status": {"height": 100, "leader": True}},
         "drill_after": {"status": {"headers": headers, "leader": True}},
     }
     return run_decision("drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": RAFT})

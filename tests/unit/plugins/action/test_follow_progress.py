@@ -113,7 +113,7 @@ def test_target_follows_the_latest_header_and_never_decreases() -> None:
     progress = follow()
     for height, newest, reached in ((4997, None, False), (4998, None, True), (5000, 5400, False), (5399, 300, True)):
         progress.record_poll(PollResult(height, newest), 0.0)
-        assert progress.reached is reached, "a lag of two blocks counts as being there"
+        assert progress.is_at_tip is reached, "a lag of two blocks counts as being there"
     assert progress.target == 5400
 
 

@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import restore
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
 DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None}
 
@@ -23,7 +23,7 @@ def catch_up(monkeypatch: pytest.MonkeyPatch, readings: list[tuple[int, int]]) -
     monkeypatch.setattr(restore, "time", mock.Mock(monotonic=itertools.count(0, 40).__next__))
     common = {"hash": None, "da": DA, "full_nodes": [], "last_exit": "bad block"}
     results = [{"sync": {**common, "height": height, "restarts": restarts}} for height, restarts in readings]
-    action = mock.Mock(_inventory=Inventory({}), **{"_call.side_effect": results})
+    action = mock.Mock(_run=Run({}), **{"_call.side_effect": results})
     return restore.ActionModule._sync(action, mock.Mock())["summary"][0]
 
 

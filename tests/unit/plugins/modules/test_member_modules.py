@@ -163,9 +163,9 @@ def test_mode_link_of_the_sequencer_is_removed_with_its_drop_in(
 
 def test_check_mode_reports_leftovers_of_an_old_cluster(tmp_path: Path, tools: Path, profile: dict[str, t.Any]) -> None:
     (tmp_path / "raft").mkdir()
-    assert step("left", profile, tools, check=True)["changed"] is False
+    assert step("cleaned_up", profile, tools, check=True)["changed"] is False
     (tmp_path / "raft" / "raft-log.db").write_text("x")
-    assert step("left", profile, tools, check=True)["changes"] == [f"empty {tmp_path}/raft"]
+    assert step("cleaned_up", profile, tools, check=True)["changes"] == [f"empty {tmp_path}/raft"]
     assert (tmp_path / "raft" / "raft-log.db").exists()
 
 
@@ -181,7 +181,7 @@ def test_recorded_configuration_is_kept_only_for_a_migration_in_preparation(
     (tmp_path / "raft").mkdir()
     if was_member:
         (tmp_path / "raft" / "raft-log.db").write_text("x")
-    changes = step("left", profile, tools, keep_staged=keep_staged, check=True)["changes"]
+    changes = step("cleaned_up", profile, tools, keep_staged=keep_staged, check=True)["changes"]
     assert (f"remove {record}" in changes) is is_removed
 
 

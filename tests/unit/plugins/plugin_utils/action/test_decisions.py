@@ -12,11 +12,11 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan.approval import _min_free_resources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.client import client_unit
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete_variables
 
 
-def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> Inventory:
+def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> Run:
     """An inventory with these results of preflight, in which only the execution client's unit is set."""
     results = {name: {"host_facts": {"host": host} if host else None} for name, host in (hosts or {}).items()}
     variables = {
@@ -24,7 +24,7 @@ def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) 
         "hostvars": {"node-1": {"evnode_execution_service": "reth"}, **results},
         "discovery_chain": {"joining": list(results), **chain},
     }
-    return Inventory(complete_variables(variables))
+    return Run(complete_variables(variables))
 
 
 @pytest.mark.parametrize(

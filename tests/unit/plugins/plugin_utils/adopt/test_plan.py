@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt import plan as _adopt
 
 HOME = "/root/.evm"
@@ -108,7 +109,7 @@ def test_a_secret_of_the_command_line_is_for_root_only(given: tuple[str, ...]) -
 def test_a_node_that_could_not_be_moved_or_rolled_back_is_refused(
     arguments: list[str], of_container: dict[str, Any], reason: str
 ) -> None:
-    with pytest.raises(_adopt.AdoptionRefusedError, match=re.escape(reason)):
+    with pytest.raises(HaError, match=re.escape(reason)):
         _adopt.plan(facts(*arguments, **of_container), TARGET, "adopted")
 
 
@@ -135,9 +136,7 @@ LINE = "x\nExecStartPre=+/home/chain/evil"
 )
 def test_an_account_writes_no_line_into_a_unit_of_root(given: dict[str, Any]) -> None:
     """systemd would run ``ExecStartPre=+`` as root. The operator learns which text it was, in a sentence."""
-    with pytest.raises(
-        _adopt.AdoptionRefusedError, match=r"line break or (another|other) control character"
-    ) as refusal:
+    with pytest.raises(HaError, match=r"line break or (another|other) control character") as refusal:
         _adopt.plan(given, TARGET, "adopted")
     assert "\n" not in refusal.value.message
     assert refusal.value.message.endswith("Nothing was changed.")

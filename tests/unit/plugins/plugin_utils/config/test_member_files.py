@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import flags as _node_flags
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import host_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RETURNS_LATE
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import effective as _effective
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import member_files as files
@@ -246,13 +247,13 @@ def test_ipv6_members_are_written_with_brackets() -> None:
 def test_settings_incompatible_with_raft_are_refused(change: tuple[str, str], match: str) -> None:
     base = BASE.decode().replace(*change).encode()
     assert base != BASE
-    with pytest.raises(files.MemberConfigError, match=match):
+    with pytest.raises(HaError, match=match):
         files.build(request(base=base))
 
 
 def test_incompatible_flag_is_refused_unless_overridden() -> None:
     arguments = [*ARGUMENTS, "--evnode.node.catchup_timeout=9s"]
-    with pytest.raises(files.MemberConfigError, match="catchup_timeout is 9s"):
+    with pytest.raises(HaError, match="catchup_timeout is 9s"):
         files.build(request(arguments=arguments))
     overridden = settings(arguments=arguments, overrides={"node.catchup_timeout": "0s"})
     assert overridden["node.catchup_timeout"] == "0s"
@@ -278,14 +279,12 @@ def test_values_and_flags_of_the_operator_win_over_the_collections() -> None:
     ],
 )
 def test_override_without_effect_is_refused(overrides: dict[str, t.Any], match: str) -> None:
-    with pytest.raises(files.MemberConfigError, match=match):
+    with pytest.raises(HaError, match=match):
         files.build(request(overrides=overrides))
 
 
 def test_a_namespace_that_is_not_the_running_one_is_refused() -> None:
-    with pytest.raises(
-        files.MemberConfigError, match=r"uses DA namespace 0x00ff, but da\.namespace 'lab' corresponds to"
-    ):
+    with pytest.raises(HaError, match=r"uses DA namespace 0x00ff, but da\.namespace 'lab' corresponds to"):
         files.build(request(profile={**PROFILE, "namespaces": {"header": "0x00ff"}}))
 
 
@@ -298,7 +297,7 @@ def test_a_namespace_that_is_not_the_running_one_is_refused() -> None:
     ],
 )  # fmt: skip
 def test_an_address_that_raft_cannot_use_is_refused(address: str, match: str) -> None:
-    with pytest.raises(files.MemberConfigError, match=match):
+    with pytest.raises(HaError, match=match):
         files.members_from([MEMBERS[0], {**MEMBERS[1], "address": address}])
 
 
@@ -314,7 +313,7 @@ def test_an_address_that_raft_cannot_use_is_refused(address: str, match: str) ->
     ],
 )
 def test_conflicting_members_are_reported(change: dict[str, t.Any], match: str) -> None:
-    with pytest.raises(files.MemberConfigError, match=match):
+    with pytest.raises(HaError, match=match):
         files.members_from([MEMBERS[0], {**MEMBERS[1], **change}])
 
 
@@ -333,7 +332,7 @@ def test_arguments_are_decoded_from_the_material() -> None:
     arguments_list = ["start", "--a=b c"]
     assert files.read_arguments(base64.b64encode(json.dumps(arguments_list).encode()).decode()) == arguments_list
     for other in ("", "%", base64.b64encode(b"start").decode()):
-        with pytest.raises(files.MemberConfigError, match=r"pass material\.arguments"):
+        with pytest.raises(HaError, match=r"pass material\.arguments"):
             files.read_arguments(other)
 
 

@@ -11,7 +11,8 @@ import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.signer_file import SignerFileError, reencrypt
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.signer_file import reencrypt
 
 KEY = bytes(range(64))
 
@@ -36,11 +37,11 @@ def test_the_same_key_is_encrypted_with_a_new_salt_and_nonce(signer: bytes) -> N
 
 
 def test_a_wrong_passphrase_is_refused(signer: bytes) -> None:
-    with pytest.raises(SignerFileError, match="Neither the current nor the new passphrase"):
+    with pytest.raises(HaError, match="Neither the current nor the new passphrase"):
         reencrypt(signer, b"wrong", b"new")
 
 
 @pytest.mark.parametrize("content", [b"", b"[]", b'{"nonce": "", "priv_key_encrypted": ""}'])
 def test_an_unknown_format_is_refused(content: bytes) -> None:
-    with pytest.raises(SignerFileError, match="damaged, or has an old format"):
+    with pytest.raises(HaError, match="damaged, or has an old format"):
         reencrypt(content, b"old", b"new")

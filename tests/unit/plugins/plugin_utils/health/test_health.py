@@ -346,7 +346,7 @@ def test_run_that_ends_an_outage_reports_it() -> None:
     }
     chain = {"run": "R", "state": "committed", "lacks_quorum": True, "sequencer": {}, "before": []}
     assert "resumed" not in run_decision("health", hosts, discovery_chain=chain)["lines"][-1]
-    result = run_decision("health", hosts, discovery_chain=chain, raft_bootstrap_revival={"start": ["node-2"]})
+    result = run_decision("health", hosts, discovery_chain=chain, raft_bootstrap_recovery={"start": ["node-2"]})
     assert result["lines"][0] == "WARNING: node-3 could not be queried: No route to host."
     assert result["lines"][-1].startswith("Health: degraded. Block production has resumed. node-1 is producing blocks")
 

@@ -41,7 +41,9 @@ def test_refused_clients_are_mentioned_if_that_took_longer_than_the_downtime(ref
 
 def test_rollback_reports_where_the_signing_key_remains() -> None:
     rollback, change_of_members = (
-        run_decision("back", handover(), discovery_chain={"state": state, "raft_members": NAMES, "cluster": {}})
+        run_decision(
+            "rollback_outcome", handover(), discovery_chain={"state": state, "raft_members": NAMES, "cluster": {}}
+        )
         for state in ("cluster", "regroup")
     )
     summary = closing(single(), "rollback", rollback_outcome=rollback)["ansible_stats"]["data"]["evnode_summary"]

@@ -9,8 +9,9 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.backup import BackupError, backup_member
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.backup import backup_member
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete_variables
 
 
@@ -21,7 +22,7 @@ def chosen(
         status = {"raft": True, "raft_index": 30, "height": 10, "leader": name == leader}
         read = {"status": {"raft": None} if name in down else status}
         profile = {"restart": "its binary was replaced" if name in pending else ""}
-        return {"reference": read, "level": read, "discovery_self": {"sequencer": profile}, **settings}
+        return {"reference": read, "current": read, "discovery_self": {"sequencer": profile}, **settings}
 
     facts = {
         "state": "cluster",
@@ -35,7 +36,7 @@ def chosen(
         "hostvars": {name: host(name) for name in names},
         "discovery_chain": {**facts, **(chain or {})},
     }
-    return backup_member(Inventory(complete_variables(variables)))["member"]
+    return backup_member(Run(complete_variables(variables)))["member"]
 
 
 def test_a_follower_in_sync_is_chosen() -> None:
@@ -60,5 +61,5 @@ def test_a_follower_in_sync_is_chosen() -> None:
     ],
 )
 def test_a_backup_is_refused(case: dict[str, t.Any], message: str) -> None:
-    with pytest.raises(BackupError, match=message):
+    with pytest.raises(HaError, match=message):
         chosen(**case)

@@ -10,7 +10,11 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.outage import Report, Revival, revival
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.outage import (
+    Report,
+    StartDecision,
+    choose_members_to_start,
+)
 
 MEMBERS = ["node-1", "node-2", "node-3"]
 RECORDED = {"node-1": 40, "node-2": 37, "node-3": 40}
@@ -27,11 +31,11 @@ def running(**changes: t.Any) -> Report:
 
 
 def test_a_stopped_member_starts_beside_one_that_runs() -> None:
-    assert revival([stopped(), running()], MEMBERS) == Revival(("node-2",))
+    assert choose_members_to_start([stopped(), running()], MEMBERS) == StartDecision(("node-2",))
 
 
 def test_nothing_starts_if_everything_runs() -> None:
-    assert revival([stopped(runs=True), running()], MEMBERS) == Revival(())
+    assert choose_members_to_start([stopped(runs=True), running()], MEMBERS) == StartDecision(())
 
 
 @pytest.mark.parametrize(
@@ -52,38 +56,40 @@ def test_nothing_starts_if_everything_runs() -> None:
 def test_quorum_that_needs_a_stale_member_waits_for_the_host_that_is_off(
     changes: dict[str, t.Any], reason: str
 ) -> None:
-    found = revival([stopped(**changes), running()], MEMBERS)
+    found = choose_members_to_start([stopped(**changes), running()], MEMBERS)
     assert (found.start, found.awaited) == ((), "node-1")
     assert reason in found.reason
 
 
 def test_others_start_if_they_are_a_quorum_without_the_stale_member() -> None:
-    found = revival([stopped(log=1), running(), running(name="node-1", runs=False)], MEMBERS)
+    found = choose_members_to_start([stopped(log=1), running(), running(name="node-1", runs=False)], MEMBERS)
     assert (found.start, found.awaited) == (("node-1",), "")
     assert found.reason.startswith("node-2 has an outdated Raft log: it ends at entry 1")
 
 
 def test_nothing_starts_beside_a_running_member_with_an_older_state() -> None:
-    found = revival([stopped(), running(log=12)], MEMBERS)
+    found = choose_members_to_start([stopped(), running(log=12)], MEMBERS)
     assert (found.start, found.awaited) == ((), "node-1")
     assert "node-3 has an outdated Raft log: it ends at entry 12" in found.reason
 
 
 def test_lagging_member_of_a_running_quorum_does_not_prevent_a_start() -> None:
-    assert revival([stopped(), running(log=12), running(name="node-1")], MEMBERS) == Revival(("node-2",))
+    assert choose_members_to_start([stopped(), running(log=12), running(name="node-1")], MEMBERS) == StartDecision(
+        ("node-2",)
+    )
 
 
 @pytest.mark.parametrize(
     "alone", [running(mode="single"), running(mode="single", runs=False), running(mode="unmanaged")]
 )
 def test_nothing_starts_beside_a_single_sequencer(alone: Report) -> None:
-    found = revival([stopped(), alone, running(name="node-1")], MEMBERS)
+    found = choose_members_to_start([stopped(), alone, running(name="node-1")], MEMBERS)
     assert found.start == () and found.reason.startswith("node-3 is set up as a single sequencer")
 
 
 def test_the_host_with_the_longest_log_comes_back_first() -> None:
     members = [*MEMBERS, "node-4", "node-5"]
     recorded = {"node-1": 30, "node-4": 40, "node-5": 39}
-    found = revival([stopped(recorded=recorded), running(recorded={})], members)
+    found = choose_members_to_start([stopped(recorded=recorded), running(recorded={})], members)
     assert (found.start, found.awaited) == ((), "node-4")
     assert found.reason == "a quorum is 3 of 5 members, but only 2 can run"

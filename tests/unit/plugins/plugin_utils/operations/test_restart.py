@@ -216,7 +216,9 @@ def test_stopped_members_count_as_down(
 def test_each_restart_needs_a_quorum_of_the_others(lagging: list[str], down: list[str], error: str | None) -> None:
     hosts = {name: {} if name in lagging else read_twice() for name in members(5)["evnode_members"]}
     facts = {"joining": [], "cluster": {"quorum": 3}, "down": down}
-    result = decide("others", hosts, discovery_chain=facts, restart_member="node-2", restart_scope={"down": down})
+    result = decide(
+        "peers_in_sync", hosts, discovery_chain=facts, restart_member="node-2", restart_scope={"down": down}
+    )
     assert error in result["msg"] if error else result["in_sync"] == ["node-1", "node-3", "node-4"]
 
 

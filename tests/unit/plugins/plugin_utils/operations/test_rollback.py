@@ -21,7 +21,7 @@ def decide_after_rollback(**first: t.Any) -> dict[str, t.Any]:
     committed = {"outcome": "committed", "n": 40, "hash": "ab", "height": 42}
     receipts = {"node-1": {**committed, "healthy": True, **first}, "node-2": committed}
     hosts = {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name, receipt in receipts.items()}
-    return run_decision("back", hosts, discovery_chain=CHAIN)
+    return run_decision("rollback_outcome", hosts, discovery_chain=CHAIN)
 
 
 def test_one_producer_suffices_and_the_others_become_full_nodes() -> None:

@@ -55,10 +55,10 @@ def stages(*failures: str) -> Stages:
     [
         ({"cutover": HANDOVER}, [], "The chain runs as a cluster"),
         ({"cutover": HANDOVER}, ["node-3 lags"], "The chain runs as a cluster, but the run did not complete"),
-        ({"back": HANDOVER}, [], "The chain runs as a single sequencer"),
+        ({"rollback_outcome": HANDOVER}, [], "The chain runs as a single sequencer"),
         ({"cutover": {**HANDOVER, "verdict": "aborted", "pause_s": None}}, ["called off"], "The run failed"),
         (
-            {"cutover": {**HANDOVER, "verdict": "unhealthy"}, "back": HANDOVER},
+            {"cutover": {**HANDOVER, "verdict": "unhealthy"}, "rollback_outcome": HANDOVER},
             ["too late"],
             "The chain runs as a single",
         ),
@@ -99,7 +99,7 @@ def test_the_headline_claims_no_change_in_check_mode(
     ids=["taken back", "other members"],
 )
 def test_handovers_are_in_the_order_in_which_they_happened(cutover: int, order: list[str]) -> None:
-    decisions: t.Any = {"chain": CHAIN, "cutover": {**HANDOVER, "height": cutover}, "back": HANDOVER}
+    decisions: t.Any = {"chain": CHAIN, "cutover": {**HANDOVER, "height": cutover}, "rollback_outcome": HANDOVER}
     decisions["verify"] = {"blocks": {"99": 99 * SECOND}}
     handovers = report(complete(Decisions, decisions), stages(), "now")["handovers"]
     assert [handover["to"] for handover in handovers] == order

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import probed_ports
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
 NAMES = ["node-1", "node-2", "node-3"]
 MEMBERS = [{"name": name, "address": f"127.0.0.{name[-1]}"} for name in NAMES]
@@ -20,8 +20,8 @@ CHAIN = {
 }  # fmt: skip
 
 
-def inventory(host: str, hostvars: dict | None = None, **chain) -> Inventory:
-    return Inventory(
+def inventory(host: str, hostvars: dict | None = None, **chain) -> Run:
+    return Run(
         {
             "inventory_hostname": host,
             "groups": {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1]},

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import read_home
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.module_utils.backup.test_restore_in_systemd import BLOCKS, HOME, NODE, PROFILE, boot
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
 
@@ -40,7 +40,7 @@ signer: {{signer_path: {HOME}/config}}
     source = read_home(raw, yaml.encode(), {"home": HOME})._replace(files=secrets)
     (tmp_path / "node").write_text(NODE)
     host = {"evnode_address": "127.0.0.11", "evnode_program": str(tmp_path / "node")}
-    inventory = Inventory({"groups": {"evnode_members": ["a"], "evnode_sequencer": ["a"]}, "hostvars": {"a": host}})
+    inventory = Run({"groups": {"evnode_members": ["a"], "evnode_sequencer": ["a"]}, "hostvars": {"a": host}})
     plan = build_restore(inventory, source).plan
     assert (plan.raft_dir, plan.node["application_flags"]) == (f"{HOME}/raft-4", ["--listen", ":9090"])
     for name in ("user", "group", "binary", "binary_sha256", "db_path", "yaml_path", "rpc_address"):

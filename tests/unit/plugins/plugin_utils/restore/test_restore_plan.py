@@ -18,8 +18,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manife
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import from_backup
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import RequestError, request
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 
 HOME = "/home/chain/.node"
@@ -46,12 +46,12 @@ MANIFEST = {
 }  # fmt: skip
 
 
-def inventory_of(surveys: t.Any = None, **settings: object) -> Inventory:
+def inventory_of(surveys: t.Any = None, **settings: object) -> Run:
     hosts = {
         name: {"evnode_address": "127.0.0.11", "restore_survey": survey, **settings}
         for name, survey in (surveys or {"a": {}}).items()
     }
-    return Inventory({"groups": {"evnode_members": list(hosts), "evnode_sequencer": ["a"]}, "hostvars": hosts})
+    return Run({"groups": {"evnode_members": list(hosts), "evnode_sequencer": ["a"]}, "hostvars": hosts})
 
 
 def signer_file(public_key: bytes) -> str:
@@ -229,13 +229,13 @@ def test_an_incomplete_request_contacts_no_host(settings: dict[str, object], mes
     host = {"evnode_restore_from": "/backup", "evnode_program": __file__, **settings}
     groups = {"evnode_members": ["a"], "evnode_sequencer": ["a"]}
     with pytest.raises(RequestError, match=message):
-        request(Inventory({"groups": groups, "hostvars": {"a": host}, "ansible_run_tags": ["restore"]}))
+        request(Run({"groups": groups, "hostvars": {"a": host}, "ansible_run_tags": ["restore"]}))
 
 
 def test_a_vaulted_setting_stays_off_the_command_line(
     build: t.Callable[..., Restore], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Inventory, "hide", Hider(["canary"]))
+    monkeypatch.setattr(Run, "hide", Hider(["canary"]))
     manifest = {"command_line": ["node", "start", "--evnode.da.address=<hidden>"]}
     overrides = {"da.auth_token": "token", "da.address": "http://127.0.0.1:7980/canary"}
     files = contents(build(manifest=manifest, evnode_config_overrides=overrides))

@@ -6,8 +6,9 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import members as _members
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.members import Host, ProfileError, hosts_from
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.members import Host, hosts_from
 
 MEMBERS = ["node-1", "node-2", "node-3", "node-4", "node-5"]
 
@@ -114,5 +115,5 @@ def test_incomplete_profile_is_an_error_and_an_unread_host_is_empty() -> None:
         "node-2": Host(),
     }
     del profile["cluster"]
-    with pytest.raises(ProfileError, match="The result from node-1 has no cluster"):
+    with pytest.raises(HaError, match="The result from node-1 has no cluster"):
         hosts_from({"node-1": profile})

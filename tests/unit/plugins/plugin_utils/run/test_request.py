@@ -13,8 +13,9 @@ from pathlib import Path
 import pytest
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import request as _request
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
 
@@ -29,7 +30,7 @@ def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[
         "groups": {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1], "evnode_joiners": NAMES[1:]},
         "hostvars": dict.fromkeys(NAMES, settings),
     }
-    return set(_request.request(Inventory(variables, ["always"]))["tags"])
+    return set(_request.request(Run(variables, ["always"]))["tags"])
 
 
 @pytest.mark.parametrize(
@@ -43,7 +44,7 @@ def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[
     ],
 )
 def test_unknown_tags_and_two_actions_are_refused(tags: list[str], skip: list[str], message: str) -> None:
-    with pytest.raises(_request.RequestError, match=message):
+    with pytest.raises(HaError, match=message):
         requested(*tags, skip=skip)
 
 
@@ -54,7 +55,7 @@ def test_the_tags_that_molecule_skips_are_accepted() -> None:
 def test_untested_ansible_blocks_migration_but_not_other_actions(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "ANSIBLE", "2.14.18")
     for tags in ([], ["plan"], ["cutover"]):
-        with pytest.raises(_request.RequestError, match=r"with ansible-core >=2\.16\.0, but this is 2\.14\.18"):
+        with pytest.raises(HaError, match=r"with ansible-core >=2\.16\.0, but this is 2\.14\.18"):
             requested(*tags)
     for tag in ("status", "rollback", "restart"):
         assert requested(tag) == {tag}
@@ -65,9 +66,7 @@ def test_untested_ansible_blocks_migration_but_not_other_actions(monkeypatch: py
 @pytest.mark.parametrize("name", ["", "node-4", "Node-2"])
 def test_a_leader_that_is_no_member_is_refused(name: str) -> None:
     assert requested("lead", evnode_leader="node-2") == {"lead"}
-    with pytest.raises(
-        _request.RequestError, match=f"one of node-1, node-2, node-3, but it is {name!r}. .* Nothing was changed"
-    ):
+    with pytest.raises(HaError, match=f"one of node-1, node-2, node-3, but it is {name!r}. .* Nothing was changed"):
         requested("lead", evnode_leader=name)
     # Other runs ignore it, because an AWX job sets it to the current leader.
     assert requested("restart", evnode_leader=name) == {"restart"}
@@ -84,22 +83,20 @@ def test_a_leader_that_is_no_member_is_refused(name: str) -> None:
 )
 def test_only_members_are_restarted_or_rebuilt(tag: str, settings: dict[str, t.Any], error: str) -> None:
     assert requested(tag, evnode_restart="all", evnode_rebuild="node-2") == {tag}
-    with pytest.raises(_request.RequestError, match=error):
+    with pytest.raises(HaError, match=error):
         requested(tag, **settings)
 
 
 def test_a_requested_restart_is_not_ignored_by_a_run_without_tags(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: {"evnode_restart": "all"})
-    with pytest.raises(_request.RequestError, match="Add --tags restart"):
+    with pytest.raises(HaError, match="Add --tags restart"):
         requested(evnode_restart="all")
 
 
 def test_leader_passed_on_by_an_earlier_job_is_not_a_request() -> None:
     """In AWX, the artifacts of an earlier job override the variables of a later one."""
     handed_on = {"evnode_leader": "node-2", "evnode_summary": "node-2 makes the blocks."}
-    with pytest.raises(
-        _request.RequestError, match=r"evnode_successor must name the new leader, one of .*, but it is ''"
-    ):
+    with pytest.raises(HaError, match=r"evnode_successor must name the new leader, one of .*, but it is ''"):
         requested("lead", **handed_on)
     assert requested("lead", **handed_on, evnode_successor="node-3") == {"lead"}
 
@@ -150,7 +147,7 @@ def test_importing_playbook_may_have_its_own_tags(tmp_path: Path, arguments: lis
 def test_setting_that_names_no_member_fails_immediately(setting: str) -> None:
     assert requested(**{setting: "node-2"}) == {"all"}
     with pytest.raises(
-        _request.RequestError, match=f"{setting} is .*, which is not a member. Set it to one of node-1, node-2, node-3"
+        HaError, match=f"{setting} is .*, which is not a member. Set it to one of node-1, node-2, node-3"
     ):
         requested(**{setting: "node2"})
     # Left over in the inventory from a machine that is gone.
@@ -158,7 +155,7 @@ def test_setting_that_names_no_member_fails_immediately(setting: str) -> None:
 
 
 def test_the_new_machine_needs_another_member_to_copy() -> None:
-    with pytest.raises(_request.RequestError, match="node-1 is marked as lost by evnode_wiped"):
+    with pytest.raises(HaError, match="node-1 is marked as lost by evnode_wiped"):
         requested(evnode_wiped="node-1")
 
 
@@ -166,7 +163,7 @@ def test_one_time_setting_in_the_inventory_is_reported() -> None:
     """Otherwise every rollback would trust one store, whatever the others have."""
     settings = {"evnode_rollback_trust": "node-1", "evnode_take_over": False, "evnode_watch_port": 9310}
     variables = {"groups": {"evnode_members": NAMES}, "hostvars": dict.fromkeys(NAMES, settings)}
-    assert _request.request(Inventory(variables))["single_run_settings"] == ["evnode_rollback_trust"]
+    assert _request.request(Run(variables))["single_run_settings"] == ["evnode_rollback_trust"]
 
 
 @pytest.mark.parametrize(
@@ -215,7 +212,7 @@ def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
         **first["vars"],
     }
     tags = ["plan", "preflight"] if name == "plan" else [name]
-    assert _request.request(Inventory(variables))["tags"] == tags
+    assert _request.request(Run(variables))["tags"] == tags
     assert [play["ansible.builtin.import_playbook"] for play in others] == [
         f"parts/{tag}.yml" for tag in [*sorted(tags)[::-1], *([] if name == "status" else ["health"])]
     ]
@@ -230,7 +227,7 @@ def test_the_plan_includes_preflight_unless_that_is_skipped() -> None:
 
 @pytest.mark.parametrize("unit", ["“ev-node”", "ev–node", "ev node"])  # noqa: RUF001 - as a word processor writes it
 def test_invalid_unit_name_is_refused(unit: str) -> None:
-    with pytest.raises(_request.RequestError, match=r"evnode_service is .* not a valid systemd unit name"):
+    with pytest.raises(HaError, match=r"evnode_service is .* not a valid systemd unit name"):
         requested(evnode_service=unit)
     assert requested("status", evnode_service="ev-node@1.service") == {"status"}
 
@@ -247,7 +244,7 @@ def test_invalid_unit_name_is_refused(unit: str) -> None:
     ],
 )
 def test_setting_of_a_wrong_type_is_reported_once_with_its_members(name: str, value: str | None, found: str) -> None:
-    with pytest.raises(_request.RequestError, match=found) as caught:
+    with pytest.raises(HaError, match=found) as caught:
         requested(**{name: value})
     assert caught.value.message.startswith("node-1, node-2, node-3: evnode_")
     assert caught.value.message.count(name) == 1

@@ -10,8 +10,8 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import inventory as _inventory
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory import Inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import run as _inventory
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
 
 @pytest.mark.parametrize(
@@ -30,8 +30,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.inventory
 )
 def test_string_setting_is_converted_to_its_type(name: str, text: str, value: t.Any) -> None:
     groups = {"evnode_members": ["node-1"], "evnode_sequencer": ["node-1"]}
-    members = _inventory.Inventory({"groups": groups, "hostvars": {"node-1": {name: text}}})
-    assert members.setting(name) == value
+    members = _inventory.Run({"groups": groups, "hostvars": {"node-1": {name: text}}})
+    assert members.settings.get(name) == value
 
 
 NAMES = ["node-1", "node-2", "node-3"]
@@ -48,7 +48,7 @@ def addresses(*interfaces: str, membership: dict[str, str] | None = None, **give
         if own := given.get(name.replace("-", "_")):
             hosts[name]["evnode_address"] = own
     groups = {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1]}
-    return Inventory({"groups": groups, "hostvars": hosts}).addresses
+    return Run({"groups": groups, "hostvars": hosts}).addresses
 
 
 FOUND = {"node-1": "10.0.0.1", "node-2": "10.0.0.2", "node-3": "10.0.0.3"}

@@ -1,0 +1,161 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a task knows about its run: the members, the tags, the settings and the results of earlier tasks."""
+
+from __future__ import annotations
+
+import functools
+import typing as t
+from collections.abc import Mapping, Sequence
+from types import MappingProxyType
+
+from ...module_utils._system.errors import HaError
+from ...module_utils._system.host_port import host_of
+from ...module_utils._types.profile import Profile
+from .addresses import found_on_hosts, is_address
+from .chain import ChainFacts
+from .results import HostVariables, TaskResults
+from .settings import Settings
+
+
+class Tags(t.NamedTuple):
+    """``given``: on the command line, or by a playbook that stands for a tag. ``selected``: as the first task of the
+    run has resolved them. ``of_task``: those of the current task, which include an importing playbook's.
+    """
+
+    given: set[str]
+    selected: set[str]
+    skipped: set[str]
+    of_task: set[str]
+
+    @property
+    def selects_all(self) -> bool:
+        """Whether the run was started without choosing stages by tag."""
+        return bool(self.selected & {"all", "tagged"})
+
+
+class Run:
+    """A view of Ansible's variables. Contacts no host.
+
+    ``needs`` (required) and ``uses`` (optional) map an alias, which a decision uses, to a variable that a task has
+    registered. ``values`` are further arguments of the task. ``commands``: what the operator types to run each tag.
+    """
+
+    def __init__(
+        self,
+        variables: Mapping[str, t.Any] | None,
+        task_tags: Sequence[str] = (),
+        *,
+        needs: Mapping[str, str] = MappingProxyType({}),
+        uses: Mapping[str, str] = MappingProxyType({}),
+        values: Mapping[str, t.Any] = MappingProxyType({}),
+        commands: Mapping[str, str] = MappingProxyType({}),
+    ) -> None:
+        self.needs, self.values, self.commands = needs, values, commands
+        self._variables, self._task_tags = variables or {}, task_tags
+        self._groups = self._variables.get("groups") or {}
+        self._aliases = {"host": "discovery_self", "chain": "discovery_chain", **uses, **needs}
+        hostvars = HostVariables(self._variables.get("hostvars") or {})
+        self.settings = Settings(hostvars, self.names, self.sequencer or next(iter(self.names), ""))
+        self.results = TaskResults(hostvars, self.names, self._aliases)
+
+    @property
+    def tags(self) -> Tags:
+        given = set(self.variable("playbook_tags") or self.variable("ansible_run_tags") or [])
+        request = self.results.get("discovery_request", "localhost")
+        skipped = {str(tag) for tag in self.variable("ansible_skip_tags") or []}
+        return Tags(given, set(request["tags"]) if request else given, skipped, set(self._task_tags))
+
+    @property
+    def names(self) -> list[str]:
+        return [str(name) for name in self._groups.get("evnode_members") or []]
+
+    @property
+    def host(self) -> str:
+        """The host for which the task runs."""
+        return str(self._variables["inventory_hostname"])
+
+    @property
+    def sequencers(self) -> list[str]:
+        """The hosts in the group evnode_sequencer. A valid inventory has one."""
+        return [str(name) for name in self._groups.get("evnode_sequencer") or []]
+
+    @property
+    def sequencer(self) -> str:
+        """The host that produces blocks alone before or after a handover, empty if the inventory names none."""
+        return next(iter(self.sequencers), "")
+
+    @property
+    def joiners(self) -> list[str]:
+        return [str(name) for name in self._groups.get("evnode_joiners") or []]
+
+    @property
+    def chain(self) -> ChainFacts:
+        """The result of discovery. Empty before it, so code that also runs without discovery uses ``find_chain``."""
+        return t.cast("ChainFacts", self._variables.get(self._aliases["chain"]) or {})
+
+    def find_chain(self) -> ChainFacts | None:
+        """Return the result of discovery, None if it has not run or has failed."""
+        return self.chain if "state" in self.chain else None
+
+    def find_sequencer_profile(self) -> Profile | None:
+        """Return the sequencer's profile, None if discovery has not read its host."""
+        return t.cast("Profile | None", self.chain.get("sequencer") or None)
+
+    @property
+    def sequencer_profile(self) -> Profile:
+        """The sequencer's profile. Raises HaError if discovery has not read its host."""
+        profile = self.find_sequencer_profile()
+        if profile is None:
+            raise HaError(
+                f"This task needs the configuration of the host in evnode_sequencer ({self.sequencer or 'none'}), "
+                "which could not be read. Run --tags preflight to see why."
+            )
+        return profile
+
+    def variable(self, name: str) -> t.Any:
+        return self._variables.get(name)
+
+    @property
+    def profiles(self) -> dict[str, Profile]:
+        """The profile of each member that discovery has read. ``chain["unread"]`` has the others."""
+        return {name: profile for name, profile in self.results.parts("host", "sequencer").items() if profile}
+
+    @functools.cached_property
+    def addresses(self) -> dict[str, str]:
+        """The IP address of each member, or its name in the inventory if no address could be determined."""
+        hosts = {
+            name: str(
+                self.settings.templated("evnode_address", name) or self.settings.templated("ansible_host", name) or name
+            ).strip()
+            for name in self.names
+        }
+        ip_addresses = {name: address for name, address in hosts.items() if is_address(address)}
+        if len(ip_addresses) == len(hosts):
+            return hosts
+        results = self.results.discovered
+        interfaces = {name: (result or {}).get("addresses") or [] for name, result in results.items()}
+        profile = (results.get(self.sequencer) or {}).get("sequencer") or {}
+        membership, suffix = profile.get("membership") or {}, cluster_suffix(int(profile.get("cluster") or 1))
+        for name in hosts.keys() - ip_addresses.keys():
+            # A member keeps its address in the cluster as long as its host has it, or cannot be read.
+            address = host_of(str(membership.get(f"{self.ids[name]}{suffix}") or ""))
+            host_addresses = [interface.partition("/")[0] for interface in interfaces[name]]
+            if address and (address in host_addresses or not host_addresses):
+                ip_addresses[name] = address
+        interfaces = {name: host_addresses for name, host_addresses in interfaces.items() if host_addresses}
+        if interfaces and len(ip_addresses) < len(hosts):
+            ip_addresses = {**found_on_hosts(interfaces, ip_addresses), **ip_addresses}
+        return {**hosts, **ip_addresses}
+
+    @property
+    def ids(self) -> dict[str, str]:
+        """Raft node id of each member, without the suffix of the cluster."""
+        return {name: str(self.results.get("evnode_node_id", name) or name) for name in self.names}
+
+
+def cluster_suffix(number: int) -> str:
+    """Return the suffix of node ids and Raft directory in the cluster with this number."""
+    return "" if number == 1 else f"-{number}"
