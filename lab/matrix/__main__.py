@@ -36,7 +36,7 @@ SNAPSHOT = "matrix"
 # Checks that depend on the load of the lab machine.
 _LOAD_CHECKS = {"slow-tasks", "jitter"}
 
-CheckResult = tuple[str, str, str]
+Finding = tuple[str, str, str]
 
 
 class Fault(NamedTuple):
@@ -86,7 +86,7 @@ def faults(text: str) -> list[Fault]:
     return found
 
 
-def differences(finds: Sequence[tuple[str, str]], reported: Sequence[CheckResult]) -> list[str]:
+def differences(finds: Sequence[tuple[str, str]], reported: Sequence[Finding]) -> list[str]:
     """Describe the missing and the unexpected results. ``reported`` has tuples of check ID, severity and member."""
     failed = [(check, member) for check, severity, member in reported if severity != "ok" and check not in _LOAD_CHECKS]
     problems = [

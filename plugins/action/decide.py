@@ -15,29 +15,8 @@ from ..plugin_utils._action.remote import secrets_hidden
 from ..plugin_utils._health.summary import write_status_file
 from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._output.visible import visible_data
-from ..plugin_utils._run.run import Run
-
-# Keys of a decision that are shown to the operator, so secrets in them are masked. Later tasks use the other keys.
-_SHOWN = {
-    *(
-        "expected",
-        "failure",
-        "failures",
-        "health",
-        "lines",
-        "members",
-        "peers",
-        "producing",
-        "reason",
-        "sentence",
-        "short",
-        "status_table",
-        "steps",
-        "summary",
-        "table",
-    ),
-    "verdicts",
-}
+from ..plugin_utils._run.run import TAG_COMMANDS, Run
+from ..plugin_utils._run.vault import mask_result
 
 
 class ActionModule(ActionBase):
@@ -58,8 +37,7 @@ class ActionModule(ActionBase):
         )
         result["changed"] = False
         # Messages print the next command as it has to be typed where this run was started.
-        tags = ("rebuild", "remove", "restart", "status", "verify")
-        commands = {"migrate": typed_command(), **{tag: typed_command(tag) for tag in tags}}
+        commands = {**{tag: typed_command(tag) for tag in TAG_COMMANDS}, "migrate": typed_command()}
         values = {"has_extra_vars": bool(context.CLIARGS.get("extra_vars")), **options["values"]}
         run = Run(
             task_vars, self._task.tags, needs=options["needs"], uses=options["uses"], values=values, commands=commands
@@ -70,7 +48,8 @@ class ActionModule(ActionBase):
             except HaError as exc:
                 result.update(failed=True, msg=run.settings.hide(exc.message))
                 return result
-        decision.update({key: run.settings.hide(decision[key]) for key in _SHOWN & decision.keys()})
+        kind = t.get_type_hints(DECISIONS[options["about"]], include_extras=True).get("return")
+        decision = mask_result(decision, kind, run.settings.hide)
         if path := decision.pop("status_file", ""):
             try:
                 write_status_file(path, decision["health"])
@@ -86,7 +65,7 @@ class ActionModule(ActionBase):
         statistics = decision.pop("stats", None)
         if statistics:
             # Like set_stats: later jobs of a workflow get these values as variables, and notifications can print them.
-            data = visible_data(run.settings.hide(statistics))
+            data = visible_data(statistics)
             result["ansible_stats"] = {"data": data, "per_host": False, "aggregate": False}
         result.update(decision, about=options["about"])
         return result

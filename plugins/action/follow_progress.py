@@ -266,8 +266,7 @@ def _da_only_message(name: str, unit: str, unlinked_heights: set[int]) -> str:
 def _is_pruned(answer: dict[str, t.Any], height: int) -> bool:
     """Return whether the follower is past this height, but its store no longer has the block."""
     status = answer.get("status") or {}
-    reason = str((status.get("reasons") or {}).get(f"headers.{height}", ""))
-    return (status.get("height") or 0) > height and "not found" in reason
+    return (status.get("height") or 0) > height and height in (status.get("missing_blocks") or [])
 
 
 def _hash_at(answer: dict[str, t.Any], height: int) -> str:

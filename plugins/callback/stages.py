@@ -47,7 +47,6 @@ if t.TYPE_CHECKING:
 
 
 _NAME = "evnode.sequencer_ha.stages"
-_HEALTH = "Health: "
 # Part of a warning about every host, which calls for no action. It appears where interpreter_python is not auto_silent.
 _PYTHON_SEARCHED = "using the discovered Python interpreter"
 
@@ -113,7 +112,7 @@ class CallbackModule(CallbackBase):
         for message in stage.messages:
             self._print(message, indent=" " * 10)
         for message in stage.failures:
-            if not (message.startswith(_HEALTH) and message in self._stages.health):
+            if message not in (self._stages.health_summary, *self._stages.health.splitlines()[-1:]):
                 self._print(message, C.COLOR_ERROR, indent=" " * 10)
 
     def v2_playbook_on_play_start(self, play: t.Any) -> None:
@@ -165,7 +164,7 @@ class CallbackModule(CallbackBase):
             self._print(summary or self._stages.producing, C.COLOR_HIGHLIGHT)
         elif self._stages.producing not in failures:
             self._print(self._stages.producing, C.COLOR_HIGHLIGHT)
-        if failures and self._stages.tells_of_chain and _HEALTH not in self._stages.health:
+        if failures and self._stages.tells_of_chain and not self._stages.health_summary:
             self._print(f"To check the chain's status: {typed_command('status')}", C.COLOR_HIGHLIGHT)
 
     def _print_interrupted(self) -> None:

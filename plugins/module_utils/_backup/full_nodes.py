@@ -7,21 +7,13 @@
 from __future__ import annotations
 
 import contextlib
-import typing as t
 
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import printable
+from .._types.backup import FullNode
 from .manifest import BackupError
 
 _REQUEST_TIMEOUT_S, _TOTAL_TIMEOUT_S = 5.0, 30.0
-
-
-class FullNode(t.NamedTuple):
-    """The highest block that a full node knows of. It is None if the node could not be compared, for this ``error``."""
-
-    address: str
-    height: int | None = None
-    error: str | None = None
 
 
 def check_backup(address: str, chain_id: str, height: int, block_hash: str | None) -> None:
@@ -43,14 +35,14 @@ def compare(address: str, restored: NodeClient) -> FullNode:
             raise BackupError(f"{address} is the restored node itself. Remove it from evnode_restore_full_nodes")
         common = min(height, state["height"])
         if not common:
-            return FullNode(address, error="it has no blocks in common with the restored node")
+            return FullNode(address=address, height=None, error="it has no blocks in common with the restored node")
         # The hash of a node's newest block is not always available, but the header that it covers is.
         if _header(full_node, common) != _header(restored, common):
             raise _forked(address, common)
         # It may have a signed header that it has not applied yet.
-        return FullNode(address, max(height, full_node.p2p_head()["height"]))
+        return FullNode(address=address, height=max(height, full_node.p2p_head()["height"]), error=None)
     except RpcError as exc:
-        return FullNode(address, error=exc.message)
+        return FullNode(address=address, height=None, error=exc.message)
 
 
 def _client(address: str) -> NodeClient:

@@ -159,7 +159,7 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
         start = published.Scan(max(next_height, first), highest_block)
         scan = published.scan(DaSettings(**plan.da), namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
         write_record(plan, record._replace(scan=(scan.next_height, scan.highest_block), scan_source=source))
-    compared = [full_nodes.compare(address, node)._asdict() for address in plan.full_nodes]
+    compared = [full_nodes.compare(address, node) for address in plan.full_nodes]
     state, service = node.state(), plan.member.service
     restarts = systemd.restart_count(service)
     return {

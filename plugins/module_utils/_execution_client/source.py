@@ -199,7 +199,7 @@ def read(
         genesis_hash=rpc.block(0)["hash"],
         chain_id=rpc.chain_id(),
         ports=sorted(
-            {sock.port for sock in listening_sockets_of((raw["process"] or {}).get("pid") or 0, host.proc)}
+            {sock.port for sock in listening_sockets_of(raw["process"]["pid"] if raw["process"] else 0, host.proc)}
             | {port for helper in helpers for port in helper.ports}
         ),
         jwt="" if contents else make_jwt((_read_as_client(jwt_file, account) or b"").decode("ascii", "replace")),

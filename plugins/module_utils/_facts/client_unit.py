@@ -14,6 +14,7 @@ from .._system import disk
 from .._system.as_account import as_account
 from .._system.errors import HaError, printable
 from .._system.paths import CONFIG_DIR
+from .._types.readings import Raw
 from . import discovery
 
 if t.TYPE_CHECKING:
@@ -83,7 +84,7 @@ def read(unit: str, *, host: Host | None = None) -> ClientUnit:
     return client
 
 
-def read_unit(unit: str, *, host: Host | None = None) -> tuple[dict[str, t.Any], str]:
+def read_unit(unit: str, *, host: Host | None = None) -> tuple[Raw, str]:
     """Return the result of ``discovery.read`` for a client's unit, and the root directory in which it runs."""
     raw = discovery.read(unit, CONFIG_DIR, {}, host=host)
     root = str(raw["properties"].get("RootDirectory") or "").rstrip("/")

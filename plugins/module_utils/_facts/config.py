@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import base64
 import re
-import typing as t
 from collections.abc import Mapping, Sequence
 
 from .._member import mode as _mode
@@ -21,6 +20,7 @@ from .._system.paths import APPLIED_CONFIG, CONFIG_DIR, FIRST_DROP_IN, MARK, ORI
 from .._system.procfs import is_replaced
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, join
+from .._types.config import ForeignYaml, ModeTexts, OnDisk
 from .._types.mode import Mode
 from . import discovery, wrapper
 
@@ -34,7 +34,7 @@ def read(
     config_dir: TrustedPath = CONFIG_DIR,
     state_dir: TrustedPath = STATE_DIR,
     host: discovery.Host | None = None,
-) -> dict[str, t.Any]:
+) -> OnDisk:
     """Return the files, the unit's own command line and variables, and why the node needs a restart.
 
     ``setting_types``: also run the binary's ``--help``, as the service account, to list its settings.
@@ -53,12 +53,14 @@ def read(
     operator_line = _exec_start("\n".join(text for text in texts if not text.startswith(MARK)))
     raft = _read_mode_files(join(config_dir, unit, "raft"))
     single_dir = join(state_dir, unit, "original") if mode == Mode.LOST else join(config_dir, unit, "single")
-    restart = ""
+    restart = _mode.PendingRestart("")
     if mode == Mode.RAFT and not _mode.missing_files(config_dir, unit, "raft"):
         # Check this first: the first leader's changed files, whose restart can wait, would otherwise mask it.
         is_outdated = properties["MainPID"] and is_replaced(properties["MainPID"])
         restart = (
-            "its binary was replaced" if is_outdated else _mode.restart_reason(config_dir, unit, "raft", run=host.run)
+            _mode.PendingRestart("its binary was replaced")
+            if is_outdated
+            else _mode.pending_restart(config_dir, unit, "raft", run=host.run)
         )
     wrapper_variables = unit_file.parse_environment_file(_read_text(variables_path(unit, config_dir)) or "")
     # A start script may ignore --help, and start a second sequencer.
@@ -70,7 +72,8 @@ def read(
         "provisioned": any(path.endswith(f"/{FIRST_DROP_IN}") for path in unit_paths)
         or bool(texts and texts[0].startswith(MARK)),
         "process": f"{properties['MainPID']}@{properties.get('ExecMainStartTimestampMonotonic')}",
-        "restart": restart,
+        "restart": restart.reason,
+        "has_newer_files": restart.has_newer_files,
         "original": _read_text(join(state_dir, unit, ORIGINAL_CONFIG)),
         "applied": _read_text(join(state_dir, unit, APPLIED_CONFIG)),
         "raft": raft,
@@ -103,7 +106,7 @@ def _read_unit_text(path: str, account: Account) -> str:
     return with_rights_for(path, account, _read_text) or ""
 
 
-def _read_mode_files(directory: TrustedPath) -> dict[str, str] | None:
+def _read_mode_files(directory: TrustedPath) -> ModeTexts | None:
     arguments = _read_text(join(directory, "args.env"))
     if arguments is None:
         return None
@@ -113,7 +116,7 @@ def _read_mode_files(directory: TrustedPath) -> dict[str, str] | None:
     }
 
 
-def _read_foreign_yaml(arguments_file: str, link_target: str, account: Account) -> dict[str, str] | None:
+def _read_foreign_yaml(arguments_file: str, link_target: str, account: Account) -> ForeignYaml | None:
     """Return the file that has replaced the link to the mode's evnode.yaml, as ``sed -i`` or a template task does."""
     try:
         path = f"{flags.parse(unit_file.read_arguments_file(arguments_file)).home}/config/evnode.yaml"

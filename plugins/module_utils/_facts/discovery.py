@@ -66,6 +66,24 @@ from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, from_unit, join, parent
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
+from .._types.profile import Namespaces
+from .._types.readings import (
+    NO_ANSWER,
+    Access,
+    AccountFacts,
+    Genesis,
+    NodeAnswer,
+    NodeFiles,
+    ProbeResult,
+    ProcessFacts,
+    Raw,
+    SignerFile,
+    UnitProperties,
+    UnitSettings,
+    UnitUser,
+    Wrapper,
+    YamlFile,
+)
 from . import default_home, wrapper
 
 # "      --evnode.node.block_time duration   time between two blocks". A boolean flag has no type.
@@ -99,9 +117,18 @@ class Host(t.NamedTuple):
     etc_systemd: TrustedPath = UNITS
 
 
-def read(
-    unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, host: Host | None = None
-) -> dict[str, t.Any]:
+class _Start(t.NamedTuple):
+    """How a node starts. ``argv_by_root``: see ``_read_command``. ``wrapped``: the node, if a script starts it."""
+
+    argv: list[str]
+    argv_by_root: list[str]
+    working_directory: str
+    yaml_source: str | None
+    node_pid: int | None
+    wrapped: wrapper.Node | None
+
+
+def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, host: Host | None = None) -> Raw:
     """Return everything that can be read without the node's settings (see ``probe`` for the rest)."""
     host = host or Host()
     service = f"{unit}.service"
@@ -116,15 +143,79 @@ def read(
     managed_unit = os.path.exists(managed_drop_in) or provisioned
     account = _read_account(properties, overrides)
 
-    # Environment files that the collection adds to a member's unit. A joiner gets its own, so they are not reported.
-    variables = variables_path(unit, config_dir)
-    managed_files = (variables, os.path.join(_mode.link_path(config_dir, unit), "args.env"))
     mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found")
     command = _read_command(properties, account)
+    saved_dir = None
+    if mode == Mode.LOST or (managed_unit and mode in _mode.MODES):
+        saved_dir = _original_directory(config_dir, unit, mode)
+    start = _read_start(properties, account, command, saved_dir, host, is_managed=managed_unit)
+    argv, node = start.argv, start.wrapped
+    binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
+    arguments = argv[1:]
+    process = _read_process(start.node_pid or properties["MainPID"], host)
+    home, exposed_home = _configured_home(start, account, overrides)
+    if not home and not exposed_home and managed_unit:
+        # The original command line has no --home. Keep the home that the cluster was created with.
+        home = default_home.from_member_arguments(config_dir, unit) or ""
+    line, home_error = _node_flags.parse(arguments), None
+    if not line.home and node and (_read_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
+        # Even with an override: in mode single, the unit starts this command line without the script.
+        home, home_error = "", "the node has a HOME variable that its unit does not set"
+    elif not home and not exposed_home:
+        is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(start.node_pid or line.flags)
+        chosen_by_root = not node or node.binary is not None or "binary" in overrides
+        home, home_error = _find_default_home(
+            binary if is_node else "", chosen_by_root, command, _read_account(properties), process, host
+        )
+    yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
+    return {
+        "unit": unit,
+        "properties": t.cast("UnitProperties", {name: properties[name] for name in _PROPERTIES if name in properties}),
+        "unit_settings": _read_unit_settings(unit, config_dir, properties, account, command, start, unit_text),
+        "wrapper": _describe_wrapper(node, command["argv"], properties, unit_text) if node else None,
+        "runs_node": start.node_pid is not None,
+        "working_directory": start.working_directory,
+        "account": account,
+        "process": process,
+        "mode": mode,
+        "managed": managed_unit,
+        "provisioned": provisioned,
+        "binary": binary,
+        "arguments": arguments,
+        "arguments_by_root": start.argv_by_root[1:],
+        "home": home,
+        "home_error": home_error,
+        "member_links": _member_links(home, config_dir) if home and mode == Mode.UNMANAGED and not managed_unit else [],
+        "exposed_home": exposed_home,
+        "files": _read_file_facts(
+            binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
+        ),
+        "yaml": _read_yaml(start.yaml_source or yaml_path, yaml_path, account),
+        "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == Mode.RAFT else None,
+        "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == Mode.RAFT else None,
+        # Up to commit cc0d223, a rollback wrote these files on the original sequencer.
+        "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
+        "restart": _restart_reason(config_dir, unit, host.run) if mode == Mode.RAFT else "",
+        # A cluster without this file was created before clusters had numbers, and counts as number 1.
+        "cluster": _mode.cluster_number(unit) or int(mode == Mode.RAFT),
+        # A host that replaced a lost one has never taken part in a handover.
+        "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
+    }
+
+
+def _read_start(
+    properties: Mapping[str, t.Any],
+    account: Mapping[str, t.Any],
+    command: Mapping[str, t.Any],
+    directory: TrustedPath | None,
+    host: Host,
+    *,
+    is_managed: bool,
+) -> _Start:
+    """Return how the node starts. ``directory`` has the files that the collection has saved for it, if any."""
     argv, by_root = list(command["argv"]), list(command["argv_by_root"])
     yaml_source: str | None = None
-    if mode == Mode.LOST or (managed_unit and mode in _mode.MODES):
-        directory = _original_directory(config_dir, unit, mode)
+    if directory:
         saved = read_bytes(join(directory, "args.env"))
         if saved is not None:
             argv = [argv[0] if argv else "", *unit_file.read_arguments_file(saved.decode("utf-8", "replace"))]
@@ -135,12 +226,7 @@ def read(
     node_pid = wrapper.node_process(properties["MainPID"], host.proc) if properties["MainPID"] else None
     node = None
     main_pid = properties["MainPID"]
-    if (
-        argv
-        and node_pid
-        and not managed_unit
-        and not _starts_node_directly(argv, node_pid, main_pid, account, host.proc)
-    ):
+    if argv and node_pid and not is_managed and not _starts_node_directly(argv, node_pid, main_pid, account, host.proc):
         node = wrapper.read(
             node_pid,
             properties["MainPID"],
@@ -154,87 +240,61 @@ def read(
         node_binary = node.binary or executable(node_pid, host.proc).reported_path
         argv, by_root = [node_binary, *node.arguments], [node_binary, *node.arguments_by_root]
         working_directory = node.working_directory
-    binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
-    arguments = argv[1:]
-    process = _read_process(node_pid or properties["MainPID"], host)
-    line, exposed_home, home_error = _node_flags.parse(arguments), None, None
-    home = overrides.get("home") or _home_flag(arguments, working_directory)
-    if home and not overrides.get("home"):
-        is_anchored = not node or node.directory_by_root or os.path.isabs(line.home or "")
-        is_trusted = is_anchored and home == _home_flag(by_root[1:], working_directory)
-        if not is_trusted and not _is_below(home, account["home"]):
-            exposed_home, home = home, ""
-    elif not home and managed_unit:
-        # The original command line has no --home. Keep the home that the cluster was created with.
-        home = default_home.from_member_arguments(config_dir, unit) or ""
-    if not line.home and node and (_read_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
-        # Even with an override: in mode single, the unit starts this command line without the script.
-        home, home_error = "", "the node has a HOME variable that its unit does not set"
-    elif not home and not exposed_home:
-        is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(node_pid or line.flags)
-        chosen_by_root = not node or node.binary is not None or "binary" in overrides
-        home, home_error = _find_default_home(
-            binary if is_node else "", chosen_by_root, command, _read_account(properties), process, host
-        )
-    yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
+    return _Start(argv, by_root, working_directory, yaml_source, node_pid, node)
+
+
+def _configured_home(
+    start: _Start, account: Mapping[str, t.Any], overrides: Mapping[str, str]
+) -> tuple[str, str | None]:
+    """Return the home in the inventory or in ``--home``, or else the one that is refused: the account chose it."""
+    home = overrides.get("home") or _home_flag(start.argv[1:], start.working_directory)
+    if not home or overrides.get("home"):
+        return home, None
+    is_absolute = os.path.isabs(_node_flags.parse(start.argv[1:]).home or "")
+    is_anchored = not start.wrapped or start.wrapped.directory_by_root or is_absolute
+    is_trusted = is_anchored and home == _home_flag(start.argv_by_root[1:], start.working_directory)
+    return (home, None) if is_trusted or _is_below(home, account["home"]) else ("", home)
+
+
+def _read_unit_settings(
+    unit: str,
+    config_dir: TrustedPath,
+    properties: Mapping[str, t.Any],
+    account: Mapping[str, t.Any],
+    command: Mapping[str, t.Any],
+    start: _Start,
+    unit_text: str,
+) -> UnitSettings:
+    node, unit_files = start.wrapped, [properties["FragmentPath"], *properties["DropInPaths"]]
+    # Environment files that the collection adds to a member's unit. A joiner gets its own, so they are not reported.
+    variables = variables_path(unit, config_dir)
+    managed_files = (variables, os.path.join(_mode.link_path(config_dir, unit), "args.env"))
     return {
-        "unit": unit,
-        "properties": {name: properties[name] for name in _PROPERTIES if name in properties},
-        "unit_settings": {
-            "environment": [
-                *properties["Environment"],
-                *(f"{name}={value}" for name, value in unit_file.parse_environment_file(_read_text(variables)).items()),
-                *(f"{name}={value}" for name, value in (node.variables if node else {}).items()),
-            ],
-            "environment_files": [
-                f"{'-' if optional else ''}{path}"
-                for path, optional in properties["EnvironmentFiles"]
-                if path not in managed_files
-            ],
-            # From the text of the unit: the property also has dependencies that systemd adds, and these vary.
-            "after": " ".join(_AFTER.findall(unit_text)).split(),
-            "flags": command["flags"],
-            "exec_start": argv if node else command["argv"],
-            "commands": command["commands"],
-            "start_s": _pre_start_duration_s(properties.get("ExecStartPre") or []),
-            "db_path": (node.variables if node else {}).get("DB_PATH", command["environment"].get("DB_PATH")),
-            "db_path_by_root": command["environment_by_root"].get("DB_PATH"),
-            "exposed_files": command["exposed_files"],
-            "exposed_root_commands": _exposed_root_commands(properties, unit_text, account, command["exposed_files"]),
-            "exposed_unit_files": [
-                exposure.reason
-                for exposure in (trust.exposure(path, rights_of(account)) for path in (fragment, *drop_ins) if path)
-                if exposure
-            ],
-        },
-        "wrapper": _describe_wrapper(node, command["argv"], properties, unit_text) if node else None,
-        "runs_node": node_pid is not None,
-        "working_directory": working_directory,
-        "account": account,
-        "process": process,
-        "mode": mode,
-        "managed": managed_unit,
-        "provisioned": provisioned,
-        "binary": binary,
-        "arguments": arguments,
-        "arguments_by_root": by_root[1:],
-        "home": home,
-        "home_error": home_error,
-        "member_links": _member_links(home, config_dir) if home and mode == Mode.UNMANAGED and not managed_unit else [],
-        "exposed_home": exposed_home,
-        "files": _read_file_facts(
-            binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
-        ),
-        "yaml": _read_yaml(yaml_source or yaml_path, yaml_path, account),
-        "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == Mode.RAFT else None,
-        "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == Mode.RAFT else None,
-        # Up to commit cc0d223, a rollback wrote these files on the original sequencer.
-        "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
-        "restart": _restart_reason(config_dir, unit, host.run) if mode == Mode.RAFT else "",
-        # A cluster without this file was created before clusters had numbers, and counts as number 1.
-        "cluster": _mode.cluster_number(unit) or int(mode == Mode.RAFT),
-        # A host that replaced a lost one has never taken part in a handover.
-        "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
+        "environment": [
+            *properties["Environment"],
+            *(f"{name}={value}" for name, value in unit_file.parse_environment_file(_read_text(variables)).items()),
+            *(f"{name}={value}" for name, value in (node.variables if node else {}).items()),
+        ],
+        "environment_files": [
+            f"{'-' if optional else ''}{path}"
+            for path, optional in properties["EnvironmentFiles"]
+            if path not in managed_files
+        ],
+        # From the text of the unit: the property also has dependencies that systemd adds, and these vary.
+        "after": " ".join(_AFTER.findall(unit_text)).split(),
+        "flags": command["flags"],
+        "exec_start": start.argv if node else command["argv"],
+        "commands": command["commands"],
+        "start_s": _pre_start_duration_s(properties.get("ExecStartPre") or []),
+        "db_path": (node.variables if node else {}).get("DB_PATH", command["environment"].get("DB_PATH")),
+        "db_path_by_root": command["environment_by_root"].get("DB_PATH"),
+        "exposed_files": command["exposed_files"],
+        "exposed_root_commands": _exposed_root_commands(properties, unit_text, account, command["exposed_files"]),
+        "exposed_unit_files": [
+            exposure.reason
+            for exposure in (trust.exposure(path, rights_of(account)) for path in unit_files if path)
+            if exposure
+        ],
     }
 
 
@@ -252,7 +312,7 @@ def start_arguments(unit: str, *, run: Runner = _run) -> list[str]:
     return list(_read_command(properties, _read_account(properties))["argv"][1:])
 
 
-def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str, t.Any]:
+def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> ProbeResult:
     """Return the facts that need the node's settings: the signer, other configured files, and the node's state.
 
     ``request`` has ``binary``, ``signer_file``, ``paths`` {name: path}, ``rpc_address``, ``timeout_s``, ``stale_s``,
@@ -271,7 +331,7 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> dict[str
     }
 
 
-def _read_file_facts(binary: str, home: str, running: TrustedPath | None, account: Account) -> dict[str, t.Any]:
+def _read_file_facts(binary: str, home: str, running: TrustedPath | None, account: Account) -> NodeFiles:
     """Return facts about a node's binary, genesis and key. ``running`` is the path of its process's executable."""
     checksum = with_rights_for(binary, account, _sha256) if binary else None
     return {
@@ -306,12 +366,14 @@ def fingerprints(
 ) -> dict[str, str]:
     """Return what must be the same on all members: the checksums of binary and genesis, the proposer and the signer."""
     rights = service_account({"unit": unit, "user": user, "group": group})
-    genesis = _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), rights)) or {}
+    genesis: Mapping[str, object] = (
+        _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), rights)) or {}
+    )
     values = {
         "binary": with_rights_for(binary, rights, _sha256),
         "genesis": genesis.get("sha256"),
         "proposer": genesis.get("proposer_address"),
-        "signer": (_read_signer(signer_file, rights) or {}).get("address"),
+        "signer": signer["address"] if (signer := _read_signer(signer_file, rights)) else None,
     }
     return {name: str(value or "unread") for name, value in values.items()}
 
@@ -323,7 +385,7 @@ def rights_of(account: Mapping[str, t.Any]) -> Account:
     return Account(account["uid"], account["gid"], tuple(account.get("groups") or ()))
 
 
-def _check_access(path: str, account: Account) -> dict[str, bool]:
+def _check_access(path: str, account: Account) -> Access:
     """Return whether a file exists, whether the account can read it, and whether all accounts can (``open``)."""
 
     def can_read(reader: Account) -> bool:
@@ -381,15 +443,22 @@ def _read_text(path: TrustedPath) -> str:
     return (read_bytes(path) or b"").decode("utf-8", "replace") if path else ""
 
 
-def _read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> dict[str, t.Any]:
+def _read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> AccountFacts:
     """Return the account of a unit with all its groups. The IDs are null if the account does not exist."""
     named = overrides or {}
     user, group = named.get("user") or properties["User"] or "root", named.get("group") or properties["Group"]
-    facts: dict[str, t.Any] = {"user": user, "group": group or None}
+    facts: AccountFacts = {
+        "user": UnitUser(user),
+        "group": group or None,
+        "uid": None,
+        "gid": None,
+        "groups": [],
+        "home": None,
+    }
     try:
         entry = user_entry(user)
     except KeyError:
-        return {**facts, "uid": None, "gid": None, "groups": [], "home": None}
+        return facts
     added = {"SupplementaryGroups": " ".join(properties.get("SupplementaryGroups") or [])}
     try:
         rights = with_groups(user, group, added)
@@ -397,7 +466,14 @@ def _read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] 
         rights = with_groups(user, None, added)  # systemd does not start such a unit
     else:
         facts["group"] = _group_name(rights.gid)
-    return {**facts, "user": entry.pw_name, **rights._asdict(), "groups": list(rights.groups), "home": entry.pw_dir}
+    return {
+        **facts,
+        "user": UnitUser(entry.pw_name),
+        "uid": rights.uid,
+        "gid": rights.gid,
+        "groups": list(rights.groups),
+        "home": entry.pw_dir,
+    }
 
 
 def _group_name(gid: int) -> str:
@@ -459,7 +535,7 @@ def _exposed_root_commands(
     unit_text: str,
     account: Mapping[str, t.Any],
     exposed_files: Sequence[Mapping[str, t.Any]],
-) -> list[dict[str, t.Any]]:
+) -> list[t.Any]:
     """Return the files through which the account can control commands that run as root, with those ``commands``.
 
     Such a file is either the binary of a command or an environment file: all commands of a unit get its variables,
@@ -504,7 +580,7 @@ def _starts_node_directly(
 
 def _describe_wrapper(
     node: wrapper.Node, argv: Sequence[str], properties: Mapping[str, t.Any], unit_text: str
-) -> dict[str, t.Any]:
+) -> Wrapper:
     """Return the facts about the wrapper that starts the node. ``stays``: it keeps running alongside the node."""
     problem, root_commands = node.problem, _root_commands(properties, unit_text)
     directory = properties["WorkingDirectory"].lstrip("-!") or "/"
@@ -534,7 +610,7 @@ def _pre_start_duration_s(commands: Sequence[Sequence[t.Any]]) -> float:
     return float(round(sum(end - begin for begin, end in spans if end > begin) / 1e6, 3))
 
 
-def _read_process(pid: int, host: Host) -> dict[str, t.Any] | None:
+def _read_process(pid: int, host: Host) -> ProcessFacts | None:
     if pid <= 0:
         return None
     base = join(host.proc, str(pid))
@@ -628,8 +704,8 @@ def _find_default_home(
     return home, None
 
 
-def _read_yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) -> dict[str, t.Any]:
-    facts: dict[str, t.Any] = {"path": live_path, "content_path": content_path, "present": False}
+def _read_yaml(content_path: str, live_path: str, account: Mapping[str, t.Any]) -> YamlFile:
+    facts: YamlFile = {"path": live_path, "content_path": content_path, "present": False}
     if not content_path:
         return facts
     rights = rights_of(account)
@@ -692,7 +768,7 @@ def _read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[s
     return {key: kind or "bool" for key, kind in _SETTING.findall(result.stdout + result.stderr)} or None
 
 
-def _parse_genesis(data: bytes | None) -> dict[str, t.Any] | None:
+def _parse_genesis(data: bytes | None) -> Genesis | None:
     if data is None:
         return None
     parsed = _parse_json_object(data)
@@ -705,7 +781,7 @@ def _parse_genesis(data: bytes | None) -> dict[str, t.Any] | None:
     }
 
 
-def _read_signer(path: str | None, account: Account) -> dict[str, t.Any] | None:
+def _read_signer(path: str | None, account: Account) -> SignerFile | None:
     """Return the address of a signer file. Its public key is not encrypted, so no passphrase is needed."""
     if not path:
         return None
@@ -724,26 +800,13 @@ def _parse_json_object(data: bytes) -> dict[str, t.Any]:
     return parsed if isinstance(parsed, dict) else {}
 
 
-def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:
+def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> NodeAnswer:
     """Return the running node's state from its RPC, or null values and a ``reason`` if it does not respond.
 
     ``timeout_s`` is how long to wait for a response, and for a block less than ``stale_s`` seconds old: a node that
     has just started needs some time for both.
     """
-    facts: dict[str, t.Any] = {
-        "namespaces": None,
-        "next_proposer": None,
-        "chain_id": None,
-        "height": None,
-        "hash": None,
-        "age_s": None,
-        "interval_s": None,
-        "work_s": None,
-        "block_bytes": None,
-        "pruned_height": None,
-        "leads": None,
-        "reason": None,
-    }
+    facts = NO_ANSWER.copy()
     address = str(request.get("rpc_address") or "")
     if not address:
         facts["reason"] = "no RPC address is known"
@@ -766,12 +829,12 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> di
     if isinstance(reply, RpcError):
         facts["reason"] = reply.message
         return facts
-    facts.update(next_proposer=reply["next_proposer"], chain_id=reply["chain_id"], height=reply["height"])
+    facts.update({"next_proposer": reply["next_proposer"], "chain_id": reply["chain_id"], "height": reply["height"]})
     if reply["newest"] is not None:
         facts["age_s"] = round(time.time() - reply["newest"], 3)
     try:
         facts["hash"] = client.hash_of(reply["height"]) if reply["height"] else None
-        facts["namespaces"] = client.namespaces()
+        facts["namespaces"] = t.cast("Namespaces", client.namespaces())
         # A node without Raft logs a stack trace on this request.
         facts["leads"] = (client.raft_node() or {}).get("is_leader") if request.get("is_member") else None
         facts["pruned_height"] = client.metadata(_PRUNED_HEIGHT_KEY)

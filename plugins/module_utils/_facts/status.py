@@ -32,9 +32,11 @@ from .._system.procfs import listening_sockets_of
 from .._system.systemd import active_state, show
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
+from .._types.status import Status
 from . import discovery, protections, strays, unrecoverable
 from .da import read_da_status
 from .discovery import start_arguments
+from .raft_reference import read_peers, wait_for_reference
 from .service_versions import read_service_versions
 from .wrapper import node_process
 
@@ -49,6 +51,8 @@ _COMPARE_TIMEOUT_S = 5.0
 # Timeout for finding a node's addresses. It has five, and all of them respond immediately.
 _FIND_TIMEOUT_S = 10.0
 _MAX_BLOCK_AGE_S = 5.0
+# A Raft leader retries a member that was down only every 10 s.
+_RECONNECT_TIMEOUT_S = 15.0
 _EXPECTED_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
 
 
@@ -80,6 +84,8 @@ class StatusQuery(t.NamedTuple):
     """If set, the member's Raft log is read first, and its node gets this many seconds to store the highest block."""
     overrides: Mapping[str, str] = types.MappingProxyType({})
     """Values of ``evnode_overrides``, for ``health``."""
+    replication_timeout: float = 3.0
+    """With ``health`` or ``compare``: how long a member gets to receive the Raft log entries that the others have."""
     only_the_node: bool = False
     timeout: float = 2.0
     """Timeout for each request to the node, in seconds."""
@@ -134,94 +140,124 @@ def _is_member(address: str) -> bool:
         return False
 
 
+class _Reading:
+    """A status that is being read. While ``connection_error`` is set, every part fails with it at once."""
+
+    def __init__(self) -> None:
+        self.reasons: dict[str, str] = {}
+        self.status: dict[str, t.Any] = {
+            **dict.fromkeys(sorted(Status.__required_keys__)),
+            "headers": {},
+            "reasons": self.reasons,
+        }
+        self.connection_error: HaError | None = None
+
+    def read_many(self, keys: Sequence[str], ask: Callable[[], Mapping[str, t.Any]]) -> None:
+        try:
+            if self.connection_error:
+                raise self.connection_error
+            values = ask()
+            self.status.update({key: values.get(key) for key in keys})
+        except _EXPECTED_ERRORS as exc:
+            self.reasons.update(dict.fromkeys(keys, _describe_error(exc)))
+
+    def read(self, key: str, ask: Callable[[], object]) -> None:
+        self.read_many([key], lambda: {key: ask()})
+
+
 def collect(
     query: StatusQuery, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, t.Any]:
-    """Return the status of the node; never raises if the node is down or slow, or sends invalid replies."""
-    status: dict[str, t.Any] = dict.fromkeys(_FIELDS)
-    status["headers"] = {}
-    reasons: dict[str, str] = {}
-    status["reasons"] = reasons
-    if query.store_timeout is not None and not query.only_the_node:
+    """Return a ``Status``; never raises if the node is down or slow, or sends invalid replies."""
+    reading, runner, is_full = _Reading(), run or _run, not query.only_the_node
+    status, unit = reading.status, str(query.unit)
+    if query.store_timeout is not None and is_full:
         try:
-            status["logged_height"] = seal.highest_block(STATE_DIR, str(query.unit))
-            _wait_for_height(query, status["logged_height"], run or _run)
+            status["logged_height"] = seal.highest_block(STATE_DIR, unit)
+            _wait_for_height(query, status["logged_height"], runner)
         except _EXPECTED_ERRORS as exc:
-            reasons["logged_height"] = _describe_error(exc)
-    query = query if query.rpc_address else find_addresses(query, run=run or _run)
+            reading.reasons["logged_height"] = _describe_error(exc)
+    query = query if query.rpc_address else find_addresses(query, run=runner)
+    raft_address = query.raft_address
+    if is_full and (query.health or query.compare) and query.unit and query.rpc_address and raft_address:
+        reading.read(
+            "reference_index", lambda: wait_for_reference(raft_address, read_peers(unit), query.replication_timeout)
+        )
     status["read_at"] = time.time()
-    connection_errors: list[HaError] = []
+    total = _NODE_TIMEOUT_S + _BLOCK_TIMEOUT_S * (len(query.heights) + query.newest)
+    heights = _read_node(reading, query, total, sleep)
+    is_silent, reading.connection_error = reading.connection_error is not None, None
+    if query.unit is not None and is_full:
+        _read_host(reading, query, runner, is_silent=is_silent)
+    if is_full:
+        reading.read("execution", lambda: _read_execution(query, heights, total, runner))
+    if raft_address is not None:
+        reading.read("raft_index", lambda: query_member(raft_address).last_index)
+    # Last, because a DA node that hangs would delay the values that are compared between members.
+    if query.da and is_full and status["height"] is not None:
+        reading.read(
+            "da", lambda: read_da_status(str(query.rpc_address), unit if status["mode"] == Mode.RAFT else None)
+        )
+    return status
+
+
+def _read_node(reading: _Reading, query: StatusQuery, total: float, sleep: Callable[[float], None]) -> list[int]:
+    """Read what the node's RPC port serves, and return the heights of the blocks that were requested."""
+    status = reading.status
     if not query.rpc_address:
         no_port = f"{query.unit}.service listens nowhere: the node is down or has no role yet"
         no_leader = "the node is waiting for a leader, and opens its RPC port only then"
-        connection_errors.append(RpcError("refused", no_leader if query.raft_address else no_port))
-    total = _NODE_TIMEOUT_S + _BLOCK_TIMEOUT_S * (len(query.heights) + query.newest)
+        reading.connection_error = RpcError("refused", no_leader if query.raft_address else no_port)
     node = NodeClient(query.rpc_address or "127.0.0.1:0", timeout=query.timeout, total=total)
-
-    def read_part(names: str, ask: Callable[[], dict[str, t.Any]]) -> None:
-        try:
-            if connection_errors:
-                raise connection_errors[0]
-            values = ask()
-            status.update({name: values.get(name) for name in names.split()})
-        except _EXPECTED_ERRORS as exc:
-            reasons.update(dict.fromkeys(names.split(), _describe_error(exc)))
-
-    read_part("height chain_id next_proposer head_hash", lambda: _read_head(node, sleep))
-    if status["height"] is None and not connection_errors and (cause := _connection_error(node)):
-        # The node does not respond at all, so every further request would run into the same timeout.
-        connection_errors.append(cause)
-    read_part("p2p_head", lambda: {"p2p_head": node.p2p_head()})
-    read_part("peer_id p2p_address", lambda: _read_peer(node))
-    read_part("namespaces", lambda: {"namespaces": node.namespaces()})
+    reading.read_many(["height", "chain_id", "next_proposer", "head_hash"], lambda: _read_head(node, sleep))
+    if status["height"] is None and not reading.connection_error:
+        # If the node does not respond at all, every further request would run into the same timeout.
+        reading.connection_error = _connection_error(node)
+    reading.read("p2p_head", node.p2p_head)
+    reading.read_many(["peer_id", "p2p_address"], lambda: _read_peer(node))
+    reading.read("namespaces", node.namespaces)
     if query.ask_raft:
-        read_part("raft leader node_id", lambda: _read_role(node))
+        reading.read_many(["raft", "leader", "node_id"], lambda: _read_role(node))
     if query.health and not query.only_the_node:
-        read_part("ready", lambda: {"ready": node.ready()[0]})
+        reading.read("ready", lambda: node.ready()[0])
     tip = status["height"] or 0
     heights = sorted({*query.heights, *range(max(1, tip - query.newest + 1), tip + 1 if query.newest else 0)})
     for height in reversed(heights):  # a block's hash is in the next block
         try:
-            if connection_errors:
-                raise connection_errors[0]
+            if reading.connection_error:
+                raise reading.connection_error
             status["headers"][str(height)] = read_header(node, height, status)
         except _EXPECTED_ERRORS as exc:
-            reasons[f"headers.{height}"] = _describe_error(exc)
+            reading.reasons[f"headers.{height}"] = _describe_error(exc)
+            if isinstance(exc, RpcError) and exc.kind == "not_found":
+                status["missing_blocks"] = [*(status["missing_blocks"] or []), height]
     if query.compare and not query.only_the_node:
-        read_part("history", lambda: {"history": _check_history(query, tip)})
-    is_unreachable = bool(connection_errors)
-    connection_errors.clear()
-    if query.unit is not None and not query.only_the_node:
-        read_part("mode unit_active unit_since_s", lambda: _read_unit(str(query.unit), run or _run))
-        if status["mode"] == Mode.RAFT:
-            read_part("crashes stored_height", lambda: _read_member(str(query.unit), status, run or _run))
-            # Reading the whole log takes long, and tells nothing while blocks arrive.
-            if query.health and not _has_recent_block(status):
-                read_part("logged_height", lambda: {"logged_height": seal.highest_block(STATE_DIR, str(query.unit))})
-        # A node in a crash loop responds for a moment after each start.
-        if (is_unreachable or status["crashes"]) and (
-            reason := unrecoverable.reason_from_unit(query.unit, run=run or _run)
-        ):
-            reasons["start"] = reason
-        read_part("strays", lambda: {"strays": strays.find(str(query.unit), run=run or _run)})
-        if query.protections and status["mode"] == Mode.RAFT:
-            read_part("missing_protections", lambda: _read_protections(str(query.unit), run or _run))
-        if query.details and status["mode"] == Mode.RAFT:
-            read_part("services", lambda: {"services": read_service_versions(str(query.unit), run or _run)})
-        if query.health:
-            read_part("raw", lambda: {"raw": discovery.read(str(query.unit), CONFIG_DIR, query.overrides)})
-        # Run the binary only if it has responded as a node.
-        if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
-            read_part("version", lambda: {"version": _read_version(status["raw"])})
-    if not query.only_the_node:
-        read_part("execution", lambda: {"execution": _read_execution(query, heights, total, run or _run)})
-    if query.raft_address is not None:
-        read_part("raft_index", lambda: {"raft_index": query_member(str(query.raft_address)).last_index})
-    # Last, because a DA node that hangs would delay the values that are compared between members.
-    if query.da and not query.only_the_node and status["height"] is not None:
-        member_unit = query.unit if status["mode"] == Mode.RAFT else None
-        read_part("da", lambda: {"da": read_da_status(str(query.rpc_address), member_unit)})
-    return status
+        reading.read("history", lambda: _check_history(query, tip))
+    return heights
+
+
+def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent: bool) -> None:
+    """Read the node's unit, and what else runs on its host."""
+    status, unit = reading.status, str(query.unit)
+    reading.read_many(["mode", "unit_active", "unit_since_s"], lambda: _read_unit(unit, run))
+    if status["mode"] == Mode.RAFT:
+        reading.read_many(["crashes", "stored_height"], lambda: _read_member(unit, status, run))
+        # Reading the whole log takes long, and tells nothing while blocks arrive.
+        if query.health and not _has_recent_block(status):
+            reading.read("logged_height", lambda: seal.highest_block(STATE_DIR, unit))
+        if query.protections:
+            reading.read("missing_protections", lambda: protections.find_missing(unit, run=run))
+        if query.details:
+            reading.read("services", lambda: read_service_versions(unit, run))
+    # A node in a crash loop responds for a moment after each start.
+    if (is_silent or status["crashes"]) and (reason := unrecoverable.reason_from_unit(unit, run=run)):
+        reading.reasons["start"] = reason
+    reading.read("strays", lambda: strays.find(unit, run=run))
+    if query.health:
+        reading.read("raw", lambda: discovery.read(unit, CONFIG_DIR, query.overrides))
+    # Run the binary only if it has responded as a node.
+    if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
+        reading.read("version", lambda: _read_version(status["raw"]))
 
 
 def _wait_for_height(query: StatusQuery, height: int, run: Runner) -> None:
@@ -280,7 +316,7 @@ def wait_for_blocks(
         interval=_POLL_INTERVAL_S,
         clock=clock,
     )
-    return first, collect(query)
+    return first, collect(query._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S)))
 
 
 def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -370,10 +406,6 @@ def _read_version(raw: Mapping[str, t.Any]) -> str | None:
     return stamped or f"sha256:{checksum[:8]}"
 
 
-def _read_protections(unit: str, run: Runner) -> dict[str, t.Any]:
-    return {"missing_protections": protections.find_missing(unit, run=run)}
-
-
 def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:
     """Return the newest block and the hashes of the execution client; None if the node has none.
 
@@ -394,10 +426,3 @@ def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, ru
         except ExecutionError:
             newest["hashes"][str(height)] = None
     return newest
-
-
-_FIELDS = (
-    "height", "chain_id", "next_proposer", "head_hash", "headers", "namespaces", "leader", "node_id", "raft",
-    "p2p_head", "peer_id", "p2p_address", "mode", "unit_active", "unit_since_s", "strays", "execution", "raft_index",
-    "history", "missing_protections", "version", "da", "ready", "services", "crashes", "logged_height", "stored_height",
-)  # fmt: skip

@@ -28,6 +28,7 @@ from .._system.service_account import with_groups
 from .._system.systemd import show
 from .._system.trust import user_name
 from .._system.trusted_path import TrustedPath, join
+from .._types.strays import Origin, Stray
 from .origin import as_facts, read, read_cgroup
 
 if t.TYPE_CHECKING:
@@ -41,27 +42,6 @@ _SIGNS_BY_KMS = re.compile(r"^\s*signer_type:\s*[\"']?kms\b", re.MULTILINE)
 _MAX_STRAYS = 20
 # Limits the queries to a container engine, each of which may take ten seconds.
 _MAX_ORIGINS = 3
-
-
-class Stray(t.NamedTuple):
-    """A node process that the unit did not start.
-
-    ``started_by``: the systemd unit or scope that it belongs to. ``aggregator``: whether it produces blocks; None if
-    neither its flags nor its configuration file say. ``chain_id``: from the genesis in its home, if there is one.
-    ``runs_as``: ``unit`` for the main process of a system unit, ``container``, or ``process`` for any other.
-    ``may_sign``: whether its account, named in ``user``, can read the unit's signer. ``find`` adds ``origin``, how it
-    was started, to the first few that may produce blocks.
-    """
-
-    pid: int
-    program: str
-    started_by: str
-    home: str | None
-    chain_id: str | None
-    aggregator: bool | None
-    runs_as: str
-    user: str
-    may_sign: bool
 
 
 class _Unit(t.NamedTuple):
@@ -80,7 +60,7 @@ def find(
     proc: TrustedPath = PROC,
     signer_is_file: bool | None = None,
     reader: Account | None = None,
-) -> list[dict[str, t.Any]]:
+) -> list[Stray]:
     """Return the node processes on this host, including those in containers, except the unit's own.
 
     Any account can start any number of processes that look like a node, so those that may sign come first, and only the
@@ -106,16 +86,14 @@ def find(
         _describe(pid, argv, cgroup, proc, owner, reader, may_sign=not cannot_sign, run=run)
         for cannot_sign, pid, argv, cgroup, owner in sorted(candidates)[:_MAX_STRAYS]
     ]
-    producers = [node.pid for node in nodes if node.aggregator is not False][:_MAX_ORIGINS]
-    return [
-        {**node._asdict(), "origin": _read_origin(node.pid, run, proc) if node.pid in producers else None}
-        for node in nodes
-    ]
+    for node in [node for node in nodes if node["aggregator"] is not False][:_MAX_ORIGINS]:
+        node["origin"] = _read_origin(node["pid"], run, proc)
+    return nodes
 
 
-def _read_origin(pid: int, run: Runner, proc: TrustedPath) -> dict[str, t.Any] | None:
+def _read_origin(pid: int, run: Runner, proc: TrustedPath) -> Origin | None:
     origin = read(pid, run=run, proc=proc)
-    return as_facts(origin) if origin else None
+    return t.cast("Origin", as_facts(origin)) if origin else None
 
 
 def published_addresses(node: Mapping[str, t.Any]) -> list[str]:
@@ -238,6 +216,7 @@ def _describe(
         runs_as=_runs_as(pid, cgroup, run),
         user=user_name(owner.uid),
         may_sign=may_sign,
+        origin=None,
     )
 
 

@@ -47,6 +47,13 @@ class Change(t.NamedTuple):
     after: str
 
 
+class PendingRestart(t.NamedTuple):
+    """``reason`` is empty if no restart is pending. ``has_newer_files``: the files of the mode are that reason."""
+
+    reason: str
+    has_newer_files: bool = False
+
+
 def link_path(config_dir: TrustedPath, unit: str) -> TrustedPath:
     return join(config_dir, unit, "current")
 
@@ -153,20 +160,26 @@ def restart_reason(
     config_dir: TrustedPath, unit: str, mode: str, *, run: Runner = _run, now: Callable[[], float] = time.time
 ) -> str:
     """Return why the unit needs a start or restart; empty if it is running with the current files of this mode."""
+    return pending_restart(config_dir, unit, mode, run=run, now=now).reason
+
+
+def pending_restart(
+    config_dir: TrustedPath, unit: str, mode: str, *, run: Runner = _run, now: Callable[[], float] = time.time
+) -> PendingRestart:
     facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic", "MainPID"], run=run)
     if facts.get("ActiveState") != "active":
-        return f"the unit is {facts.get('ActiveState', 'unknown')}"
+        return PendingRestart(f"the unit is {facts.get('ActiveState', 'unknown')}")
     micros = int(facts.get("ExecMainStartTimestampMonotonic") or 0)
     started = now() - (time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6)
     for path in (join(config_dir, unit, mode, name) for name in MODE_FILES):
         if os.stat(path).st_mtime > started:
-            return f"{path} changed since the node started"
+            return PendingRestart(f"{path} changed since the node started", has_newer_files=True)
     if is_replaced(facts.get("MainPID") or 0):
-        return "its binary was replaced since the node started"
+        return PendingRestart("its binary was replaced since the node started")
     # The link's own modification time is that of the last switch.
     if os.lstat(link_path(config_dir, unit)).st_mtime > started:
-        return "the mode was switched since the node started"
-    return ""
+        return PendingRestart("the mode was switched since the node started")
+    return PendingRestart("")
 
 
 def require_restart(config_dir: str, unit: str, loaded_since: float, *, run: Runner = _run) -> None:

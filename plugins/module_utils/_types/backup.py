@@ -41,8 +41,8 @@ class DaScan(t.TypedDict):
     error: str | None
 
 
-class FullNodeFacts(t.TypedDict):
-    """See ``FullNode`` in ``module_utils/_backup/full_nodes.py``."""
+class FullNode(t.TypedDict):
+    """The highest block that a full node knows of. It is None if the node could not be compared, for this ``error``."""
 
     address: str
     height: int | None
@@ -61,4 +61,4 @@ class Sync(t.TypedDict):
     hash: str | None
     next_proposer: str | None
     da: DaScan
-    full_nodes: list[FullNodeFacts]
+    full_nodes: list[FullNode]

@@ -39,6 +39,7 @@ class OnDisk(t.TypedDict):
     provisioned: bool
     process: str
     restart: str
+    has_newer_files: bool
     original: str | None
     applied: str | None
     raft: ModeTexts | None

@@ -61,11 +61,13 @@ class _StatusRequired(t.TypedDict):
     next_proposer: str | None
     head_hash: str | None
     headers: t.Mapping[str, Header]
+    missing_blocks: t.Sequence[int] | None
     namespaces: Namespaces | None
     leader: bool | None
     node_id: str | None
     raft: bool | None
     raft_index: int | None
+    reference_index: int | None
     p2p_head: t.Mapping[str, object] | None
     peer_id: str | None
     p2p_address: str | None

@@ -78,7 +78,14 @@ class Origin(t.TypedDict, total=False):
 
 
 class Stray(t.TypedDict):
-    """A node process that the unit did not start; see ``module_utils/_facts/strays.py``."""
+    """A node process that the unit did not start.
+
+    ``started_by``: the systemd unit or scope that it belongs to. ``aggregator``: whether it produces blocks; None if
+    neither its flags nor its configuration file say. ``chain_id``: from the genesis in its home, if there is one.
+    ``runs_as``: ``unit`` for the main process of a system unit, ``container``, or ``process`` for any other.
+    ``may_sign``: whether its account, named in ``user``, can read the unit's signer. ``origin``: how it
+    was started, for the first few that may produce blocks.
+    """
 
     pid: int
     program: str

@@ -84,7 +84,7 @@ def pending_keys(on_disk: OnDisk) -> list[str]:
     """Return the keys that the collection has changed since the node started, if these are why it needs a restart."""
     applied = Applied.of(on_disk)
     is_unedited = applied is not None and applied.files == on_disk["raft"]
-    if applied and is_unedited and applied.process == on_disk["process"] and on_disk["restart"].startswith("/"):
+    if applied and is_unedited and applied.process == on_disk["process"] and on_disk["has_newer_files"]:
         return list(applied.pending)
     return []
 
@@ -92,7 +92,7 @@ def pending_keys(on_disk: OnDisk) -> list[str]:
 def with_pending(on_disk: OnDisk, changed: Sequence[str]) -> list[str]:
     """Return the keys that wait for a restart once ``changed`` have been written too."""
     earlier = pending_keys(on_disk)
-    if not earlier and on_disk["restart"].startswith("/"):
+    if not earlier and on_disk["has_newer_files"]:
         earlier = ["the configuration files"]  # by hand, or by an earlier version
     return sorted({*earlier, *changed})
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 
 from ...module_utils._node import flags
 from ...module_utils._system.unit_file import ARGUMENTS_VARIABLE, VARIABLE_NAME
-from .._findings.finding import BLOCK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, WARN, Finding, declare_rule
 from . import effective as _effective
 from .member_files import override_problems
 from .timings import TimingError, timings
@@ -50,7 +50,7 @@ def check_inputs(
     original: Mapping[str, object] | None,
     namespace: str | None,
     rtt_ms: float | None,
-) -> list[CheckResult]:
+) -> list[Finding]:
     """Check the inventory for a run without preflight.
 
     ``original``: the settings before the overrides. ``rtt_ms``: the RTT for the Raft timeouts. Either may be unknown.
@@ -73,7 +73,7 @@ def check_members(
     types: Mapping[str, str],
     original: Mapping[str, object],
     namespace: str | None,
-) -> Iterator[CheckResult]:
+) -> Iterator[Finding]:
     """Check each member. A result that applies to all of them is reported once."""
     by_member = {
         name: [*_check_values(values, types, original, namespace), *_check_variables(environments.get(name) or {})]
@@ -89,7 +89,7 @@ def check_members(
         yield from _check_same(member_overrides)
 
 
-def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterator[CheckResult]:
+def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterator[Finding]:
     (first, expected), *others = member_overrides.items()
     for name, values in others:
         keys = sorted(key for key in {*expected, *values} if expected.get(key) != values.get(key))
@@ -104,7 +104,7 @@ def _check_same(member_overrides: Mapping[str, Mapping[str, object]]) -> Iterato
             )
 
 
-def _check_variables(environment: Mapping[str, object]) -> Iterator[CheckResult]:
+def _check_variables(environment: Mapping[str, object]) -> Iterator[Finding]:
     for name, value in environment.items():
         if not VARIABLE_NAME.match(str(name)):
             # The name may be a whole NAME=secret.
@@ -125,7 +125,7 @@ def _check_values(
     types: Mapping[str, str],
     original: Mapping[str, object],
     namespace: str | None,
-) -> Iterator[CheckResult]:
+) -> Iterator[Finding]:
     without_effect = override_problems(override_values)
     for key, remedy in without_effect.items():
         message = f"The key {key} in evnode_config_overrides would have no effect"
@@ -174,7 +174,7 @@ def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str]
 
 def _check_combined(
     original: Mapping[str, object], override_values: Mapping[str, object], namespace: str | None
-) -> Iterator[CheckResult]:
+) -> Iterator[Finding]:
     """Check the sequencer's settings with the overrides applied, and report the problems that the overrides add."""
     settings = _effective.effective({}, original)
     changed = _effective.effective({}, {**original, **override_values})
@@ -186,7 +186,7 @@ def _check_combined(
             yield CONFIG_OVERRIDE("all", "valid settings for a member", problem.found, remedy, message=message)
 
 
-def check_listen_address(original: Mapping[str, object], override_values: Mapping[str, object]) -> list[CheckResult]:
+def check_listen_address(original: Mapping[str, object], override_values: Mapping[str, object]) -> list[Finding]:
     listen = str(_effective.effective({}, {**original, **override_values})["p2p.listen_address"].value)
     if _LISTENER.match(listen):
         return []

@@ -15,10 +15,9 @@ from collections.abc import Set as AbstractSet
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
+from .._health.in_sync import REPLACE_HINT
 from .._run.members import Host, quorum
 from .._run.run import Run
-
-REPLACE_HINT = "If a host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 
 _CLUSTER_ACTIONS = frozenset({"drill", "lead", "rebuild", "restart", "rotate"})
 _WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "restart"})

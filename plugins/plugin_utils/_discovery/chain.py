@@ -18,25 +18,27 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import EmptyProfile, Profile
 from .._config.secret_files import secret_files, sources
 from .._health import table as _status_table
-from .._plan.plan import chosen_seed, pruned_height
+from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
-from .._preflight.sequencer_problems import CHAIN_STALLED
+from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
 from .._run import members as _members
 from .._run.addresses import host_and_port
-from .._run.chain import ChainFacts, Cluster, Endpoint
+from .._run.chain import ChainFacts, Cluster, Endpoint, OutdatedSequencer
 from .._run.members import Host, hosts_from
 from .._run.request import PREPARE, STAGES
 from .._run.results import unreadable
 from .._run.rules import RULES
 from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import value
+from .._run.vault import Verbatim
 from . import availability as _availability
+from .seed import choose_seed, refuse_downtime_in_prepare
 
 CHANGING = frozenset({"provision", "secrets", "sync", "config", "cutover", "finalize"})
 """Stages that change hosts."""
 
 
-def describe_chain(run: Run) -> ChainFacts:
+def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     """Return the result of discovery, which all later stages use. Raises HaError."""
     for result in run.results.discovered.values():
         if (result or {}).get("unsafe"):
@@ -48,6 +50,41 @@ def describe_chain(run: Run) -> ChainFacts:
     profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
     stages = _stages(run)
+    state, outdated = _find_state(hosts, sequencer, stages)
+    unread = unreadable(run.results.discovered, "sequencer")
+    down = _availability.tolerated_members(run, stages, hosts, unread)
+    if not down:
+        _refuse_unread_members(run, stages, unread, hosts)
+    elif state == "committed" and all(mode == Mode.RAFT for name, mode in modes.items() if name not in down):
+        state = "cluster"
+    _refuse_without_cluster(run, stages, state)
+    chain = _read_facts(run, stages, hosts, state)
+    chain.update({"unread": unread, "down": down, "outdated": outdated})
+    # A member is unreachable, so stopped members may have to be started first.
+    chain["outage"] = bool(unread) and Mode.RAFT in modes.values()
+    if state in ("committed", "cluster"):
+        _compare_membership(run, stages, hosts, chain)
+    _refuse_member_count(run, stages, chain["state"])
+    _refuse_finalizing_other_members(run, stages, chain)
+    choose_seed(run, stages, hosts, chain)
+    refuse_downtime_in_prepare(run, stages, chain, profile)
+    members = chain["cluster"]["members"]
+    chain["execution_rpc"] = {
+        name: (profile_of(name, chain["sequencer"], members).get("execution") or {}).get("eth_url") or ""
+        for name in run.names
+    }
+    chain["starting"] = _members_to_start(chain["state"], [name for name in run.names if name not in down], profiles)
+    _add_recorded_peer_ids(run, stages, chain, has_cluster=state in ("committed", "cluster"))
+    if chain["state"] in ("single", "regroup"):
+        chain["joining"] = [name for name in run.joiners if name not in chain["raft_members"]]
+    return chain
+
+
+def _find_state(
+    hosts: Mapping[str, Host], sequencer: str, stages: AbstractSet[str]
+) -> tuple[str, OutdatedSequencer | None]:
+    """Return the state that the hosts' modes show, and why the sequencer's host cannot be trusted, if so."""
+    modes = {name: host.mode for name, host in hosts.items()}
     outdated = _members.find_outdated_sequencer(hosts, sequencer)
     state = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
     if state == "unknown" and _members.is_full_node_of_own_cluster(hosts, sequencer):
@@ -59,32 +96,30 @@ def describe_chain(run: Run) -> ChainFacts:
                 "finding": f"If a rebuild of {sequencer} was interrupted, run it again.",
                 "remedy": f"Otherwise: {outdated['finding']} {outdated['remedy']}",
             }
-    unread = unreadable(run.results.discovered, "sequencer")
-    down = _availability.tolerated_members(run, stages, hosts, unread)
-    if not down:
-        _refuse_unread_members(run, stages, unread, hosts)
-    elif state == "committed" and all(mode == Mode.RAFT for name, mode in modes.items() if name not in down):
-        state = "cluster"
-    _refuse_without_cluster(run, stages, state)
-    changes = bool(CHANGING & stages)
+    return state, outdated
+
+
+def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: str) -> ChainFacts:
+    """Return the facts of a chain for which this run has nothing to do yet."""
+    profiles, modes = run.profiles, {name: host.mode for name, host in hosts.items()}
+    profile = profiles.get(run.sequencer)
     newest = max((host.cluster for host in hosts.values()), default=0)
     earlier = run.find_chain()
-    chain: ChainFacts = {
+    return {
         "run": earlier["run"] if earlier else datetime.now(timezone.utc).strftime("%Y%m%dT%H%M%SZ"),
-        "changes": changes,
+        "changes": bool(CHANGING & stages),
         "state": state,
-        "producing": _describe_producer(sequencer, profile, state),
+        "producing": run.settings.hide(_describe_producer(run.sequencer, profile, state)),
         "before": _status_table.rows_from_modes(modes),
         "sequencer": profile or EmptyProfile(),
         "cluster": cluster(run, newest + 1),
         "old": None,
         "taken_out": {},
         "peer_ids": {name: (profiles[name]["peer_id"] if name in profiles else None) or "" for name in run.names},
-        "unread": unread,
-        "down": down,
-        "outdated": outdated,
-        # A member is unreachable, so stopped members may have to be started first.
-        "outage": bool(unread) and any(mode == Mode.RAFT for mode in modes.values()),
+        "unread": {},
+        "down": [],
+        "outdated": None,
+        "outage": False,
         "lacks_quorum": len([host for host in hosts.values() if host.is_running]) < _members.quorum(len(run.names)),
         "hosts_without_config": [name for name, mode in modes.items() if mode == Mode.LOST],
         "missing": [],
@@ -101,80 +136,45 @@ def describe_chain(run: Run) -> ChainFacts:
         "secret_sources": sources(profile) if profile else [],
         "endpoints": {name: _da_node(run, profile, name) for name in run.names},
     }
-    if state in ("committed", "cluster"):
-        running = cluster(run, newest)
-        wiped = str(run.settings.get("evnode_wiped") or "")
-        diff = _members.compare_membership(hosts, sequencer, running["members"], wiped)
-        by_mode = _members.group_by_mode(hosts, sequencer, running["members"])
-        chain.update({"raft_members": by_mode.raft_members, "waiting": by_mode.waiting, "away": by_mode.away})
-        chain.update({"membership_differences": diff.differences, "missing": diff.left_out})
-        _availability.require_membership(run, stages, hosts, diff.left_out, " ".join(diff.differences))
-        # A plan alone shows what a run without tags would do.
-        prepares = changes or (bool(stages) and stages <= {"preflight", "plan"})
-        if prepares and not run.chain:
-            _refuse_wiping_running_member(wiped, hosts.get(wiped, Host()))
-        if prepares and diff.differences:
-            membership = _members.membership_of(hosts, sequencer)
-            error = _members.membership_change_error(hosts, sequencer, diff.left_out, len(membership))
-            if error:
-                raise HaError(f"Cannot change the members of the cluster: {error} Nothing was changed.")
-            taken_out = {node_id: membership[node_id] for node_id in diff.left_out}
-            chain.update({"state": "regroup", "old": running, "taken_out": taken_out})
-        else:
-            chain["cluster"] = running
-            if prepares and hosts.get(wiped, Host()).mode in (Mode.ABSENT, Mode.FOLLOWER):
-                chain.update({"state": "replace", "joining": [wiped]})
-    _refuse_member_count(run, stages, chain["state"])
-    _refuse_finalizing_other_members(run, stages, chain)
-    if "rebuild" in stages:
-        member, seed, source = _rebuild(run, chain["state"], hosts)
-        chain.update({"state": "replace", "joining": [member], "seed": seed, "seed_from": source})
-    # Chosen once in a run: the chain may grow beyond the limit meanwhile.
-    if earlier:
-        chain["seed_from"], chain["seed"] = chain["seed_from"] or earlier["seed_from"], chain["seed"] or earlier["seed"]
-    chain["seed_from"] = chain["seed_from"] or _seed_source(run, chain, hosts)
-    chain["seed"] = chain["seed"] or _seed(run, chain, profile)
-    _refuse_downtime_in_prepare(run, stages, chain, profile)
-    members = chain["cluster"]["members"]
-    chain["execution_rpc"] = {
-        name: (profile_of(name, chain["sequencer"], members).get("execution") or {}).get("eth_url") or ""
-        for name in run.names
-    }
-    chain["starting"] = _members_to_start(chain["state"], [name for name in run.names if name not in down], profiles)
+
+
+def _compare_membership(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], chain: ChainFacts) -> None:
+    """Record in ``chain`` whether the run keeps the running cluster, replaces a host, or creates a new cluster."""
+    sequencer, newest = run.sequencer, max(host.cluster for host in hosts.values())
+    running = cluster(run, newest)
+    wiped = str(run.settings.get("evnode_wiped") or "")
+    diff = _members.compare_membership(hosts, sequencer, running["members"], wiped)
+    by_mode = _members.group_by_mode(hosts, sequencer, running["members"])
+    chain.update({"raft_members": by_mode.raft_members, "waiting": by_mode.waiting, "away": by_mode.away})
+    chain.update({"membership_differences": diff.differences, "missing": diff.left_out})
+    _availability.require_membership(run, stages, hosts, diff.left_out, " ".join(diff.differences))
+    # A plan alone shows what a run without tags would do.
+    prepares = chain["changes"] or (bool(stages) and stages <= {"preflight", "plan"})
+    if prepares and not run.chain:
+        _refuse_wiping_running_member(wiped, hosts.get(wiped, Host()))
+    if prepares and diff.differences:
+        membership = _members.membership_of(hosts, sequencer)
+        error = _members.membership_change_error(hosts, sequencer, diff.left_out, len(membership))
+        if error:
+            raise HaError(f"Cannot change the members of the cluster: {error} Nothing was changed.")
+        taken_out = {node_id: membership[node_id] for node_id in diff.left_out}
+        chain.update({"state": "regroup", "old": running, "taken_out": taken_out})
+    else:
+        chain["cluster"] = running
+        if prepares and hosts.get(wiped, Host()).mode in (Mode.ABSENT, Mode.FOLLOWER):
+            chain.update({"state": "replace", "joining": [wiped]})
+
+
+def _add_recorded_peer_ids(run: Run, stages: AbstractSet[str], chain: ChainFacts, *, has_cluster: bool) -> None:
+    """Take the peer IDs of unreadable members from the files of the others, if the run works without them."""
+    profiles, unread, down = run.profiles, chain["unread"], chain["down"]
     # A rollback writes the members' peers too. The automatic one is in a run that has read the chain before.
-    may_roll_back = state in ("committed", "cluster") and ("rollback" in stages or bool(run.chain))
+    may_roll_back = has_cluster and ("rollback" in stages or bool(run.chain))
     absent = list(unread) if may_roll_back else down
     recorded = {name: _availability.recorded_peer_id(run.addresses[name], profiles) for name in absent}
     chain["peer_ids"] = {**chain["peer_ids"], **recorded}
     if down and "restart" in stages and chain["state"] == "cluster":
         _availability.require_recorded_settings(profiles, recorded)
-    if chain["state"] in ("single", "regroup"):
-        chain["joining"] = [name for name in run.joiners if name not in chain["raft_members"]]
-    return chain
-
-
-def _rebuild(run: Run, state: str, hosts: Mapping[str, Host]) -> tuple[str, str, str]:
-    """Return the member to rebuild, its seed method and its source. A copy stops its source, so it is opt-in."""
-    member = str(run.settings.get("evnode_rebuild"))
-    # An interrupted rebuild has left the member in the mode of a full node.
-    outside = [
-        f"{name} is in mode {host.mode}"
-        for name, host in hosts.items()
-        if host.mode != Mode.RAFT and (name, host.mode) != (member, Mode.FOLLOWER)
-    ]
-    if state == "unknown":
-        outside.append(f"{run.sequencer} is not known to be one of its members")
-    if outside:
-        raise HaError(
-            f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "
-            "Finish an interrupted rebuild first, or run the playbook without tags."
-        )
-    chosen = str(run.settings.get("evnode_seed_from") or "")
-    others = [name for name in hosts if name != member]
-    source = max(others, key=lambda name: (hosts[name].is_running, hosts[name].leads is False))
-    copies = run.settings.get("evnode_seed") == "copy" if run.settings.is_chosen("evnode_seed") else bool(chosen)
-    seed = "copy" if copies else "follow"
-    return member, seed, chosen or source
 
 
 def _members_to_start(state: str, names: Sequence[str], profiles: Mapping[str, Profile]) -> list[str]:
@@ -191,7 +191,7 @@ def _describe_producer(sequencer: str, profile: Profile | None, state: str) -> s
     """Return a sentence about the single sequencer, if it was producing blocks when the run began."""
     if state != "single" or profile is None or profile["node"]["height"] is None:
         return ""
-    if any(problem["id"] == CHAIN_STALLED.id.replace("-", "_") for problem in profile["problems"]):
+    if any(finding.id == CHAIN_STALLED.id for finding in findings_of(profile)):
         return ""
     return f"{sequencer} is the single sequencer. It was at height {profile['node']['height']} when this run started."
 
@@ -290,7 +290,7 @@ def _refuse_unread_members(
         return
     if unread:
         reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
-        hint = f" {_availability.REPLACE_HINT}" if any(host.mode == Mode.RAFT for host in hosts.values()) else ""
+        hint = f" {REPLACE_HINT}" if any(host.mode == Mode.RAFT for host in hosts.values()) else ""
         raise HaError(
             f"Some members could not be queried: {reasons}. Fix this and run the same command again. Nothing was "
             f"changed.{hint}"
@@ -321,50 +321,6 @@ def _refuse_wiping_running_member(wiped: str, host: Host) -> None:
             f"evnode_wiped is {wiped}, but that member is running in the cluster. The setting is for a member whose "
             "old host was wiped (its disk erased or destroyed). Correct the name, or omit the setting if the host is "
             "back. Nothing was changed."
-        )
-
-
-def _seed(run: Run, chain: ChainFacts, profile: Profile | None) -> str:
-    """Return whether joiners ``follow`` or ``copy``."""
-    setting, has_source = str(run.settings.get("evnode_seed")), bool(run.settings.get("evnode_seed_from"))
-    must_copy = chain["state"] == "single" and pruned_height(profile) > 0
-    if (has_source or must_copy) and not run.settings.is_chosen("evnode_seed"):
-        setting = "copy"
-    elif chain["state"] == "replace" and chain["seed_from"] != run.sequencer and setting != "copy":
-        # A follower can stop briefly, so the faster method causes no downtime.
-        setting = "follow" if run.settings.is_chosen("evnode_seed") and setting == "follow" else "auto"
-    elif setting == "auto" and chain["state"] in ("regroup", "replace") and not has_source:
-        # The sequencer's host may lead the cluster, and a copy from it would stop the leader.
-        return "follow"
-    return chosen_seed(setting, profile, str(run.settings.get("evnode_execution_service") or ""))
-
-
-def _seed_source(run: Run, chain: ChainFacts, hosts: Mapping[str, Host]) -> str:
-    """Return the member from which block stores are copied.
-
-    For the replacement of a lost host it is a follower, if a quorum remains while that follower is stopped.
-    """
-    chosen = str(run.settings.get("evnode_seed_from") or "")
-    if chosen or chain["state"] != "replace":
-        return chosen or run.sequencer
-    running = {name: hosts[name].leads for name in chain["raft_members"] if hosts[name].is_running}
-    followers = [name for name, leads in running.items() if leads is False]
-    has_spare_member = len(running) > chain["cluster"]["quorum"] and True in running.values()
-    return followers[-1] if followers and has_spare_member else run.sequencer
-
-
-def _refuse_downtime_in_prepare(run: Run, stages: AbstractSet[str], chain: ChainFacts, profile: Profile | None) -> None:
-    if "prepare" in stages and chain["seed"] == "copy" and chain["seed_from"] == run.sequencer:
-        is_pruned = pruned_height(profile) > 0
-        choice = (
-            "It has pruned old blocks, so the copy is required. Run"
-            if is_pruned
-            else "Either set evnode_seed: follow, or run"
-        )
-        raise HaError(
-            "--tags prepare never stops the sequencer, but copying its block store needs a few seconds of downtime. "
-            f"{choice} --tags preflight,plan,provision,secrets,peer_ids now and --tags sync when downtime is "
-            "acceptable. Nothing was changed."
         )
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The results of preflight and verify checks, and the rules that declare these checks."""
+"""What preflight, verify and the health check find, and the rules that declare their checks."""
 
 from __future__ import annotations
 
@@ -14,7 +14,12 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
+ALL = "all"
+"""In place of a member, for a finding about the whole chain."""
 OK, WARN, BLOCK = "ok", "warn", "block"
+"""The severities of preflight and verify. Only ``block`` stops a run."""
+HEALTHY, DEGRADED, DOWN, NOTICE = "healthy", "degraded", "down", "notice"
+"""The health of a chain is the worst severity of its findings. A ``notice`` leaves it healthy."""
 _RANK = {BLOCK: 0, WARN: 1, OK: 2}
 _LABELS = {BLOCK: "ERROR", WARN: "WARN"}
 _COLUMNS = 100
@@ -28,7 +33,7 @@ class Rule(t.NamedTuple):
     ``severities``: those that a result may have, the default first. ``why``: the reason for the check. ``evidence``:
     what the check examines, and its limits. ``remedy`` and ``message``: the defaults for a result. ``message`` is a
     template that may use ``{expected}`` and ``{found}``. ``steps``: Markdown for a section of its own, if the remedy
-    does not fit into one line. ``downtime_at``: see ``CheckResult``.
+    does not fit into one line. ``downtime_at``: see ``Finding``.
     """
 
     id: str
@@ -50,17 +55,17 @@ class Rule(t.NamedTuple):
         severity: str = "",
         message: str = "",
         ends_with_restart: bool = False,
-    ) -> CheckResult:
+    ) -> Finding:
         """Return a result. ``ends_with_restart``: the last step of ``remedy`` is a restart of the sequencer."""
         if severity and severity not in self.severities:
             raise ValueError(f"{self.id} is declared with {self.severities}, not with {severity}")
         severity = severity or self.severities[0]
         if severity == OK:
-            return CheckResult(self, severity, member, expected, found, remedy, "")
+            return Finding(self.id, severity, member, "", remedy, expected, found)
         message = message or self.message.format(expected=expected, found=found)
         remedy = remedy or self.remedy
         downtime_at = len(remedy) if ends_with_restart else self.downtime_at if remedy == self.remedy else None
-        return CheckResult(self, severity, member, expected, found, remedy, _with_period(message), downtime_at)
+        return Finding(self.id, severity, member, _with_period(message), remedy, expected, found, downtime_at)
 
 
 RULES: dict[str, Rule] = {}
@@ -91,41 +96,65 @@ def declare_rule(
     return RULES[identity]
 
 
-class CheckResult(t.NamedTuple):
-    """The result of a check. ``severity``: ``ok``, ``warn`` or ``block``. Only ``block`` stops a run.
+class Reason(t.TypedDict):
+    """A finding in the JSON of ``status``. ``member`` is None if it concerns the whole chain."""
 
-    ``member`` may also be a list of members, a pair, or ``all``. ``message`` is the sentence that is printed, and is
+    id: str
+    severity: str
+    member: str | None
+    message: str
+    remedy: str
+
+
+class CheckTable(t.TypedDict):
+    """Check results, as data and as a table."""
+
+    verdicts: t.Sequence[t.Mapping[str, str]]
+    table: str
+
+
+class Finding(t.NamedTuple):
+    """The result of any check.
+
+    ``member`` may also be a list of members, a pair, or ``ALL``. ``message`` is the sentence that is printed, and is
     empty for ``ok``. ``downtime_at``: if the remedy restarts the sequencer, the position in it at which the expected
     downtime belongs.
     """
 
-    rule: Rule
+    id: str
     severity: str
     member: str
-    expected: str
-    found: str
-    remedy: str
     message: str
+    remedy: str
+    expected: str = ""
+    found: str = ""
     downtime_at: int | None = None
 
-    @property
-    def id(self) -> str:
-        return self.rule.id
-
     def as_dict(self) -> dict[str, str]:
+        """Return the finding as the JSON report lists it."""
         fields = self._asdict()
-        del fields["rule"], fields["downtime_at"]
-        return {"id": self.id, **fields, "why": self.rule.why}
+        del fields["downtime_at"]
+        return {**fields, "why": RULES[self.id].why}
+
+    def as_reason(self) -> Reason:
+        """Return the finding with texts of one line: a line break from a host could imitate another finding."""
+        return {
+            "id": self.id,
+            "severity": self.severity,
+            "member": None if self.member == ALL else self.member,
+            "message": " ".join(self.message.split()),
+            "remedy": " ".join(self.remedy.split()),
+        }
 
 
-def sort_by_severity(results: Iterable[CheckResult]) -> list[CheckResult]:
+def sort_by_severity(results: Iterable[Finding]) -> list[Finding]:
     """Sort by severity, and keep the order within each severity."""
     return sorted(results, key=lambda result: _RANK[result.severity])
 
 
-def merge_equal(results: Iterable[CheckResult]) -> list[CheckResult]:
+def merge_equal(results: Iterable[Finding]) -> list[Finding]:
     """Merge results that differ only in their member. Those with severity ``ok`` stay separate."""
-    members: dict[CheckResult, list[str]] = {}
+    members: dict[Finding, list[str]] = {}
     for result in results:
         key = result if result.severity == OK else result._replace(member="")
         names = members.setdefault(key, [])
@@ -134,7 +163,7 @@ def merge_equal(results: Iterable[CheckResult]) -> list[CheckResult]:
     return [result._replace(member=", ".join(names)) for result, names in members.items()]
 
 
-def is_blocked(results: Iterable[CheckResult]) -> bool:
+def is_blocked(results: Iterable[Finding]) -> bool:
     return any(result.severity == BLOCK for result in results)
 
 
@@ -148,7 +177,7 @@ def _with_period(text: str) -> str:
     return text if not text or text.endswith((".", "?", "!")) else f"{text}."
 
 
-def format_table(results: Sequence[CheckResult]) -> str:
+def format_table(results: Sequence[Finding]) -> str:
     """Return the results as text, worst first. Those with severity ``ok`` are only counted.
 
     A remedy that several consecutive results share is printed once, below the last of them.
@@ -176,39 +205,3 @@ def _wrap(text: str, first: str, indent: str) -> list[str]:
         text, _COLUMNS, initial_indent=first, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
     )
     return [line.replace(_NO_BREAK, " ") for line in lines]
-
-
-class CheckTable(t.TypedDict):
-    """Check results, as data and as a table."""
-
-    verdicts: t.Sequence[t.Mapping[str, str]]
-    table: str
-
-
-ALL = "all"
-
-
-HEALTHY, DEGRADED, DOWN = "healthy", "degraded", "down"
-NOTICE = "notice"
-"""The severity of a reason that is listed, but leaves the chain healthy."""
-
-
-class Reason(t.TypedDict):
-    """``severity``: ``down``, ``degraded`` or ``notice``. ``member`` is None if it concerns the whole chain."""
-
-    id: str
-    severity: str
-    member: str | None
-    message: str
-    remedy: str
-
-
-def reason(identity: str, severity: str, member: str | None, message: str, remedy: str) -> Reason:
-    """Return a reason. Its texts are joined into one line: a line break from a host could imitate another reason."""
-    return {
-        "id": identity,
-        "severity": severity,
-        "member": member,
-        "message": " ".join(message.split()),
-        "remedy": " ".join(remedy.split()),
-    }

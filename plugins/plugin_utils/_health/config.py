@@ -13,7 +13,7 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._config.changes import config_states, override_errors
 from .._config.compare import ConfigState
-from .._findings.finding import DEGRADED, NOTICE, Reason, reason
+from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._run.results import reason_of
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
@@ -21,7 +21,7 @@ from .._run.running_nodes import profiles_of
 RESTART_PENDING = "restart-pending"
 
 
-def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     """Yield the reasons of the Raft members. Other runs than ``status`` have listed drift and changes themselves."""
     members = {name: status for name, status in statuses.items() if status["mode"] == Mode.RAFT}
     if not members:
@@ -37,28 +37,28 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | No
         changes = "; ".join(state["changes"])
         if changes and is_partly_applied:
             message = f"{name} lacks changes from the inventory, while other members are up to date: {changes}."
-            yield reason("config-outdated", DEGRADED, name, message, restart)
+            yield Finding("config-outdated", DEGRADED, name, message, restart)
         elif changes and is_status:
             message = f"Changes from the inventory are not applied yet: {changes}."
-            yield reason("config-not-applied", NOTICE, name, message, restart)
+            yield Finding("config-not-applied", NOTICE, name, message, restart)
     for name, status in members.items():
         yield from _pending_restart(name, status, states.get(name), restart)
     if not is_status:
         return
     for name, state in states.items():
-        yield from (reason("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
-    yield from (reason("config-invalid", NOTICE, None, error, "") for error in errors)
+        yield from (Finding("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
+    yield from (Finding("config-invalid", NOTICE, ALL, error, "") for error in errors)
     for name, result in run.results.by_member("node_config_on_disk", list(members)).items():
         if result and (why := reason_of(result)):
-            yield reason("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
+            yield Finding("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
 
 
-def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Reason]:
+def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Finding]:
     profile = status.get("profile")
     why = state["restart_reason"] if state else profile["restart"] if profile else None
     if why and status["unit_active"]:
         optional = " This is not urgent." if state and state["restart_optional"] else ""
-        yield reason(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy)
+        yield Finding(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy)
 
 
 def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:

@@ -15,7 +15,7 @@ from ...module_utils._types.da import DaProgress, DaReading, DaStatus
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._config.effective import SettingError, seconds
-from .._findings.finding import DEGRADED, NOTICE, OK, WARN, CheckResult, Reason, as_sentence, declare_rule, reason
+from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
 from .._run.results import reason_of
 from .._run.run import Run
 from .da_access import DA_ACCESS, MANUAL, access_problem
@@ -67,7 +67,7 @@ def submit_timeout_s(settings: Mapping[str, object]) -> float | None:
     return timeout_s
 
 
-def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[CheckResult]:
+def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[Finding]:
     """Return the results for all members of a cluster. ``settings`` are the node's."""
     return [
         result
@@ -76,9 +76,7 @@ def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, objec
     ]
 
 
-def check_node(
-    name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool
-) -> Iterator[CheckResult]:
+def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool) -> Iterator[Finding]:
     """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
     if status["height"] is None or not (status["raft"] or is_producer):
         return
@@ -134,7 +132,7 @@ def describe_inclusion_lag(progress: DaProgress) -> str:
     )
 
 
-def _included_behind(name: str, status: Status, da: DaStatus) -> CheckResult:
+def _included_behind(name: str, status: Status, da: DaStatus) -> Finding:
     message = f"This member's {describe_inclusion_lag(da)}. It neither prunes nor finalizes the blocks after it"
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:
@@ -177,14 +175,14 @@ def da_readings(run: Run) -> dict[str, DaReading]:
     }
 
 
-def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Reason]:
+def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
     """Yield a reason for each DA problem of a running node."""
     caught_up = []
     for name, status in statuses.items():
         settings = node_settings(run, status.get("profile"))
         for result in check_node(name, status, settings, is_producer=name == producer):
             if result.severity == WARN:
-                yield reason(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
+                yield Finding(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
         da = status["da"]
         if status["raft"] and da and da["included"] and not is_inclusion_behind(da, settings):
             caught_up.append(name)
@@ -194,4 +192,4 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             "every restart, and its DA-included height freezes once the DA node has pruned it."
         )
         remedy = f"Remove it from evnode_config_overrides, and run {run.commands['restart']}"
-        yield reason("da-start-height-set", NOTICE, None, message, remedy)
+        yield Finding("da-start-height-set", NOTICE, ALL, message, remedy)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...module_utils._node import da_client
 from ...module_utils._types.da import DaAccess
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 
 MANUAL = "docs/operate/data-availability.md"
 IN_INVENTORY = "in this member's evnode_config_overrides"
@@ -67,7 +67,7 @@ _CONSEQUENCE = "As the leader, this member would not publish blocks"
 
 def access_problem(
     member: str, access: DaAccess | None, severity: str, *, consequence: str = _CONSEQUENCE, where: str = IN_INVENTORY
-) -> CheckResult | None:
+) -> Finding | None:
     """Return why a member could not publish; None if it could, or if that is unknown.
 
     ``where`` says where the operator has to correct a setting.
@@ -107,7 +107,7 @@ def access_problem(
     return issue(member, expected, reason, remedy, severity=severity, message=f"{message}. {consequence}")
 
 
-def unchecked(member: str, reason: str) -> CheckResult:
+def unchecked(member: str, reason: str) -> Finding:
     message = f"It was not checked whether this member could publish to the DA layer: {reason}"
     return DA_UNCHECKED(member, "a Celestia node", reason, message=message)
 

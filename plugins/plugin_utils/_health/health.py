@@ -13,7 +13,7 @@ from datetime import datetime, timezone
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
-from .._findings.finding import DEGRADED, DOWN, HEALTHY, NOTICE, Reason, reason
+from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason
 from .._run.chain import StatusRow
 from .._run.members import quorum
 from .._run.results import UnreadableHost, failure_of
@@ -22,11 +22,12 @@ from .._run.running_nodes import block_age_s, height_of, profiles_of
 from . import table as status_table
 from .config import RESTART_PENDING, config_reasons
 from .da import health_reasons
-from .member import NOT_RESPONDING, STOPPED, member_problem, other_hosts
+from .in_sync import MEMBER_SILENT, STOPPED
+from .member import member_problem, other_hosts
 from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, Hosts, Production, production
 from .protections import protection_reasons
 
-Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Reason]]
+Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
@@ -47,21 +48,21 @@ class Health(t.TypedDict):
     members: t.Sequence[StatusRow]
 
 
-def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     for name, status in statuses.items():
         if status["history"] and (forks := status["history"]["forks"]):
             message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
             remedy = f"For details, run {run.commands['verify']}"
-            yield reason("second-history", DEGRADED, name, message, remedy)
+            yield Finding("second-history", DEGRADED, name, message, remedy)
 
 
-def backup_jobs(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def backup_jobs(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     """Remind the operator of the changed paths, in the run that has migrated the chain."""
     chain = run.find_chain()
     if chain and chain["state"] == "single" and any(status["mode"] == Mode.RAFT for status in statuses.values()):
         path = run.sequencer_profile["db_path"]
         message = f"{path} is now a symlink, so a backup of it contains no blocks."
-        yield reason("backup-jobs", NOTICE, None, message, f"Add {path}.store to your backup jobs.")
+        yield Finding("backup-jobs", NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")
 
 
 SOURCES: tuple[Source, ...] = (
@@ -100,22 +101,23 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     problems = {name: member_problem(hosts, name, run.commands) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
-    is_leaderless = any(entry["id"] in ("no-quorum", "no-leader") for entry in blocks.reasons)
+    is_leaderless = any(entry.id in ("no-quorum", "no-leader") for entry in blocks.findings)
     # While blocks are stranded, the guards kill one leader after another.
-    consequences = (NOT_RESPONDING, STOPPED) if any(entry["id"] == STRANDED for entry in blocks.reasons) else ()
-    reasons = [
-        *blocks.reasons,
+    consequences = (MEMBER_SILENT.id, STOPPED) if any(entry.id == STRANDED for entry in blocks.findings) else ()
+    findings = [
+        *blocks.findings,
         *(
             problem
             for name, problem in problems.items()
             if problem
-            and problem["id"] not in consequences
+            and problem.id not in consequences
             and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
         *other_hosts(hosts, blocks.members, blocks.producer, migrate),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
-    reasons.sort(key=lambda entry: list(_LABELS).index(entry["severity"]))
+    findings.sort(key=lambda finding: list(_LABELS).index(finding.severity))
+    reasons = [finding.as_reason() for finding in findings]
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
     tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
     newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
@@ -143,12 +145,12 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     }
 
 
-def _waits_for_leader(problem: Reason, status: Status | None) -> bool:
-    return problem["id"] == NOT_RESPONDING and status is not None and status["raft_index"] is not None
+def _waits_for_leader(problem: Finding, status: Status | None) -> bool:
+    return problem.id == MEMBER_SILENT.id and status is not None and status["raft_index"] is not None
 
 
 def _describe_production(blocks: Production, newest: Status | None, *, was_down: bool) -> str:
-    causes = {entry["id"] for entry in blocks.reasons}
+    causes = {entry.id for entry in blocks.findings}
     if SPLIT_BRAIN in causes:
         return "More than one node produces blocks (split brain)."
     if UNKNOWN in causes:

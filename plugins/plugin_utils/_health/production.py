@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
-from .._findings.finding import DEGRADED, DOWN, NOTICE, Reason, reason
+from .._findings.finding import ALL, DEGRADED, DOWN, NOTICE, Finding
 from .._run.members import quorum
 from .._run.results import UnreadableHost
 from .._run.running_nodes import block_age_s, has_recent_block, is_aggregator, profiles_of
@@ -45,7 +45,7 @@ class Production(t.NamedTuple):
     is_running: bool
     producer: str | None
     members: Sequence[str]
-    reasons: Sequence[Reason]
+    findings: Sequence[Finding]
 
 
 def production(hosts: Hosts, migrate: str) -> Production:
@@ -54,25 +54,25 @@ def production(hosts: Hosts, migrate: str) -> Production:
     alone = sorted({*_single_sequencers(hosts), *filter(None, [without_unit])})
     members = [] if alone else hosts.raft_members
     leaders = [name for name, status in hosts.statuses.items() if status["leader"]]
-    reasons = [*_split_brain(hosts, alone, leaders), *_processes_outside_units(hosts.statuses, without_unit)]
-    if any(entry["id"] == SPLIT_BRAIN for entry in reasons):
-        return Production(False, None, hosts.raft_members, reasons)
+    findings = [*_split_brain(hosts, alone, leaders), *_processes_outside_units(hosts.statuses, without_unit)]
+    if any(entry.id == SPLIT_BRAIN for entry in findings):
+        return Production(False, None, hosts.raft_members, findings)
     if candidates := alone or leaders:
         # Members are not read at the same moment, so both sides of a leader change may report that they lead.
         producer = max(candidates, key=lambda name: hosts.statuses[name]["height"] or 0)
         if _is_producing(hosts, producer):
-            return Production(True, producer, members, reasons)
+            return Production(True, producer, members, findings)
         if producer == without_unit and hosts.statuses[producer]["height"] is None:
             message = "Its node runs outside the unit and cannot be queried, as in a container without an RPC port."
-            unknown = reason(UNKNOWN, DEGRADED, producer, message, "Check in the node's log that it produces blocks.")
-            return Production(False, None, members, [unknown, *reasons])
+            unknown = Finding(UNKNOWN, DEGRADED, producer, message, "Check in the node's log that it produces blocks.")
+            return Production(False, None, members, [unknown, *findings])
         cause = _stranded(hosts, members) or _stalled(producer, hosts.statuses[producer])
-        return Production(False, None, members, [cause, *reasons])
+        return Production(False, None, members, [cause, *findings])
     if _may_have_unseen_producer(hosts) and any(_has_recent_block(hosts, name) for name in hosts.statuses):
         message = "New blocks arrive, but none of the hosts that were read produces them."
         remedy = "Check that the inventory lists every member, and that all of them are reachable."
-        return Production(True, None, members, [reason("producer-unknown", DEGRADED, None, message, remedy), *reasons])
-    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, migrate), *reasons])
+        return Production(True, None, members, [Finding("producer-unknown", DEGRADED, ALL, message, remedy), *findings])
+    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, migrate), *findings])
 
 
 def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
@@ -110,7 +110,7 @@ def _signs_alone(status: Status) -> bool:
     return status["height"] is not None if aggregator is None else aggregator
 
 
-def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> Iterator[Reason]:
+def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> Iterator[Finding]:
     if len(alone) > 1:
         message = (
             f"SPLIT BRAIN: {' and '.join(alone)} each run as a single sequencer of this chain, and sign different "
@@ -120,20 +120,20 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
             "Find out which one your clients and full nodes follow, then stop and disable the unit on the other hosts "
             "immediately. See docs/troubleshoot/fork.md#fork"
         )
-        yield reason(SPLIT_BRAIN, DOWN, None, message, remedy)
+        yield Finding(SPLIT_BRAIN, DOWN, ALL, message, remedy)
     elif alone:
         followers = [name for name, status in hosts.statuses.items() if status["raft"]]
         if leaders or (followers and _may_have_quorum(hosts, without=alone[0])):
             message = f"SPLIT BRAIN: it runs as a single sequencer next to the cluster ({', '.join(followers)})."
             remedy = "Stop its unit immediately, then run --tags preflight to see how to make it a member again."
-            yield reason(SPLIT_BRAIN, DOWN, alone[0], message, remedy)
+            yield Finding(SPLIT_BRAIN, DOWN, alone[0], message, remedy)
     elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
         message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
         remedy = "Stop the units of the older cluster immediately. See docs/operate/backup.md#restored-hosts"
-        yield reason(SPLIT_BRAIN, DOWN, None, message, remedy)
+        yield Finding(SPLIT_BRAIN, DOWN, ALL, message, remedy)
 
 
-def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str | None) -> Iterator[Reason]:
+def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str | None) -> Iterator[Finding]:
     """Report the nodes that no member's unit has started. One that is known to sign this chain is a second producer."""
     chain_ids = {chain_id for status in statuses.values() if (chain_id := _chain_id(status))}
     remedy = "Find out which node produces the chain's blocks, then stop the other and disable whatever started it."
@@ -143,19 +143,19 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
             sequencer, *_others = possible_producers(status)
             strays = [stray for stray in strays if stray is not sequencer]
             advice = "Run --tags preflight to see how to move it to a systemd unit."
-            yield reason("no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice)
+            yield Finding("no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice)
         for stray in strays:
             if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:
                 continue
             for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=True).get(name, []):
                 if stray["aggregator"] and stray["chain_id"]:
                     message = f"SPLIT BRAIN: a sequencer of this chain runs outside the unit: {process}."
-                    yield reason(SPLIT_BRAIN, DOWN, name, message, remedy)
+                    yield Finding(SPLIT_BRAIN, DOWN, name, message, remedy)
                 else:
-                    yield reason("second-node", DEGRADED, name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
+                    yield Finding("second-node", DEGRADED, name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
             for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=False).get(name, []):
                 message = f"Another process looks like a node, but cannot read the signing key: {process}."
-                yield reason("second-node", NOTICE, name, message, "Find out who started it.")
+                yield Finding("second-node", NOTICE, name, message, "Find out who started it.")
 
 
 def _has_recent_block(hosts: Hosts, name: str) -> bool:
@@ -181,7 +181,7 @@ def _is_producing(hosts: Hosts, name: str) -> bool:
     return height is not None and ((before is not None and height > before) or _has_recent_block(hosts, name))
 
 
-def _stalled(name: str, status: Status) -> Reason:
+def _stalled(name: str, status: Status) -> Finding:
     role = "the leader" if status["leader"] else "the single sequencer"
     if status["height"] is None:
         finding = f"its node does not respond: {status['reasons'].get('height', 'no answer')}"
@@ -190,10 +190,10 @@ def _stalled(name: str, status: Status) -> Reason:
         age = "" if age_s is None else f", which is {age_s:.0f} s old"
         finding = f"it has produced no block after {status['height']}{age}"
     remedy = f"Check the node's journal. See {_OUTAGE}#leader-produces-no-blocks"
-    return reason("no-block", DOWN, name, f"{name} is {role}, but {finding}.", remedy)
+    return Finding("no-block", DOWN, name, f"{name} is {role}, but {finding}.", remedy)
 
 
-def _stranded(hosts: Hosts, members: Sequence[str]) -> Reason | None:
+def _stranded(hosts: Hosts, members: Sequence[str]) -> Finding | None:
     """Return why no member may lead, if that is because every store lacks blocks. A node recovers a single one."""
     statuses = {name: hosts.statuses[name] for name in members if name in hosts.statuses}
     heights = stranded_blocks.find_stranded(statuses, len(members))
@@ -209,7 +209,7 @@ def _stranded(hosts: Hosts, members: Sequence[str]) -> Reason | None:
         if unseen
         else "The members need them from a full node or the DA layer."
     )
-    return reason(STRANDED, DOWN, None, message, f"{first} Do not stop the guards. See {stranded_blocks.MANUAL}")
+    return Finding(STRANDED, DOWN, ALL, message, f"{first} Do not stop the guards. See {stranded_blocks.MANUAL}")
 
 
 def _running_members(hosts: Hosts) -> list[str]:
@@ -235,25 +235,25 @@ def _may_have_unseen_producer(hosts: Hosts) -> bool:
     return _may_have_quorum(hosts) and (has_unknown_role or bool(_unseen_members(hosts)))
 
 
-def _why_stopped(hosts: Hosts, migrate: str) -> Reason:
+def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
     size, running = len(hosts.raft_members), len(_running_members(hosts))
     has_node = any(status["unit_active"] for status in hosts.statuses.values())
     if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
         message = "No running node could be queried, so it is unknown whether blocks are being produced."
-        return reason(UNKNOWN, DOWN, None, message, "Make the hosts reachable.")
+        return Finding(UNKNOWN, DOWN, ALL, message, "Make the hosts reachable.")
     if not size:
         if hosts.sequencer in hosts.unread:
             remedy = f"Bring {hosts.sequencer} back, and check its node."
-            return reason("no-block", DOWN, None, "The full nodes receive no new blocks.", remedy)
+            return Finding("no-block", DOWN, ALL, "The full nodes receive no new blocks.", remedy)
         remedy = f"Check that evnode_service is the sequencer's unit, and start it on {hosts.sequencer}."
-        return reason("sequencer-stopped", DOWN, None, "No sequencer is running on any reachable host.", remedy)
+        return Finding("sequencer-stopped", DOWN, ALL, "No sequencer is running on any reachable host.", remedy)
     if running >= quorum(size):
         message = f"There is no leader, although {running} of {size} members are running."
         remedy = f"Check that the members reach each other on the Raft port. See {_OUTAGE}#no-leader"
-        return reason("no-leader", DOWN, None, message, remedy)
+        return Finding("no-leader", DOWN, ALL, message, remedy)
     message = f"Only {running} of {size} members {'is' if running == 1 else 'are'} known to run, and a quorum is "
     if any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
         remedy = f"To start the stopped members and restore files that another tool has changed, run {migrate}"
     else:
         remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"
-    return reason("no-quorum", DOWN, None, f"{message}{quorum(size)}.", remedy)
+    return Finding("no-quorum", DOWN, ALL, f"{message}{quorum(size)}.", remedy)

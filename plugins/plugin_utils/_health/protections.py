@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ...module_utils._types.status import ProtectionProblem, Status
-from .._findings.finding import DEGRADED, Reason, reason
+from .._findings.finding import DEGRADED, Finding
 from .._run.run import Run
 
 # By id: the name for the operator, and what can happen without it.
@@ -54,13 +54,13 @@ def missing_protections(run: Run, statuses: Mapping[str, Status]) -> list[Missin
     ]
 
 
-def protection_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Reason]:
+def protection_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     for entry in missing_protections(run, statuses):
         member, label = entry["member"], _PROTECTIONS[entry["protection"]][0]
         message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
-        yield reason(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
+        yield Finding(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
     for name, status in statuses.items():
         if why := status["reasons"].get("missing_protections"):
             message = f"Its Raft firewall and store link could not be checked: {why}."
             remedy = f"To check again, run {run.commands['status']}"
-            yield reason("protections-unknown", DEGRADED, name, message, remedy)
+            yield Finding("protections-unknown", DEGRADED, name, message, remedy)

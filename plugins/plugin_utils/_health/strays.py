@@ -12,7 +12,7 @@ from ...module_utils._facts import origin
 from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.status import Status
 from ...module_utils._types.strays import Stray, StrayReport
-from .._findings.finding import ALL, BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import ALL, BLOCK, OK, WARN, Finding, declare_rule
 
 
 def possible_producers(host: HostFacts | Status) -> list[Stray]:
@@ -61,7 +61,7 @@ SECOND_NODE = declare_rule(
 )
 
 
-def check_second_nodes(statuses: Mapping[str, StrayReport], what: str, remedy: str) -> list[CheckResult]:
+def check_second_nodes(statuses: Mapping[str, StrayReport], what: str, remedy: str) -> list[Finding]:
     """Return a result for each process of ``describe_strays``; ``what`` is the message's term for such a process."""
     expected = f"no {what} beside the unit"
     results = [

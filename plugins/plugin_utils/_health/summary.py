@@ -16,6 +16,7 @@ from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, DOWN
 from .._run.chain import Statistics, StatusRow
 from .._run.run import Run
+from .._run.vault import Verbatim
 from . import table as status_table
 from .health import Health, format_reasons, health, read_hosts
 from .production import SPLIT_BRAIN, Hosts
@@ -39,7 +40,7 @@ class RunSummary(_ClosingRequired, total=False):
     members: t.Sequence[StatusRow]
     missing_protections: t.Sequence[MissingProtection]
     status_table: t.Sequence[str]
-    status_file: str
+    status_file: Verbatim[str]
     stats: Statistics
 
 

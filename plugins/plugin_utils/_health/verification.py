@@ -10,15 +10,16 @@ import typing as t
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._types.status import LastBlock, Receipt, Status
-from .._findings.finding import CheckResult, CheckTable, format_table, is_blocked, sort_by_severity
+from .._findings.finding import CheckTable, Finding, format_table, is_blocked, sort_by_severity
 from .._run.chain import Statistics, StatusRow
 from .._run.members import quorum
 from .._run.results import only_readable
 from .._run.run import Run
 from .._run.running_nodes import block_times
 from .da import check_da_health, node_settings
+from .in_sync import MEMBER_SILENT
 from .table import full_node_peers, member_rows
-from .verify import MEMBER_SILENT, Chain, check_stalled_leader, describe_production, verify
+from .verify import Chain, check_stalled_leader, describe_production, verify
 
 
 class VerifyResult(CheckTable):
@@ -32,7 +33,7 @@ class VerifyResult(CheckTable):
     stats: Statistics
 
 
-def without_members_down(run: Run, results: Sequence[CheckResult]) -> list[CheckResult]:
+def without_members_down(run: Run, results: Sequence[Finding]) -> list[Finding]:
     """Leave out that members do not respond if a rolling restart has worked without them, and has reported that."""
     down = (run.results.get("restart_scope", run.sequencer) or {}).get("down") or []
     return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]

@@ -15,14 +15,14 @@ from itertools import pairwise
 from ...module_utils._node.rpc import bare_hex
 from ...module_utils._types.status import Header, Status
 from .._config.unfit import NAMESPACE_DIFFERS
-from .._findings.finding import ALL, BLOCK, OK, WARN, CheckResult, Rule, declare_rule, sort_by_severity
+from .._findings.finding import ALL, BLOCK, OK, RULES, WARN, Finding, Rule, declare_rule, sort_by_severity
 from .._run.results import UnreadableHost, only_readable
-from .._run.running_nodes import MAX_LAG, block_age_s, block_times, height_of, responding
+from .._run.run import TAG_COMMANDS
+from .._run.running_nodes import MAX_LAG, block_age_s, height_of, responding
+from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, tip_before, why_not_in_sync
 from .strays import check_second_nodes
 
 _NO_MAJORITY = "one value on a majority"
-# A block that was produced this shortly before a member was read may not have reached it yet.
-_PROPAGATION_S = 1.0
 _HASH_DIGITS = 16
 """How many digits of a hash are enough to distinguish two blocks."""
 
@@ -42,11 +42,11 @@ class Chain(t.NamedTuple):
     quorum: int
 
 
-def verify(chain: Chain) -> list[CheckResult]:
+def verify(chain: Chain) -> list[Finding]:
     """Run all checks and return their results, worst first."""
     silent = {member: reason for member, status in chain.statuses.items() if (reason := _why_silent(status))}
     answering = responding(chain.statuses)
-    results: list[CheckResult] = []
+    results: list[Finding] = []
     results += _check_quorum(chain, answering, silent)
     remedy = "the cluster has no leader, so find out whether this process produces the blocks before you stop it"
     if any(status["leader"] for status in answering.values()):
@@ -85,7 +85,7 @@ NO_BLOCK = declare_rule(
 )
 
 
-def check_stalled_leader(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[CheckResult]:
+def check_stalled_leader(chain: Chain, earlier: Mapping[str, Status], interval_s: float) -> list[Finding]:
     """Return a result for each leader that produced no block between the two readings, nor shortly before.
 
     ``interval_s``: the longest normal time between two blocks.
@@ -102,14 +102,6 @@ def check_stalled_leader(chain: Chain, earlier: Mapping[str, Status], interval_s
     return results
 
 
-MEMBER_SILENT = declare_rule(
-    "member-silent",
-    BLOCK,
-    why="A member whose node does not respond cannot take over if the leader fails.",
-    evidence="the node's RPC.",
-    message="The node's status could not be read: {found}",
-    remedy="check the journal of the node's unit on this host, then run verify again",
-)
 QUORUM = declare_rule(
     "quorum",
     BLOCK,
@@ -121,7 +113,7 @@ QUORUM = declare_rule(
 )
 
 
-def _check_quorum(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str, str]) -> list[CheckResult]:
+def _check_quorum(chain: Chain, answering: Mapping[str, Status], silent: Mapping[str, str]) -> list[Finding]:
     results = []
     has_quorum = len(answering) >= chain.quorum
     for member, reason in silent.items():
@@ -163,7 +155,7 @@ SEAM = declare_rule(
 )
 
 
-def _check_continuity(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+def _check_continuity(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check on every member that the parent of block N+1 is block N, the last one before the handover."""
     if chain.last_height is None or chain.last_hash is None:
         return []
@@ -225,7 +217,7 @@ HASH_DIFFERS = declare_rule(
 HASH_EQUAL = declare_rule("hash-equal", OK, why="All members that have this block agree on its hash.")
 
 
-def _check_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+def _check_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check that all members that hold a block have the same hash and header for it."""
     heights = set(chain.window)
     if chain.last_height is not None:
@@ -281,7 +273,7 @@ ONE_HISTORY = declare_rule(
 )
 
 
-def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check on every member that each block builds on the previous one.
 
     If so, and if the latest blocks are equal, all members agree at every height. A mismatch is only a warning, because
@@ -352,7 +344,7 @@ NODE_ID_SHARED = declare_rule(
 )
 
 
-def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     results = []
     leaders = [member for member, status in answering.items() if status["leader"]]
     # A member that does not respond counts, because it may still be running.
@@ -387,41 +379,20 @@ def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[CheckRe
     return results
 
 
-FOLLOWER_LAGS = declare_rule(
-    "follower-lags",
-    BLOCK,
-    OK,
-    why="A member that does not catch up must not become the leader.",
-    evidence=f"its height is more than {MAX_LAG} blocks behind the latest block that existed when it was read.",
-    remedy="search its journal for 'failed to sync'. Do not let it become the leader until it has caught up",
-)
-
-
-def _check_lag(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
-    """Check that no member lags by more than ``MAX_LAG`` blocks.
-
-    Members are not read at the same moment, so each is compared with the blocks that existed when it was read.
-    """
-    times = block_times(answering)
+def _check_sync(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
+    """Check that every member is in sync. ``raft-off`` reports those that run without Raft."""
     results = []
     for member, status in answering.items():
-        height, read_ns = height_of(status), (status["read_at"] - _PROPAGATION_S) * 1e9
-        top = max([height, *(int(block_height) for block_height, time_ns in times.items() if time_ns <= read_ns)])
-        if top - height > MAX_LAG:
-            message = f"This member is at height {height}, {top - height} blocks behind {top}. The limit is {MAX_LAG}"
-            lag, expected = f"height {height}, {top - height} behind", f"at most {MAX_LAG} blocks behind {top}"
-            results.append(FOLLOWER_LAGS(member, expected, lag, message=message))
-    return results or [FOLLOWER_LAGS(ALL, f"members at most {MAX_LAG} blocks behind", "all in sync", severity=OK)]
+        finding = why_not_in_sync(member, status, tip_before(status, answering), TAG_COMMANDS)
+        if finding and status["raft"] is not False:
+            # A node that has stopped since it responded has the id of one that did not respond.
+            rule = RULES.get(finding.id, MEMBER_SILENT)
+            results.append(rule(member, finding.expected, finding.found, message=finding.message))
+    if not any(result.id == FOLLOWER_LAGS.id for result in results):
+        results.append(FOLLOWER_LAGS(ALL, f"members at most {MAX_LAG} blocks behind", "none lags", severity=OK))
+    return results
 
 
-EXECUTION_SILENT = declare_rule(
-    "execution-silent",
-    BLOCK,
-    why="Without its execution client, a member can neither produce nor sync blocks.",
-    evidence="the client's JSON-RPC, queried on its own host.",
-    message="The execution client does not respond: {found}",
-    remedy="check the execution client's unit and journal. Without it, this member can neither produce nor sync blocks",
-)
 EXECUTION_DIFFERS = declare_rule(
     "execution-differs",
     BLOCK,
@@ -430,25 +401,13 @@ EXECUTION_DIFFERS = declare_rule(
     remedy="while another member is the leader, stop this node and its execution client, and copy the data of both "
     "from a member that agrees with the majority",
 )
-EXECUTION_BEHIND = declare_rule(
-    "execution-behind",
-    BLOCK,
-    why="The execution client is not importing its node's blocks.",
-    evidence="the client's latest block, compared with the node's. The limit is one block in preflight, and "
-    f"{MAX_LAG} blocks in `verify`.",
-    remedy="check the Engine API connection and the JWT secret between the node and its execution client",
-)
 EXECUTION_EQUAL = declare_rule("execution-equal", OK, why="All execution clients have the same blocks.")
 
 
-def _check_execution(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
-    """Check that the execution clients, if any, hold the same blocks and are not behind their nodes."""
+def _check_execution(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
+    """Check that the execution clients, if any, hold the same blocks."""
     clients = {member: status["execution"] for member, status in answering.items() if status["execution"]}
-    results: list[CheckResult] = []
-    for member, status in answering.items():
-        reason = status["reasons"].get("execution")
-        if reason:
-            results.append(EXECUTION_SILENT(member, "an answer of its execution client", str(reason)))
+    results: list[Finding] = []
     if not clients:
         return results
     heights = sorted({height for client in clients.values() for height in client["hashes"]}, key=int)
@@ -463,13 +422,8 @@ def _check_execution(chain: Chain, answering: Mapping[str, Status]) -> list[Chec
             results.append(
                 EXECUTION_DIFFERS(member, f"execution block {expected} at {height}", member_hash, message=message)
             )
-    for member, client in clients.items():
-        behind = height_of(answering[member]) - int(client["height"])
-        if behind > MAX_LAG:
-            client_height = f"execution client at {client['height']}"
-            node_height = answering[member]["height"]
-            message = f"The execution client is at height {client['height']}, behind its node at {node_height}"
-            results.append(EXECUTION_BEHIND(member, f"height {node_height}", client_height, message=message))
+    if any(client_problem(member, status) for member, status in answering.items()):
+        return results
     return results or [EXECUTION_EQUAL(", ".join(clients), "equal execution clients", "equal")]
 
 
@@ -484,7 +438,7 @@ TIME_GOES_BACK = declare_rule(
 TIME_GROWS = declare_rule("time-grows", OK, why="Each block's timestamp is later than the previous one.")
 
 
-def _check_timestamps(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+def _check_timestamps(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     results = []
     for member, status in answering.items():
         headers = status["headers"]
@@ -512,7 +466,7 @@ PEER_ID_SHARED = declare_rule(
 PEER_IDS = declare_rule("peer-ids", OK, why="No two members that respond have the same peer id.")
 
 
-def _check_peer_ids(chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+def _check_peer_ids(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     ids = {member: status["peer_id"] for member, status in answering.items() if status["peer_id"]}
     results = []
     for peer, members in _shared(ids).items():
@@ -523,10 +477,10 @@ def _check_peer_ids(chain: Chain, answering: Mapping[str, Status]) -> list[Check
 
 def _make_equality_check(
     name: str, differs: Rule, equal: Rule, key: Callable[[Status], object], remedy: str = ""
-) -> Callable[[Chain, Mapping[str, Status]], list[CheckResult]]:
+) -> Callable[[Chain, Mapping[str, Status]], list[Finding]]:
     """Return a check that a value is the same on all members that report it."""
 
-    def check(_chain: Chain, answering: Mapping[str, Status]) -> list[CheckResult]:
+    def check(_chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
         values = {member: str(key(status)) for member, status in answering.items() if key(status) is not None}
         results = [
             differs(
@@ -567,12 +521,12 @@ PROPOSER_DIFFERS = declare_rule(
 PROPOSER_EQUAL = declare_rule("proposer-equal", OK, why="All members expect the same signer.")
 
 
-_CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[CheckResult]], ...] = (
+_CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Finding]], ...] = (
     _check_continuity,
     _check_hashes,
     _check_orphaned_blocks,
     _check_leader,
-    _check_lag,
+    _check_sync,
     _check_execution,
     _check_timestamps,
     _check_peer_ids,
@@ -615,7 +569,7 @@ def _header(status: Status, height: int) -> Header | None:
     return status["headers"].get(str(height))
 
 
-def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[CheckResult]:
+def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[Finding]:
     """Return a result for a block that could not be read.
 
     A member that joined after the handover is not asked for the blocks around it, so it gets no result for them. Its

@@ -10,10 +10,11 @@ import typing as t
 
 from ...module_utils._system.errors import HaError
 from .._run.run import Run
+from .._run.vault import Verbatim
 from .gates import describe_lag, find_leader, split_by_sync
 
 
-def backup_member(run: Run) -> dict[str, str]:
+def backup_member(run: Run) -> Verbatim[dict[str, str]]:
     """Return the ``member`` to back up: a follower without which a quorum is still in sync.
 
     The value ``member`` repeats the check for the follower that this run has already chosen.

@@ -103,7 +103,7 @@ def before_drill(run: Run) -> DaDrill:
     problems = [
         result._replace(severity=BLOCK)
         for result in check_da_health(statuses, settings)
-        if result.severity == WARN and result.rule is not DA_INCLUDED_BEHIND
+        if result.severity == WARN and result.id != DA_INCLUDED_BEHIND.id
     ]
     if problems:
         raise HaError(f"A drill needs members that can all publish. No failure was injected.\n{format_table(problems)}")

@@ -10,11 +10,11 @@ import typing as t
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
-from ...module_utils._types.status import Status
-from .._discovery.availability import REPLACE_HINT
+from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
 from .._run.results import UnreadableHost
 from .._run.run import Run
-from .._run.running_nodes import MAX_LAG, find_leaders, find_raft_nodes
+from .._run.running_nodes import find_leaders, find_raft_nodes
+from .._run.vault import Verbatim
 
 
 class SyncCheck(t.TypedDict, total=False):
@@ -25,7 +25,7 @@ class SyncCheck(t.TypedDict, total=False):
     successor: str
 
 
-def check_replacement(run: Run) -> SyncCheck:
+def check_replacement(run: Run) -> Verbatim[SyncCheck]:
     """Return ``in_sync``, the members that are in sync. Raises HaError if a replacement may not join yet."""
     joining = ", ".join(run.chain["joining"])
 
@@ -53,7 +53,7 @@ def require_quorum_without_joiners(run: Run, refusal: Callable[[int, int, str], 
     return in_sync
 
 
-def require_spare_member(run: Run) -> SyncCheck:
+def require_spare_member(run: Run) -> Verbatim[SyncCheck]:
     """Return ``in_sync`` and the ``leader``. Raises HaError if losing one member would cost the quorum.
 
     Exactly one member must report that it is the leader. Leadership moves within milliseconds and members are not read
@@ -69,7 +69,7 @@ def require_spare_member(run: Run) -> SyncCheck:
     return {"in_sync": in_sync, "leader": find_leader(run)}
 
 
-def check_leadership_transfer(run: Run) -> SyncCheck:
+def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
     """Return the ``leader`` and its ``successor``. Raises HaError if leadership must not be transferred.
 
     The old leader's node exits, so a quorum of the other members must be in sync.
@@ -102,7 +102,7 @@ def find_leader(run: Run) -> str:
     return leaders[0]
 
 
-def require_peers_in_sync(run: Run) -> SyncCheck:
+def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
     """Return the other members that are in sync. Raises HaError if ``member`` must not be restarted now.
 
     All other members have to be in sync, except those that were ``down`` before the first restart. A member that has
@@ -136,35 +136,20 @@ def require_peers_in_sync(run: Run) -> SyncCheck:
 def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
     """Return the members that are in sync, and what each of the others lacks.
 
-    A member is in sync if it has every Raft log entry that any member had at the first reading, and nearly every block,
-    in both its node and its execution client. ev-node elects a leader by its Raft log only, but a leader whose client
-    lags produces no blocks. Members are not read at the same moment, but the second reading starts after the first has
-    finished on all of them.
+    Members are not read at the same moment, but the second reading starts after the first has finished on all of them.
     """
-    earlier = run.results.statuses("reference").values()
-    raft_index = max((status["raft_index"] or 0 for status in earlier), default=0)
-    height = max((status["height"] or 0 for status in earlier), default=0)
-    lags = {
-        name: _describe_missing(status, raft_index, height)
-        for name, status in run.results.status_results("current").items()
-        if name not in run.chain["joining"]
-    }
-    return [name for name, lag in lags.items() if not lag], {name: lag for name, lag in lags.items() if lag}
+    tip, in_sync, lagging = tip_of(run.results.statuses("reference").values()), [], {}
+    for name, status in run.results.status_results("current").items():
+        if name in run.chain["joining"]:
+            continue
+        if isinstance(status, UnreadableHost):
+            lagging[name] = NOT_RESPONDING
+        elif finding := why_not_in_sync(name, status, tip, run.commands):
+            lagging[name] = finding.found
+        else:
+            in_sync.append(name)
+    return in_sync, lagging
 
 
 def describe_lag(lagging: Mapping[str, str]) -> str:
     return ", ".join(f"{name} ({lag})" for name, lag in lagging.items())
-
-
-def _describe_missing(status: Status | UnreadableHost, raft_index: int, height: int) -> str:
-    """Return what a member lacks, empty if it is in sync."""
-    if isinstance(status, UnreadableHost) or not status["raft"] or not status["raft_index"]:
-        return "does not respond as a Raft member"
-    if status["raft_index"] < raft_index:
-        return f"Raft index {status['raft_index']} of {raft_index}"
-    if (status["height"] or 0) < height - MAX_LAG:
-        return f"height {status['height']} of {height}"
-    client = status["execution"]
-    if client is None:
-        return "execution client does not respond" if "execution" in (status["reasons"]) else ""
-    return f"execution client at height {client['height']} of {height}" if client["height"] < height - MAX_LAG else ""

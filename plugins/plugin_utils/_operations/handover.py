@@ -16,6 +16,7 @@ from .._health.table import rows_from_modes
 from .._run.chain import Statistics, StatusRow
 from .._run.results import Registered, reason_of
 from .._run.run import Run
+from .._run.vault import Verbatim
 
 
 class Outcome(t.NamedTuple):
@@ -35,7 +36,7 @@ class Outcome(t.NamedTuple):
 
 
 class _HandoverEndRequired(t.TypedDict):
-    verdict: str
+    verdict: Verbatim[str]
     height: int | None
     hash: str | None
     healthy: t.Sequence[str]

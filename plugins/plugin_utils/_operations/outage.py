@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ...module_utils._types.mode import Mode
 from .._run.members import quorum
 from .._run.run import Run, cluster_suffix
+from .._run.vault import Verbatim
 
 
 class Report(t.NamedTuple):
@@ -52,7 +53,7 @@ class StartDecision(t.NamedTuple):
 
 
 class OutageRecovery(t.TypedDict):
-    start: t.Sequence[str]
+    start: Verbatim[t.Sequence[str]]
     sentence: str
 
 

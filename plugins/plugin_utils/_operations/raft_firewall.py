@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Mapping, Sequence
 
 from .._run.run import Run
+from .._run.vault import Verbatim
 
 Addresses = Mapping[str, Sequence[str]]
 
@@ -25,7 +26,7 @@ class RaftPorts(t.TypedDict):
     differ: t.Sequence[str]
 
 
-def raft_ports(run: Run) -> RaftPorts:
+def raft_ports(run: Run) -> Verbatim[RaftPorts]:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
     connecting, accepted = run.results.parts("ports", "addresses"), run.results.parts("ports", "accepted")
     acts = {name: (result or {}).get("acts", False) for name, result in run.results.by_member("ports").items()}

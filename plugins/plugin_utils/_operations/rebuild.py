@@ -14,6 +14,7 @@ from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
 from .._run.run import Run
 from .._run.running_nodes import height_of
+from .._run.vault import Verbatim
 from .gates import find_leader, require_quorum_without_joiners
 
 # Checks that fail if members have different histories, or if more than one node may be signing.
@@ -24,7 +25,7 @@ class RebuildPlan(t.TypedDict):
     """``height`` and ``hash``: a block of the leader that the rebuilt member has to reach."""
 
     height: int
-    hash: str
+    hash: Verbatim[str]
     steps: t.Sequence[str]
 
 

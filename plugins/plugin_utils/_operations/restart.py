@@ -12,13 +12,15 @@ from itertools import pairwise
 
 from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
-from .._discovery.availability import REPLACE_HINT, describe_quorum
+from .._discovery.availability import describe_quorum
 from .._findings.finding import BLOCK, format_table
 from .._health.da import da_readings
 from .._health.da_access import access_problem
+from .._health.in_sync import REPLACE_HINT
 from .._plan.downtime import leader_restart_downtime
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
+from .._run.vault import Verbatim
 
 _ALL = "all"
 _REBOOT = "evnode_reboot is set"
@@ -36,7 +38,7 @@ class RestartScope(t.TypedDict):
 
 
 class RestartOrder(t.TypedDict):
-    order: t.Sequence[str]
+    order: Verbatim[t.Sequence[str]]
     steps: t.Sequence[str]
 
 
@@ -44,7 +46,7 @@ class RestartReport(t.TypedDict):
     lines: t.Sequence[str]
 
 
-def restart_scope(run: Run) -> RestartScope:
+def restart_scope(run: Run) -> Verbatim[RestartScope]:
     """Return the members that this run may restart, and those that it works without.
 
     Raises HaError if a restart would leave no quorum.

@@ -36,6 +36,7 @@ class TaskData(t.TypedDict, total=False):
     results: Sequence[Mapping[str, object]]
     diff: object
     about: str
+    health: Mapping[str, object]
     producing: str
     lines: Sequence[str]
     _ansible_verbose_always: bool
@@ -96,6 +97,8 @@ class Stages:
         """The latest sentence on which node is producing blocks."""
         self.health = ""
         """The health of the chain and its reasons. The last lines of the run show them, and no stage does."""
+        self.health_summary = ""
+        """Its first sentences, empty if the health could not be computed."""
         self.tells_of_chain = False
         """Whether this is a run of the collection that has read a chain."""
 
@@ -125,6 +128,7 @@ class Stages:
             self.producing = str(result.data.get("producing") or self.producing)
             if result.data.get("about") == "health":
                 self.health = "\n".join(result.data.get("lines") or [])
+                self.health_summary = str((result.data.get("health") or {}).get("summary", ""))
         if result.data.get("changed") and result.host not in stage.changed:
             stage.changed.append(result.host)
         shown = result.data.get("_ansible_verbose_always") and result.data.get("msg")

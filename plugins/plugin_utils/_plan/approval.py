@@ -17,10 +17,12 @@ from .._config.raft_log import estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
 from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurements
+from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
 from .._run.rules import RULES
 from .._run.run import Run
 from .._run.specs import specs
+from .._run.vault import Verbatim
 from .plan import Plan, PlanInputs, build_plan, changed_parts, expand, shorten
 from .text import format_next_command, format_plan, wrap_sentences
 
@@ -42,7 +44,7 @@ class PlanResult(t.TypedDict):
     steps: t.Sequence[str]
     pauses: t.Mapping[str, DowntimeRange]
     failures: t.Sequence[str]
-    fingerprint: str
+    fingerprint: Verbatim[str]
     idle_s: float
     expected: t.Sequence[str]
     settings: str
@@ -186,12 +188,11 @@ def check_start(run: Run) -> None:
 
 def _refuse_without_node(run: Run) -> None:
     """Raise if the sequencer's unit runs another binary, whose command line members would get."""
-    profile = run.find_sequencer_profile()
-    for problem in profile["problems"] if profile else []:
+    for problem in findings_of(run.find_sequencer_profile()):
         # Without the unit, what the host runs is unknown.
-        if problem["id"] in ("unit_missing", "not_evnode") and run.chain["state"] in ("single", "unknown"):
+        if problem.id in ("unit-missing", "not-evnode") and run.chain["state"] in ("single", "unknown"):
             raise HaError(
-                f"evnode_service is not the sequencer's systemd unit: {problem['found'].rstrip('.')}. Run --tags "
+                f"evnode_service is not the sequencer's systemd unit: {problem.found.rstrip('.')}. Run --tags "
                 "preflight to find the right unit. Nothing was changed."
             )
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from ...module_utils._node import da_client
 from ...module_utils._types.da import DaAccess, DaProgress
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._health.da_access import DA_ACCESS, MANUAL, access_problem, unchecked
 from .evidence import DA, Evidence
 
@@ -56,7 +56,7 @@ DA_NO_WEBSOCKET = declare_rule(
 )
 
 
-def check_da(evidence: Evidence) -> Iterator[CheckResult]:
+def check_da(evidence: Evidence) -> Iterator[Finding]:
     """Check the DA node of each member, with that member's address and token."""
     for name, reading in evidence.da.items():
         # Other checks report a host that was not read, and a DA node that refuses connections or hangs.
@@ -68,7 +68,7 @@ def check_da(evidence: Evidence) -> Iterator[CheckResult]:
             yield unchecked(name, reading["msg"])
 
 
-def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[CheckResult]:
+def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[Finding]:
     reference = _access(evidence, next(iter(evidence.sequencers), ""))
     # A problem of an existing member must not prevent the repair of a cluster.
     severity = WARN if evidence.migrated and not _is_joining(evidence, name) else BLOCK
@@ -106,7 +106,7 @@ def _unchecked_reason(access: DaAccess, reference: DaAccess | None) -> str | Non
     return None
 
 
-def _check_start_height(evidence: Evidence, name: str, access: DaAccess, severity: str) -> CheckResult:
+def _check_start_height(evidence: Evidence, name: str, access: DaAccess, severity: str) -> Finding:
     start, needed = access["start_height"], _needed_da_height(evidence, name)
     expected = f"a DA node that serves DA height {start}"
     if not access["start_served"]:

@@ -15,11 +15,12 @@ from ...module_utils._types.da import DaReading
 from ...module_utils._types.host_facts import HostFacts, PortProbe, RttMeasurement
 from ...module_utils._types.profile import Profile
 from .._config.timings import max_rtt_ms, timings
-from .._findings.finding import CheckResult
+from .._findings.finding import Finding
 from .._run.chain import MemberFacts, OutdatedSequencer
 from .._run.results import UnreadableHost, host_facts_of, only_readable
 from .._run.run import Run
 from .client import Clients
+from .sequencer_problems import findings_of
 
 # The name of the chain's DA node among the peers whose ports were tried.
 DA = "DA"
@@ -127,7 +128,7 @@ class Evidence(t.NamedTuple):
     @property
     def problem_ids(self) -> set[str]:
         """The ids of the problems in the sequencer's profile."""
-        return {problem["id"] for problem in self.sequencer["problems"]} if self.sequencer else set()
+        return {finding.id for finding in findings_of(self.sequencer)}
 
     def node_port(self, name: str) -> int | None:
         """Return the sequencer's ``p2p`` or ``rpc`` port, None if it is unknown."""
@@ -149,7 +150,7 @@ def raft_timings(evidence: Evidence) -> dict[str, str]:
     return timings(measured_rtt_ms(evidence), evidence.options["overrides"])
 
 
-def add_restart_downtime(results: Iterable[CheckResult], evidence: Evidence) -> Iterator[CheckResult]:
+def add_restart_downtime(results: Iterable[Finding], evidence: Evidence) -> Iterator[Finding]:
     """Insert the expected downtime into each remedy that restarts the sequencer."""
     start_s = evidence.sequencer["start_s"] if evidence.sequencer else 0
     note = f" (about {math.ceil(_RESTART_S + start_s + 2 * evidence.block_time_s)} s of downtime)"

@@ -13,8 +13,8 @@ from ...module_utils._node.flags import execution_client
 from ...module_utils._node.host_address import contains_address
 from ...module_utils._types.host_facts import ClientAnswer, ClientSource, HostFacts, NewClient
 from ...module_utils._types.profile import Profile
-from .._findings.finding import BLOCK, OK, CheckResult, declare_rule
-from .._health.verify import EXECUTION_BEHIND, EXECUTION_SILENT
+from .._findings.finding import BLOCK, OK, Finding, declare_rule
+from .._health.in_sync import EXECUTION_BEHIND, EXECUTION_SILENT
 from .._run.addresses import endpoint, is_loopback
 from .client import Clients
 from .evidence import Evidence, size
@@ -35,7 +35,7 @@ EXECUTION_SHARED = declare_rule(
 )
 
 
-def check_execution_clients(evidence: Evidence) -> Iterator[CheckResult]:
+def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
     """Check that every node has an execution client of its own, with the genesis of the sequencer's."""
     profile = evidence.sequencer
     sequencer_client = profile["execution"] if profile else None
@@ -105,7 +105,7 @@ EXECUTION_NEW = declare_rule(
 )
 
 
-def _check_installation(name: str, source: ClientSource, host: NewClient) -> Iterator[CheckResult]:
+def _check_installation(name: str, source: ClientSource, host: NewClient) -> Iterator[Finding]:
     """Report what prevents the provision stage from installing a client on this host."""
     for refusal in host["refused"]:
         yield EXECUTION_REFUSED(name, refusal["expected"], refusal["found"], refusal["remedy"])
@@ -134,7 +134,7 @@ EXECUTION_KIND = declare_rule(
 )
 
 
-def _check_units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -> Iterator[CheckResult]:
+def _check_units(evidence: Evidence, origin: HostFacts | None, new_clients: Clients) -> Iterator[Finding]:
     """Check the clients whose data are copied: the same binary on all members, and enough free space."""
     source = (origin["client"] if origin else None) or {}
     for name, host in evidence.answering.items():
@@ -179,7 +179,7 @@ EXECUTION_READY = declare_rule("execution-ready", OK, why="The execution client 
 
 def _check_client(
     evidence: Evidence, profile: Profile, name: str, client: ClientAnswer, expected_genesis: str | None
-) -> Iterator[CheckResult]:
+) -> Iterator[Finding]:
     genesis_hash = client["genesis_hash"]
     if expected_genesis and genesis_hash != expected_genesis:
         message = f"The execution client has genesis hash {genesis_hash}, but the sequencer's has {expected_genesis}"
@@ -214,7 +214,7 @@ EXECUTION_FLAGS = declare_rule(
 )
 
 
-def _check_flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[CheckResult]:
+def _check_flags(evidence: Evidence, sequencer_client: Mapping[str, str | None]) -> Iterator[Finding]:
     """Check that ``evnode_application_flags`` of a member configure the execution client as on the sequencer."""
     for name, flags in evidence.options["application_flags"].items():
         if not flags or name in evidence.sequencers:
@@ -247,7 +247,7 @@ JWT_DIFFERS = declare_rule(
 )
 
 
-def _check_jwt_secrets(evidence: Evidence, jwt_file: str | None, clients: Clients) -> Iterator[CheckResult]:
+def _check_jwt_secrets(evidence: Evidence, jwt_file: str | None, clients: Clients) -> Iterator[Finding]:
     """Check that no member holds another JWT secret. The secrets stay on the hosts."""
     for name, client in clients.unusable.items():
         for refusal in client["refused"]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from .._findings.finding import WARN, CheckResult, declare_rule
+from .._findings.finding import WARN, Finding, declare_rule
 from .evidence import Evidence
 
 _MIN_BLOCK_TIME_S = 0.5
@@ -37,14 +37,14 @@ APPLICATION_DATA_ELSEWHERE = declare_rule(
 )
 
 
-def check_block_time(evidence: Evidence) -> Iterator[CheckResult]:
+def check_block_time(evidence: Evidence) -> Iterator[Finding]:
     if evidence.block_time_s < _MIN_BLOCK_TIME_S:
         yield SHORT_BLOCK_TIME(
             evidence.sequencers[0], f"at least {_MIN_BLOCK_TIME_S:g} s", f"{evidence.block_time_s:g} s"
         )
 
 
-def check_application_data(evidence: Evidence) -> Iterator[CheckResult]:
+def check_application_data(evidence: Evidence) -> Iterator[Finding]:
     """An execution client keeps its data elsewhere too, but its node replays the blocks that it has lost."""
     host, profile = evidence.sequencer_host, evidence.sequencer
     if host and profile and not profile["execution"] and host["store_databases"] == 1:

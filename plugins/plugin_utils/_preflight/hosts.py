@@ -15,7 +15,7 @@ from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.mode import Mode
 from .._config.raft_log import estimate_raft_log
 from .._config.timings import TimingError, duration_ms
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._run.results import UnreadableHost
 from .evidence import Evidence, raft_timings, size
 from .platform import missing_features
@@ -104,7 +104,7 @@ REBOOT_PENDING = declare_rule(
 )
 
 
-def check_platform(evidence: Evidence) -> Iterator[CheckResult]:
+def check_platform(evidence: Evidence) -> Iterator[Finding]:
     """Check that a member can run on the host's system."""
     origin = evidence.sequencer_host
     for name, host in evidence.answering.items():
@@ -151,7 +151,7 @@ SLOW_DISK = declare_rule(
 DISK_SPEED = declare_rule("disk-speed", OK, why="The disk of the Raft log is fast enough for the Raft timeouts.")
 
 
-def check_disk_speed(evidence: Evidence) -> Iterator[CheckResult]:
+def check_disk_speed(evidence: Evidence) -> Iterator[Finding]:
     """Check that the disk of the Raft log is fast enough.
 
     A member writes each vote and each block to disk before it replies, and the sender waits for a limited time.
@@ -200,7 +200,7 @@ SELINUX = declare_rule(
 )
 
 
-def _check_system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[CheckResult]:
+def _check_system(name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Finding]:
     swapped = host["memory"]["swapped"] or 0
     if swapped > _MAX_SWAPPED:
         yield SWAPPING(name, "almost nothing swapped out", f"{size(swapped)} swapped out")
@@ -237,7 +237,7 @@ FEW_INODES = declare_rule(
 )
 
 
-def _check_mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[CheckResult]:
+def _check_mounts(evidence: Evidence, name: str, host: HostFacts) -> Iterator[Finding]:
     read_only_paths = host["read_only"]
     if read_only_paths:
         yield READ_ONLY(name, "a file system to write to", ", ".join(read_only_paths))
@@ -269,7 +269,7 @@ LITTLE_MEMORY = declare_rule(
 )
 
 
-def _check_memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[CheckResult]:
+def _check_memory(evidence: Evidence, name: str, host: HostFacts, origin: HostFacts | None) -> Iterator[Finding]:
     if origin is None:
         return
     memory, needed = host["memory"], origin["memory"]["node"]
@@ -297,7 +297,7 @@ PORT_TAKEN = declare_rule(
 )
 
 
-def check_ports(evidence: Evidence) -> Iterator[CheckResult]:
+def check_ports(evidence: Evidence) -> Iterator[Finding]:
     """Check that the ports of a member are free, or used by its own node."""
     p2p = evidence.node_port("p2p")
     ports = {"Raft": evidence.options["raft_port"], "handover": evidence.options["handover_port"], "P2P": p2p}
@@ -322,7 +322,7 @@ def check_ports(evidence: Evidence) -> Iterator[CheckResult]:
                 yield _port_taken(evidence, name, purpose, port, f"{owner} listens on it")
 
 
-def _port_taken(evidence: Evidence, name: str, purpose: str, port: int, owner: str) -> CheckResult:
+def _port_taken(evidence: Evidence, name: str, purpose: str, port: int, owner: str) -> Finding:
     if purpose == "P2P":
         remedy = "move that process to a different port. Members use the same P2P port as the sequencer"
     elif evidence.migrated:
@@ -393,7 +393,7 @@ DISK_SMALL = declare_rule(
 DISK = declare_rule("disk", OK, why="The disk has enough space for the block store.")
 
 
-def check_disk_space(evidence: Evidence) -> Iterator[CheckResult]:
+def check_disk_space(evidence: Evidence) -> Iterator[Finding]:
     """Check that the disks have room for what a migration writes."""
     origin = evidence.sequencer_host
     store = (origin["store_bytes"] if origin else None) or 0
@@ -453,7 +453,7 @@ HOST_UNREAD = declare_rule(
 )
 
 
-def check_reachable(evidence: Evidence) -> Iterator[CheckResult]:
+def check_reachable(evidence: Evidence) -> Iterator[Finding]:
     """Check that the facts of every host were read, and name the cause if they were not."""
     for member in evidence.members:
         name = str(member["name"])
@@ -491,7 +491,7 @@ SLOW_TASKS = declare_rule(
 )
 
 
-def check_task_duration(evidence: Evidence) -> Iterator[CheckResult]:
+def check_task_duration(evidence: Evidence) -> Iterator[Finding]:
     """Check that tasks finish quickly on every host, because each task waits for the slowest member."""
     slow = {}
     for name, host in evidence.answering.items():
@@ -514,7 +514,7 @@ FEW_FORKS = declare_rule(
 )
 
 
-def check_forks(evidence: Evidence) -> Iterator[CheckResult]:
+def check_forks(evidence: Evidence) -> Iterator[Finding]:
     """Check that Ansible runs a task on all members at once: the handover is one task in which all take part."""
     count = len(evidence.members)
     forks = int(evidence.options["forks"] or count)
@@ -546,7 +546,7 @@ CLOCK_OFFSET = declare_rule(
 )
 
 
-def check_clocks(evidence: Evidence) -> Iterator[CheckResult]:
+def check_clocks(evidence: Evidence) -> Iterator[Finding]:
     """Check that the clocks of the members agree."""
     block_time = evidence.block_time_s
     limit_s = block_time * _CLOCK_BLOCK_PARTS

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from ...module_utils._types.mode import Mode
 from .._config.member_files import NODE_ID, address_problem
 from .._config.overrides import CONFIG_OVERRIDE, check_listen_address, check_members
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._run.addresses import is_address
 from .._run.rules import RULES
 from .evidence import Evidence
@@ -82,7 +82,7 @@ SEED_SOURCE = declare_rule(
 )
 
 
-def check_groups(evidence: Evidence) -> Iterator[CheckResult]:
+def check_groups(evidence: Evidence) -> Iterator[Finding]:
     """Check that the groups name one sequencer, and enough members to survive a failure."""
     sequencers = list(evidence.sequencers)
     names = [str(member["name"]) for member in evidence.members]
@@ -139,7 +139,7 @@ SETTING_RANGE = declare_rule(
 )
 
 
-def check_settings(evidence: Evidence) -> Iterator[CheckResult]:
+def check_settings(evidence: Evidence) -> Iterator[Finding]:
     """Check that every setting exists and that numbers are within their range."""
     for name in evidence.options["unknown"]:
         yield UNKNOWN_SETTING("all", "known settings", name)
@@ -168,7 +168,7 @@ PORT_USED_TWICE = declare_rule(
 )
 
 
-def _check_port_conflicts(evidence: Evidence) -> Iterator[CheckResult]:
+def _check_port_conflicts(evidence: Evidence) -> Iterator[Finding]:
     """Check that the collection neither listens on a port of the node nor closes one that members need."""
     numbers = evidence.options["numbers"]
     used_ports = {
@@ -251,7 +251,7 @@ PUBLIC_ADDRESS = declare_rule(
 )
 
 
-def check_identities(evidence: Evidence) -> Iterator[CheckResult]:
+def check_identities(evidence: Evidence) -> Iterator[Finding]:
     """Check that addresses, node ids and peer ids are valid and differ between members."""
     for key, duplicate, distinct, label in (
         ("address", DUPLICATE_ADDRESS, DISTINCT_ADDRESS, "address"),
@@ -303,7 +303,7 @@ ADDRESS_NOT_ON_HOST = declare_rule(
 ADDRESS_ON_HOST = declare_rule("address-on-host", OK, why="The member's address is configured on its host.")
 
 
-def check_addresses(evidence: Evidence) -> Iterator[CheckResult]:
+def check_addresses(evidence: Evidence) -> Iterator[Finding]:
     """Check that the address of each member is configured on its host."""
     for member in evidence.members:
         name, address = str(member["name"]), str(member["address"])
@@ -322,7 +322,7 @@ def check_addresses(evidence: Evidence) -> Iterator[CheckResult]:
             yield ADDRESS_ON_HOST(name, f"{address} on the host", "it is")
 
 
-def check_overrides(evidence: Evidence) -> Iterator[CheckResult]:
+def check_overrides(evidence: Evidence) -> Iterator[Finding]:
     """Check that every override is a setting of the sequencer's binary, with a valid value."""
     options, profile = evidence.options, evidence.sequencer
     shared = options["overrides"]
@@ -341,5 +341,5 @@ def check_overrides(evidence: Evidence) -> Iterator[CheckResult]:
     if profile and (has_port or "p2p.listen_address" in shared):
         results += check_listen_address(settings, shared)
     for result in results:
-        only_warns = options["starts_members"] and result.rule is CONFIG_OVERRIDE
+        only_warns = options["starts_members"] and result.id == CONFIG_OVERRIDE.id
         yield result._replace(severity=WARN) if only_warns else result

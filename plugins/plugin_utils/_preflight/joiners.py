@@ -12,7 +12,7 @@ from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.strays import StrayReport
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._health.strays import check_second_nodes
 from .evidence import Evidence
 from .execution import JWT_DIFFERS, check_execution_clients
@@ -43,7 +43,7 @@ HALF_COPIED = declare_rule(
 )
 
 
-def check_joiners(evidence: Evidence) -> Iterator[CheckResult]:
+def check_joiners(evidence: Evidence) -> Iterator[Finding]:
     """Check that a joiner is empty, or holds only what an earlier run of this collection left there."""
     if evidence.complete:
         return
@@ -93,7 +93,7 @@ CLIENT_HISTORY_PRUNED = declare_rule(
 )
 
 
-def check_pruned_history(evidence: Evidence) -> Iterator[CheckResult]:
+def check_pruned_history(evidence: Evidence) -> Iterator[Finding]:
     """Check that the new members do not need blocks that the sequencer has pruned."""
     profile = evidence.sequencer
     pruned_height = profile["node"]["pruned_height"] if profile else None
@@ -132,7 +132,7 @@ FILE_REFUSED = declare_rule(
 )
 
 
-def check_paths(evidence: Evidence) -> Iterator[CheckResult]:
+def check_paths(evidence: Evidence) -> Iterator[Finding]:
     """Check that the node's directories and files can be created on a new member, as the provision stage does."""
     for name, host in evidence.answering.items():
         for refusal in host.get("refused_directories") or []:
@@ -152,14 +152,14 @@ def _is_about_another_jwt_secret(evidence: Evidence, name: str, path: str | None
     )
 
 
-def check_stray_nodes(evidence: Evidence) -> Iterator[CheckResult]:
+def check_stray_nodes(evidence: Evidence) -> Iterator[Finding]:
     """Check that no node outside of the members' units can produce blocks during the handover."""
     chain_id = evidence.chain_id or ""
     hosts: dict[str, StrayReport] = {
         name: {"strays": host["strays"] or [], "chain_id": chain_id} for name, host in evidence.answering.items()
     }
     remedy = "stop that process and disable whatever starts it, or it can cause a split brain"
-    if evidence.problem_ids & {"rpc_silent", "chain_stalled"}:
+    if evidence.problem_ids & {"rpc-silent", "chain-stalled"}:
         remedy = "find out which of the two nodes produces the chain's blocks before you stop either"
     yield from check_second_nodes(hosts, "node of this chain", remedy)
 
@@ -191,7 +191,7 @@ HOME = declare_rule("home", OK, why="The new member's home directory contains no
 
 def _check_home(
     name: str, host: HostFacts, profile: Profile | None, *, foreign: bool, copies: bool
-) -> Iterator[CheckResult]:
+) -> Iterator[Finding]:
     genesis, sequencer_genesis = host["home_genesis_sha256"], profile["genesis_sha256"] if profile else None
     home = (profile["home"] if profile else None) or "the home"
     if genesis and sequencer_genesis and genesis != sequencer_genesis:
@@ -222,7 +222,7 @@ BINARY_DIFFERS = declare_rule(
 BINARY = declare_rule("binary", OK, why="The new member has the sequencer's binary, or none yet.")
 
 
-def _check_binary(name: str, host: HostFacts, profile: Profile | None) -> CheckResult:
+def _check_binary(name: str, host: HostFacts, profile: Profile | None) -> Finding:
     checksum, sequencer_checksum = host["binary_sha256"], profile["binary_sha256"] if profile else None
     binary = (profile["binary"] if profile else None) or "the binary"
     if checksum and sequencer_checksum and checksum != sequencer_checksum:
@@ -243,7 +243,7 @@ ENVIRONMENT_FILE_DIFFERS = declare_rule(
 )
 
 
-def _check_environment_files(name: str, host: HostFacts, origin: HostFacts) -> Iterator[CheckResult]:
+def _check_environment_files(name: str, host: HostFacts, origin: HostFacts) -> Iterator[Finding]:
     member_marks = host["environment_files"]
     for path, sequencer_mark in origin["environment_files"].items():
         if member_marks.get(path) and member_marks[path] != sequencer_mark:
@@ -268,7 +268,7 @@ RAFT_DIR_NOT_EMPTY = declare_rule(
 )
 
 
-def check_raft_dirs(evidence: Evidence) -> Iterator[CheckResult]:
+def check_raft_dirs(evidence: Evidence) -> Iterator[Finding]:
     """Check that no member holds the Raft log of another cluster."""
     if evidence.complete:
         return

@@ -12,7 +12,7 @@ from ...module_utils._types.host_facts import PortProbe
 from ...module_utils._types.mode import Mode
 from .._config.member_files import address_problem
 from .._config.timings import TimingError
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._health.da_access import DA_UNREACHABLE
 from .._run.addresses import is_loopback
 from .evidence import DA, Evidence, measured_rtt_ms, raft_timings
@@ -33,7 +33,7 @@ NETWORK_UNREAD = declare_rule(
 )
 
 
-def check_measured(evidence: Evidence) -> Iterator[CheckResult]:
+def check_measured(evidence: Evidence) -> Iterator[Finding]:
     """Check that every host whose facts were read has also measured its connections."""
     for name, reason in evidence.unmeasured.items():
         if name in evidence.answering:
@@ -86,7 +86,7 @@ LONG_WAY = declare_rule(
 )
 
 
-def check_links(evidence: Evidence) -> Iterator[CheckResult]:
+def check_links(evidence: Evidence) -> Iterator[Finding]:
     """Check latency, packet loss and packet size between each pair of members."""
     pair_count, targets, filtered = 0, _targets(evidence), _closed_ports(evidence)
     for name, peers in evidence.rtt.items():
@@ -130,7 +130,7 @@ RAFT_TIMINGS = declare_rule(
 )
 
 
-def _check_timings(evidence: Evidence) -> CheckResult:
+def _check_timings(evidence: Evidence) -> Finding:
     try:
         member_timings = raft_timings(evidence)
     except TimingError as exc:
@@ -154,7 +154,7 @@ PORT_FILTERED = declare_rule(
 )
 
 
-def check_port_probes(evidence: Evidence) -> Iterator[CheckResult]:
+def check_port_probes(evidence: Evidence) -> Iterator[Finding]:
     """Check that no firewall blocks the ports between members, or a member's connection to the DA node."""
     targets = _targets(evidence)
     for name, answers in evidence.ports.items():
@@ -195,7 +195,7 @@ COPY_PORT_FILTERED = declare_rule(
 )
 
 
-def _check_random_copy_port(evidence: Evidence) -> Iterator[CheckResult]:
+def _check_random_copy_port(evidence: Evidence) -> Iterator[Finding]:
     source = evidence.seed_source
     blocked = [
         name
@@ -279,7 +279,7 @@ RAFT_PORT_OPEN = declare_rule(
 )
 
 
-def check_raft_exposure(evidence: Evidence) -> Iterator[CheckResult]:
+def check_raft_exposure(evidence: Evidence) -> Iterator[Finding]:
     """Check that only members reach the Raft ports: the transport has neither encryption nor authentication."""
     addresses, targets = {str(member["address"]) for member in evidence.members}, _targets(evidence)
     reached: dict[str, list[str]] = {}
@@ -306,7 +306,7 @@ DA_SILENT = declare_rule(
 )
 
 
-def _check_da_port(evidence: Evidence, name: str, answer: PortProbe) -> CheckResult:
+def _check_da_port(evidence: Evidence, name: str, answer: PortProbe) -> Finding:
     da_address = f"{answer['address']}:{answer['port']}"
     expected = f"a connection to the chain's DA node at {da_address}"
     if answer["state"] == "open":

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 
 from ...module_utils._node.host_address import contains_address, rewrite_for_host, shared_services
-from .._findings.finding import BLOCK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, WARN, Finding, declare_rule
 from .._run.addresses import is_loopback
 from .._run.running_nodes import value
 from .evidence import Evidence
@@ -40,7 +40,7 @@ SERVICE_ON_SEQUENCER = declare_rule(
 )
 
 
-def check_own_addresses(evidence: Evidence) -> Iterator[CheckResult]:
+def check_own_addresses(evidence: Evidence) -> Iterator[Finding]:
     """Check listeners and URLs with an address of the sequencer's host."""
     if not evidence.sequencers or not evidence.sequencer:
         return

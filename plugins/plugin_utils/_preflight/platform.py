@@ -12,7 +12,7 @@ import shlex
 from collections.abc import Iterator
 
 from ...module_utils._member.store import exchange_remedy
-from .._findings.finding import WARN, CheckResult, declare_rule
+from .._findings.finding import WARN, Finding, declare_rule
 from .evidence import Evidence
 
 NO_SOCKET_DESTROY = declare_rule(
@@ -38,7 +38,7 @@ NO_RENAME_EXCHANGE = declare_rule(
 )
 
 
-def missing_features(evidence: Evidence, name: str) -> Iterator[CheckResult]:
+def missing_features(evidence: Evidence, name: str) -> Iterator[Finding]:
     """Report the features that a host is known to lack."""
     features = evidence.answering[name]["kernel"]
     if features["socket_destroy"] is False:
@@ -64,7 +64,7 @@ SELINUX_LABEL = declare_rule(
 )
 
 
-def check_labels(evidence: Evidence) -> Iterator[CheckResult]:
+def check_labels(evidence: Evidence) -> Iterator[Finding]:
     """Report each file of an enforcing host that needs a file context rule."""
     for name, host in evidence.answering.items():
         for file in host["selinux_missing_rules"] if host["selinux"] else ():
@@ -94,7 +94,7 @@ PRIVILEGED_PORT = declare_rule(
 )
 
 
-def check_privileged_ports(evidence: Evidence) -> Iterator[CheckResult]:
+def check_privileged_ports(evidence: Evidence) -> Iterator[Finding]:
     """Report the ports of a member that its service account cannot bind without a capability."""
     if not evidence.sequencer or evidence.sequencer["user"] in ("", "root", "0"):
         return

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 from ...module_utils._types.host_facts import PortProbe, RttMeasurement
 from .._config.changes import by_member
-from .._findings.finding import OK, CheckResult, CheckTable, format_table, is_blocked, merge_equal, sort_by_severity
+from .._findings.finding import OK, CheckTable, Finding, format_table, is_blocked, merge_equal, sort_by_severity
 from .._health.da import da_readings
 from .._run.results import host_facts_of, unreadable
 from .._run.rules import RULES
@@ -25,7 +25,7 @@ from .platform import check_labels, check_privileged_ports
 
 __all__ = ["Evidence", "run_preflight"]
 
-_CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
+_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     producer.check_second_sequencers,
     inventory.check_groups,
     inventory.check_settings,
@@ -44,7 +44,7 @@ _CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
     network.check_port_probes,
     network.check_raft_exposure,
 )
-_SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[CheckResult]], ...] = (
+_SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     sequencer.check_sequencer,
     own_addresses.check_own_addresses,
     check_da,
@@ -112,7 +112,7 @@ class Preflight(CheckTable):
     round_trips: t.Mapping[str, t.Sequence[RttMeasurement]]
 
 
-def run_preflight(evidence: Evidence) -> list[CheckResult]:
+def run_preflight(evidence: Evidence) -> list[Finding]:
     """Run all checks and return their results, worst first."""
     results = list(producer.check_producer(evidence))
     checks = _CHECKS if results else (*_CHECKS, *_SEQUENCER_CHECKS)
@@ -129,12 +129,12 @@ def _without_input(evidence: Evidence) -> frozenset[str]:
     profile = evidence.sequencer
     if profile is None:
         return frozenset()
-    if profile["home"] == "" or "home_unknown" in evidence.problem_ids:
+    if profile["home"] == "" or "home-unknown" in evidence.problem_ids:
         return _NEED_HOME | _NEED_SETTINGS
     return frozenset() if profile["settings_known"] else _NEED_SETTINGS
 
 
-def _drop_consequences(results: Iterable[CheckResult]) -> Iterator[CheckResult]:
+def _drop_consequences(results: Iterable[Finding]) -> Iterator[Finding]:
     """Leave out the results that only follow from another one."""
     bad = [result for result in results if result.severity != OK]
     explained = {

@@ -15,11 +15,11 @@ from collections.abc import Iterator
 from ...module_utils._facts import origin
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.strays import Stray
-from .._findings.finding import BLOCK, CheckResult, declare_rule
+from .._findings.finding import BLOCK, RULES, Finding, declare_rule
 from .._health.strays import describe_process, possible_producers
 from .._run.running_nodes import is_aggregator, value
 from .evidence import Evidence
-from .sequencer_problems import NOT_EVNODE, RESTORED_HOME, UNIT_INACTIVE, rule_of
+from .sequencer_problems import NOT_EVNODE, RESTORED_HOME, UNIT_INACTIVE, findings_of
 
 _EXPECTED = "the unit whose node produces the chain's blocks"
 _STEPS = "See docs/reference/checks.md#no-unit"
@@ -82,7 +82,7 @@ SEQUENCER_OUTDATED = declare_rule(
 )
 
 
-def check_producer(evidence: Evidence) -> Iterator[CheckResult]:
+def check_producer(evidence: Evidence) -> Iterator[Finding]:
     """Yield one result if the unit runs no node, or one with state from before the current cluster."""
     if outdated := evidence.options["outdated"]:
         finding, remedy = outdated["finding"], outdated["remedy"]
@@ -90,14 +90,14 @@ def check_producer(evidence: Evidence) -> Iterator[CheckResult]:
             evidence.sequencers[0], "the newest state of the chain", finding, remedy[:1].lower() + remedy[1:]
         )
         return
-    problems = {problem["id"]: problem for problem in evidence.sequencer["problems"]} if evidence.sequencer else {}
-    if restored := problems.get("restored_home"):
-        yield RESTORED_HOME(evidence.sequencers[0], "a sequencer's own home", restored["found"], restored["remedy"])
+    problems = {finding.id: finding for finding in findings_of(evidence.sequencer)}
+    if restored := problems.get("restored-home"):
+        yield RESTORED_HOME(evidence.sequencers[0], "a sequencer's own home", restored.found, restored.remedy)
         return
-    cause = next((problems[name] for name in ("unit_missing", "not_evnode", "unit_inactive") if name in problems), None)
+    cause = next((problems[name] for name in ("unit-missing", "not-evnode", "unit-inactive") if name in problems), None)
     if cause is None or evidence.migrated or not evidence.sequencers:
         return
-    name, unit_state = evidence.sequencers[0], str(cause["found"])
+    name, unit_state = evidence.sequencers[0], cause.found
     chain_id = evidence.chain_id
     nodes = [
         node
@@ -105,7 +105,7 @@ def check_producer(evidence: Evidence) -> Iterator[CheckResult]:
         if not (chain_id and node["chain_id"]) or node["chain_id"] == chain_id
     ]
     supervised = [unit.removesuffix(".service") for unit in map(_system_unit, nodes) if unit]
-    issue = rule_of(cause)
+    issue = RULES[cause.id]
     if len(supervised) == 1:
         unit_state += f", but a node is running in {supervised[0]}.service"
         yield issue(name, _EXPECTED, unit_state, f"set evnode_service: {supervised[0]}")
@@ -141,7 +141,7 @@ SECOND_SEQUENCER = declare_rule(
 )
 
 
-def check_second_sequencers(evidence: Evidence) -> Iterator[CheckResult]:
+def check_second_sequencers(evidence: Evidence) -> Iterator[Finding]:
     """Check that no joiner produces blocks while the host in evnode_sequencer runs its node."""
     chain_id = evidence.chain_id
     is_active = evidence.sequencer and evidence.sequencer["active_state"] == "active"
@@ -182,7 +182,7 @@ P2P_ELSEWHERE = declare_rule(
 )
 
 
-def check_running_config(evidence: Evidence) -> Iterator[CheckResult]:
+def check_running_config(evidence: Evidence) -> Iterator[Finding]:
     """Check that the running node uses the node key, block store and P2P port of its present configuration."""
     name = evidence.sequencers[0] if evidence.sequencers else ""
     host, profile = evidence.sequencer_host, evidence.sequencer

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from itertools import permutations
 
 from .._config.timings import SEND, TimingError, duration_ms, first_poll_ms
-from .._findings.finding import WARN, CheckResult, declare_rule
+from .._findings.finding import WARN, Finding, declare_rule
 from .._run.members import quorum
 from .evidence import Evidence, raft_timings
 
@@ -42,7 +42,7 @@ DISTANT_QUORUM = declare_rule(
 )
 
 
-def check_quorum_latency(evidence: Evidence) -> Iterator[CheckResult]:
+def check_quorum_latency(evidence: Evidence) -> Iterator[Finding]:
     """Check for each member whether it could lead without the last block of a leader that has died."""
     try:
         limit_ms = first_poll_ms(duration_ms(raft_timings(evidence)[SEND]))

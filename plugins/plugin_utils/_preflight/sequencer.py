@@ -12,15 +12,15 @@ from collections.abc import Iterator
 from ...module_utils._system.host_port import host_of
 from ...module_utils._types.host_facts import KmsAccess
 from ...module_utils._types.profile import Profile
-from .._findings.finding import BLOCK, OK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._run.addresses import is_loopback
 from .._run.running_nodes import value
 from .evidence import Evidence
-from .sequencer_problems import rule_of
+from .sequencer_problems import findings_of
 
 # Not reported for a cluster: it may have lost its quorum, or be half started, and the run is there to repair it.
 _SINGLE_SEQUENCER_ONLY = frozenset(
-    {"raft_already_on", "unit_inactive", "rpc_silent", "chain_stalled", "block_time_missed"}
+    {"raft-already-on", "unit-inactive", "rpc-silent", "chain-stalled", "block-time-missed"}
 )
 
 
@@ -40,7 +40,7 @@ SEQUENCER = declare_rule(
 )
 
 
-def check_sequencer(evidence: Evidence) -> Iterator[CheckResult]:
+def check_sequencer(evidence: Evidence) -> Iterator[Finding]:
     """Check that the sequencer can be migrated."""
     name = evidence.sequencers[0] if evidence.sequencers else "the sequencer"
     profile = evidence.sequencer
@@ -51,28 +51,20 @@ def check_sequencer(evidence: Evidence) -> Iterator[CheckResult]:
             yield SEQUENCER_UNREAD(name, "a readable sequencer", reason)
         return
     overrides = evidence.options["overrides"]
-    problems = profile["problems"]
+    problems = findings_of(profile, name)
     for problem in problems:
-        identity = str(problem["id"])
-        if identity in _SINGLE_SEQUENCER_ONLY and evidence.migrated:
+        if problem.id in _SINGLE_SEQUENCER_ONLY and evidence.migrated:
             continue
-        if identity == "catchup_timeout" and str(overrides.get("node.catchup_timeout", "")) in ("0", "0s"):
+        if problem.id == "catchup-timeout" and str(overrides.get("node.catchup_timeout", "")) in ("0", "0s"):
             continue
-        if identity == "da_address_missing" and overrides.get("da.address"):
+        if problem.id == "da-address-missing" and overrides.get("da.address"):
             continue
-        finding, remedy = str(problem["found"]), str(problem["remedy"])
-        yield rule_of(problem)(
-            name,
-            "a sequencer that can be migrated",
-            finding,
-            remedy,
-            ends_with_restart=problem.get("ends_with_restart", False),
-        )
+        yield problem
     if not problems:
         wrapper, binary = profile["wrapper"], profile["binary"]
         without = f"; members start {binary} without {wrapper}" if wrapper else ""
         yield SEQUENCER(name, "a sequencer that can be migrated", f"it can{without}")
-    if any(problem["id"] in ("other_program", "ev_abci") for problem in problems):
+    if any(problem.id in ("other-program", "ev-abci") for problem in problems):
         return  # signer and settings are those of another kind of binary
     yield from _check_signer(evidence, profile, name)
     yield from _check_settings(evidence, profile, name)
@@ -90,7 +82,7 @@ SIGNER_LOCKED = declare_rule(
 SIGNER_OPENS = declare_rule("signer-opens", OK, why="The passphrase opens the signing key.")
 
 
-def _check_signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[CheckResult]:
+def _check_signer(evidence: Evidence, profile: Profile, name: str) -> Iterator[Finding]:
     signer = profile["signer"]
     proposer, address = profile["proposer_address"], signer["address"]
     if signer["type"] == "kms":
@@ -127,7 +119,7 @@ SIGNER_IN_KMS = declare_rule(
 )
 
 
-def _check_kms(evidence: Evidence) -> Iterator[CheckResult]:
+def _check_kms(evidence: Evidence) -> Iterator[Finding]:
     # The node may have credentials that the tool lacks, from its unit for example. The tool then fails on the
     # sequencer's host too, and a failure on a member is only a warning.
     origin = evidence.sequencer_host
@@ -191,7 +183,7 @@ RPC_EXPOSED = declare_rule(
 )
 
 
-def _check_settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[CheckResult]:
+def _check_settings(evidence: Evidence, profile: Profile, name: str) -> Iterator[Finding]:
     ports, problem_ids = profile["ports"], evidence.problem_ids
     raft_ports = [evidence.options["raft_port"], evidence.options["handover_port"]]
     for owner in ("p2p", "rpc"):
@@ -200,7 +192,7 @@ def _check_settings(evidence: Evidence, profile: Profile, name: str) -> Iterator
             yield RAFT_PORT_CLASH("all", f"two Raft ports beside the {owner} port", str(ports[owner]), message=message)
     namespaces = profile["namespaces"]
     answers = profile["node"]["height"] is not None
-    if answers and not namespaces["header"] and "namespace_missing" not in problem_ids and not evidence.migrated:
+    if answers and not namespaces["header"] and "namespace-missing" not in problem_ids and not evidence.migrated:
         yield NAMESPACE_UNKNOWN(name, "the DA namespaces in use", "not reported")
     peers = str(value(profile, "p2p.peers") or "")
     if re.search(r"\s", peers):
@@ -227,7 +219,7 @@ FORCED_INCLUSION = declare_rule(
 )
 
 
-def _check_forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[CheckResult]:
+def _check_forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[Finding]:
     """Warn if forced inclusion is on.
 
     A member that becomes leader again first reads every DA height since it last led, and produces no blocks until then.

@@ -19,7 +19,7 @@ from ...module_utils._types.readings import NO_ANSWER, Access, NodeAnswer, Probe
 from .._config.member_files import RAFT_SETTINGS
 from .._config.profile import Reading, proposer_of
 from .._config.unfit import BAD_FLAG, BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
-from .._findings.finding import BLOCK, RULES, WARN, Rule, declare_rule
+from .._findings.finding import ALL, BLOCK, RULES, WARN, Finding, declare_rule
 
 # Tolerance when the time of a file is compared with the start of a process: the start is known in whole seconds, and
 # counts from a boot time that clock corrections shift.
@@ -32,9 +32,16 @@ _MIN_OPEN_FILES = 4096
 _ONE_FILE = re.compile(r"/[^*?\[\\]*\Z")
 
 
-def rule_of(problem: Problem) -> Rule:
-    """Return the rule of a problem in a sequencer's profile, where its id has underscores."""
-    return RULES[str(problem["id"]).replace("_", "-")]
+def findings_of(profile: Profile | None, member: str = ALL) -> list[Finding]:
+    """Return the problems in a profile, which has them in the released format of sequencer_info."""
+    return [_as_finding(problem, member) for problem in profile["problems"]] if profile else []
+
+
+def _as_finding(problem: Problem, member: str) -> Finding:
+    rule, restarts = RULES[problem["id"].replace("_", "-")], problem.get("ends_with_restart", False)
+    return rule(
+        member, "a sequencer that can be migrated", problem["found"], problem["remedy"], ends_with_restart=restarts
+    )
 
 
 def checked_profile(reading: Reading, result: ProbeResult) -> Profile:
@@ -517,7 +524,7 @@ def _has_home(reading: Reading, probed: Probed) -> bool:
         causes = [BINARY_MISSING, BINARY_NOT_EXECUTABLE, OTHER_ACCOUNT]
         if reading.is_alone:  # preflight does not report a stopped cluster member
             causes.append(UNIT_INACTIVE)
-        if not any(rule_of(problem) in causes for problem in reading.problems):
+        if not any(RULES[_as_finding(problem, ALL).id] in causes for problem in reading.problems):
             override = "" if raw["wrapper"] else "set home in evnode_overrides (no restart), or "
             reading.add_problem(
                 HOME_UNKNOWN,

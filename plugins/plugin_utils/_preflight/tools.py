@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from ...module_utils._system.tools import install_command
 from ...module_utils._types.mode import Mode
-from .._findings.finding import BLOCK, WARN, CheckResult, declare_rule
+from .._findings.finding import BLOCK, WARN, Finding, declare_rule
 from .evidence import Evidence
 
 
@@ -53,7 +53,7 @@ TOOL_MISSING = declare_rule(
 )
 
 
-def missing_tools(evidence: Evidence, name: str) -> Iterator[CheckResult]:
+def missing_tools(evidence: Evidence, name: str) -> Iterator[Finding]:
     """Report the tools that a host lacks, in one result for each severity."""
     host = evidence.answering[name]
     missing = {tool for tool, path in host["tools"].items() if path is None}

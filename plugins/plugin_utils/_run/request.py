@@ -27,6 +27,7 @@ from ...module_utils._system.errors import HaError
 from .rules import RULES
 from .run import Run
 from .specs import PASSED_ON, SettingError, describe_unknown_setting, specs
+from .vault import Verbatim
 
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
@@ -45,7 +46,7 @@ _HOST_AND_PORT = re.compile(r"([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}")
 _COLLECTION = Path(__file__).resolve().parents[3]
 
 
-def request(run: Run) -> dict[str, t.Any]:
+def request(run: Run) -> Verbatim[dict[str, t.Any]]:
     """Return ``tags``, the stages or the action to run (``all`` by default), and a ``warning``.
 
     ``facts``: whether settings use host facts, which then have to be gathered. ``plans_alone``: whether only the tag

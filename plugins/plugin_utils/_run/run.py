@@ -19,6 +19,12 @@ from .chain import ChainFacts
 from .results import HostVariables, TaskResults
 from .settings import Settings
 
+TAG_COMMANDS: Mapping[str, str] = {
+    "migrate": "the playbook without tags",
+    **{tag: f"--tags {tag}" for tag in ("rebuild", "remove", "restart", "status", "verify")},
+}
+"""How a message names each command if the operator's command line is unknown."""
+
 
 class Tags(t.NamedTuple):
     """``given``: on the command line, or by a playbook that stands for a tag. ``selected``: as the first task of the
@@ -51,7 +57,7 @@ class Run:
         needs: Mapping[str, str] = MappingProxyType({}),
         uses: Mapping[str, str] = MappingProxyType({}),
         values: Mapping[str, t.Any] = MappingProxyType({}),
-        commands: Mapping[str, str] = MappingProxyType({}),
+        commands: Mapping[str, str] = TAG_COMMANDS,
     ) -> None:
         self.needs, self.values, self.commands = needs, values, commands
         self._variables, self._task_tags = variables or {}, task_tags

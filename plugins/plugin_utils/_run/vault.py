@@ -20,6 +20,11 @@ from ...module_utils._node.flags import HIDDEN
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _LONG = 6
+_T = t.TypeVar("_T")
+_VERBATIM = object()
+
+Verbatim = t.Annotated[_T, _VERBATIM]
+"""A value that later tasks act on, such as a host name or a path. Masking would make it unusable."""
 
 
 def plain(value: t.Any) -> t.Any:
@@ -104,3 +109,11 @@ class Hider:
         if isinstance(data, t.Mapping):
             return {key: self(value) for key, value in data.items()}
         return [self(value) for value in data] if isinstance(data, (list, tuple)) else data
+
+
+def mask_result(result: Mapping[str, t.Any], kind: t.Any, hide: Hider) -> dict[str, t.Any]:
+    """Return a result in which everything is masked that its type ``kind`` does not declare ``Verbatim``."""
+    fields = t.get_type_hints(kind, include_extras=True) if t.is_typeddict(kind) else {}
+    return {
+        key: value if _VERBATIM in t.get_args(fields.get(key, kind)) else hide(value) for key, value in result.items()
+    }

@@ -17,17 +17,23 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, da, discovery
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import published
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, da, discovery, origin
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import history
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types import strays
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.backup import DaScan
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.config import OnDisk
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.da import DaAccess
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.host_facts import (
     HostFacts,
     PortProbe,
+    Refusal,
     RttMeasurement,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.readings import ProbeResult, Raw
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Fork, History, Status
 from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, node_status_info, rtt_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
@@ -134,3 +140,20 @@ def test_sequencer_info_and_config_info(tmp_path: Path, state: str) -> None:
         raw["unit"], config_dir=str(tmp_path / "etc"), state_dir=str(tmp_path / "state"), host=fake.host
     )
     assert list(mismatches(on_disk, OnDisk)) == []
+
+
+@pytest.mark.parametrize(
+    ("on_host", "as_json"),
+    [
+        *(
+            (getattr(origin, name), getattr(strays, name))
+            for name in ("Process", "Mount", "PublishedPort", "Container", "Origin")
+        ),
+        (history.Fork, Fork),
+        (history.History, History),
+        (published.Scan, DaScan),
+        (as_account.Refusal, Refusal),
+    ],
+)
+def test_an_object_of_the_host_code_has_the_keys_of_its_json_form(on_host, as_json) -> None:
+    assert on_host.__annotations__.keys() == fields(as_json).keys()

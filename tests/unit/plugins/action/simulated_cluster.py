@@ -107,6 +107,7 @@ class Host:
             "provisioned": self.provisioned,
             "process": str(self.started),
             "restart": self.restart,
+            "has_newer_files": bool(self.restart),
             "original": original and original.decode(),
             "applied": applied and applied.decode(),
             "raft": self.texts("raft"),

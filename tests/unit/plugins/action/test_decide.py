@@ -67,7 +67,7 @@ ARGUMENTS = {
     for path in [*sorted((ROOT / "roles").glob("*/tasks/*.yml")), ROOT / "roles/restart/tasks/member.yml"]
     for given in arguments(yaml.safe_load(path.read_text(encoding="utf-8")))
 }
-"""The arguments of the last task that requests each decision. The tests of `peers_in_sync` use the rolling restart's."""
+"""The arguments of the last task that requests each decision. For `peers_in_sync`, the rolling restart's."""
 
 
 def run_decision(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.Any) -> dict[str, t.Any]:
@@ -615,7 +615,7 @@ def test_fingerprint_covers_every_setting_that_changes_a_run(setting: str) -> No
     assert (changed_value != first) is (bool(RULES[setting].planned) or own_facts)
     if changed_value != first:
         refused = {name: {**variables, "evnode_approved_plan": first} for name, variables in changed.items()}
-        for about in ("plan", "start"):
+        for about in ("plan", "approval"):
             assert "Nothing was changed" in run_decision(about, refused, **chain_of(refused))["msg"]
 
 
@@ -641,7 +641,7 @@ def test_every_setting_has_rules() -> None:
     assert sorted(RULES) == sorted(specs())
 
 
-@pytest.mark.parametrize("about", ["plan", "start"])
+@pytest.mark.parametrize("about", ["plan", "approval"])
 def test_there_is_no_plan_for_a_unit_without_a_node(about: str) -> None:
     problem = {"id": "unit_missing", "found": "systemd knows no unit evnode.service", "remedy": ""}
     hosts = discovered_hosts(node_1={**PROFILE, "mode": "absent", "problems": [problem]}, node_2={}, node_3={})
@@ -653,7 +653,16 @@ def status(height: int, **more: t.Any) -> dict[str, t.Any]:
         str(at): {"hash": f"h{at}", "parent": f"h{at - 1}", "time_ns": at, "header_digest": f"d{at}"}
         for at in range(1, height + 1)
     }
-    return {"height": height, "raft": True, "leader": False, "headers": headers, "reasons": {}, "read_at": 9.0, **more}
+    return {
+        "height": height,
+        "raft": True,
+        "raft_index": 9,
+        "leader": False,
+        "headers": headers,
+        "reasons": {},
+        "read_at": 9.0,
+        **more,
+    }
 
 
 def verified(height: int, *, earlier: int | None = 5, receipt: t.Any = None, **more: t.Any) -> dict[str, t.Any]:

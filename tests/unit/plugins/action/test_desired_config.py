@@ -20,7 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.changes import config_states
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import is_generated
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.settings import Settings
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, CONFIG, RECORD, YAML, Cluster
 
@@ -205,7 +205,7 @@ def test_a_vaulted_value_stays_masked_after_it_has_left_the_inventory(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as vault:
-        vault.setattr(Run, "hide", Hider(["https://da/hush"]))
+        vault.setattr(Settings, "hide", Hider(["https://da/hush"]))
         cluster.set(evnode_config_overrides={"da.address": "https://da/hush"})
         cluster.apply(restarts_leader=True)
     cluster.set(evnode_config_overrides={})
@@ -213,10 +213,10 @@ def test_a_vaulted_value_stays_masked_after_it_has_left_the_inventory(
 
 
 def test_the_diff_masks_a_vaulted_value_that_is_replaced(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Run, "hide", Hider(["https://da/hush-old"]))
+    monkeypatch.setattr(Settings, "hide", Hider(["https://da/hush-old"]))
     cluster.set(evnode_config_overrides={"da.address": "https://da/hush-old"})
     cluster.apply(restarts_leader=True)
-    monkeypatch.setattr(Run, "hide", Hider(["https://da/hush-new"]))
+    monkeypatch.setattr(Settings, "hide", Hider(["https://da/hush-new"]))
     cluster.set(evnode_config_overrides={"da.address": "https://da/hush-new"})
     before = cluster.hosts["m2"].config_info()["raft"]["yaml"]
     monkeypatch.setattr(
@@ -234,10 +234,10 @@ def test_the_diff_masks_a_vaulted_value_that_is_replaced(cluster: Cluster, monke
 def test_the_diff_masks_vaulted_application_flags_that_are_replaced(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, old: list[str]
 ) -> None:
-    monkeypatch.setattr(Run, "hide", Hider(["https://a/hush-old"]))
+    monkeypatch.setattr(Settings, "hide", Hider(["https://a/hush-old"]))
     cluster.set(evnode_application_flags=[*old, "--limit=7"])
     cluster.apply(restarts_leader=True)
-    monkeypatch.setattr(Run, "hide", Hider([]))
+    monkeypatch.setattr(Settings, "hide", Hider([]))
     cluster.set(evnode_application_flags=["--limit=7"])
     before = base64.b64encode(cluster.hosts["m2"].files[f"{CONFIG}/raft/args.env"]).decode()
     monkeypatch.setattr(
@@ -264,7 +264,7 @@ def test_the_diff_masks_vaulted_application_flags_that_are_replaced(
 def test_a_vaulted_setting_is_on_no_command_line(
     monkeypatch: pytest.MonkeyPatch, secret: str, settings: dict[str, t.Any]
 ) -> None:
-    monkeypatch.setattr(Run, "hide", Hider([secret]))
+    monkeypatch.setattr(Settings, "hide", Hider([secret]))
     cluster = Cluster([*ARGUMENTS, "--evnode.da.address=http://old"])
     cluster.set(**settings)
     cluster.migrate().apply(restarts_leader=True)

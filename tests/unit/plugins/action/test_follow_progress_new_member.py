@@ -66,10 +66,10 @@ def test_an_idle_chain_gets_a_warning(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "too idle to check" in bench.lines[-1]
 
 
-@pytest.mark.parametrize(("reason", "passes"), [("datastore: key not found", True), ("timed out", False)])
-def test_a_pruned_target_block_is_not_waited_for(monkeypatch: pytest.MonkeyPatch, reason: str, passes: bool) -> None:
+@pytest.mark.parametrize(("missing", "passes"), [([100], True), (None, False)])
+def test_a_pruned_target_block_is_not_waited_for(monkeypatch: pytest.MonkeyPatch, missing, passes: bool) -> None:
     result, _bench = sync(
-        monkeypatch, lambda poll, _args: {"height": 300 + poll, "reasons": {"headers.100": reason}}, target_hash="h100"
+        monkeypatch, lambda poll, _args: {"height": 300 + poll, "missing_blocks": missing}, target_hash="h100"
     )
     assert ("failed" not in result) is passes
 

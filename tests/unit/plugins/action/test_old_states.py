@@ -35,7 +35,7 @@ def refusal(about: str, chain: dict[str, t.Any], **registered: t.Any) -> str:
         pytest.param({**RAFT, "cluster": 1}, id="snapshot-of-an-earlier-cluster"),
     ],
 )
-@pytest.mark.parametrize("about", ["start", "rollback"])
+@pytest.mark.parametrize("about", ["approval", "rollback"])
 def test_host_with_stale_state_is_reported_and_nothing_is_done(sequencer: dict[str, t.Any], about: str) -> None:
     newer = {**RAFT, "cluster": sequencer["cluster"] + 1}
     chain = chain_of(sequencer, newer, newer)

@@ -163,7 +163,7 @@ def test_a_full_node_is_compared(monkeypatch: pytest.MonkeyPatch, node: Node, ex
         with pytest.raises(BackupError, match=expected):
             full_nodes.compare(node.address, restored)
     else:
-        assert full_nodes.compare(node.address, restored).height == expected
+        assert full_nodes.compare(node.address, restored)["height"] == expected
 
 
 def test_a_backup_of_another_chain_with_the_same_id_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,6 +10,7 @@ import re
 
 import pytest
 
+import lab.docs  # noqa: F401  imports every module that declares rules
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import (
     BLOCK,
     OK,

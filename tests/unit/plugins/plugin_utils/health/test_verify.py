@@ -47,6 +47,7 @@ def member(number: int, height: int = TOP) -> dict[str, t.Any]:
         "headers": {str(h): header(h) for h in range(SEAM, height + 1)},
         "namespaces": {"header": "aa", "data": "bb"},
         "raft": True,
+        "raft_index": 9,
         "leader": number == 1,
         "node_id": f"node-{number}",
         "peer_id": f"12D3KooW{number}",

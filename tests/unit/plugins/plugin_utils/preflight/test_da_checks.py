@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_clien
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import node_yaml
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, CheckResult, merge_equal
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, Finding, merge_equal
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da import check_da_health, check_node
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.da import check_da
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.addresses import host_and_port
@@ -34,9 +34,7 @@ PROGRESS = {
 }  # fmt: skip
 
 
-def preflight(
-    changes: t.Mapping[str, t.Mapping[str, object]], ports: t.Any = None, **options: t.Any
-) -> list[CheckResult]:
+def preflight(changes: t.Mapping[str, t.Mapping[str, object]], ports: t.Any = None, **options: t.Any) -> list[Finding]:
     """Return the findings, with these changes to the probe result of each member or of ``all``."""
     readings: t.Any = {
         name: {"access": {**ACCESS, **SERVED, **changes.get("all", {}), **changes.get(name, {})}} for name in NAMES
@@ -50,7 +48,7 @@ def preflight(
     return [verdict for verdict in merge_equal(check_da(evidence)) if verdict.severity != OK]
 
 
-def summary(verdicts: list[CheckResult]) -> list[tuple[str, str, str]]:
+def summary(verdicts: list[Finding]) -> list[tuple[str, str, str]]:
     return [(verdict.id, verdict.severity, verdict.member) for verdict in verdicts if verdict.severity != OK]
 
 
@@ -121,7 +119,7 @@ def test_every_scheme_of_ev_node_has_a_default_port(address: str, port: int) -> 
     assert host_and_port(address) == ("da", port)
 
 
-def health(changes: t.Mapping[str, t.Mapping[str, object]], settings: t.Any = None) -> list[CheckResult]:
+def health(changes: t.Mapping[str, t.Mapping[str, object]], settings: t.Any = None) -> list[Finding]:
     statuses: t.Any = {
         name: {
             "height": 1000,

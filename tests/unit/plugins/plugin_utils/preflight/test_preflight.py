@@ -1121,7 +1121,7 @@ def test_every_check_runs() -> None:
         for module in modules
         for name, function in vars(module).items()
         if not name.startswith("_")
-        and getattr(function, "__annotations__", None) == {"evidence": "Evidence", "return": "Iterator[CheckResult]"}
+        and getattr(function, "__annotations__", None) == {"evidence": "Evidence", "return": "Iterator[Finding]"}
     }
     assert checks == {*preflight._CHECKS, *preflight._SEQUENCER_CHECKS, producer.check_producer}
 

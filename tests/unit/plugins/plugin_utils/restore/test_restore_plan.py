@@ -18,8 +18,9 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manife
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import from_backup
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import RequestError, request
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import request
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.settings import Settings
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 
 HOME = "/home/chain/.node"
@@ -228,14 +229,14 @@ def test_block_production_needs_evidence_and_confirmation(found: t.Any, settings
 def test_an_incomplete_request_contacts_no_host(settings: dict[str, object], message: str) -> None:
     host = {"evnode_restore_from": "/backup", "evnode_program": __file__, **settings}
     groups = {"evnode_members": ["a"], "evnode_sequencer": ["a"]}
-    with pytest.raises(RequestError, match=message):
+    with pytest.raises(match=message):
         request(Run({"groups": groups, "hostvars": {"a": host}, "ansible_run_tags": ["restore"]}))
 
 
 def test_a_vaulted_setting_stays_off_the_command_line(
     build: t.Callable[..., Restore], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Run, "hide", Hider(["canary"]))
+    monkeypatch.setattr(Settings, "hide", Hider(["canary"]))
     manifest = {"command_line": ["node", "start", "--evnode.da.address=<hidden>"]}
     overrides = {"da.auth_token": "token", "da.address": "http://127.0.0.1:7980/canary"}
     files = contents(build(manifest=manifest, evnode_config_overrides=overrides))

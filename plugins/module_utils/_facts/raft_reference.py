@@ -1,0 +1,54 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Find the Raft index that a member must have to be in sync, without a second reading of all members."""
+
+from __future__ import annotations
+
+import concurrent.futures
+import re
+import typing as t
+
+from .._node.raft_probe import RaftMember, RaftProbeError, query_member
+from .._system.files import read_bytes
+from .._system.paths import CONFIG_DIR
+from .._system.trusted_path import TrustedPath, join
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+
+
+def read_peers(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> list[str]:
+    """Return the other members' Raft addresses. The collection generates this file in block style, and root owns it."""
+    text = (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
+    peers = re.search(r"^raft:\n(?: .*\n)*? +peers:(.*)", text, re.MULTILINE)
+    return re.findall(r"@([\w.:\[\]-]+:\d+)", peers[1]) if peers else []
+
+
+def wait_for_reference(address: str, peers: t.Sequence[str], timeout: float, clock: Clock = SYSTEM_CLOCK) -> int | None:
+    """Return the peers' last index, once the member at ``address`` has it or after the timeout.
+
+    None if no peer responds, 0 if none is known.
+    """
+    if not peers:
+        return 0
+    with concurrent.futures.ThreadPoolExecutor(len(peers)) as pool:
+        responses = [(peer.term, peer.last_index) for peer in pool.map(_query, peers) if peer]
+    if not responses:
+        return None
+    # The log of a deposed leader may be longer, with entries that will never be committed.
+    _term, index = max(responses)
+    wait_until(
+        lambda: _query(address),
+        lambda own: not own or own.last_index >= index,
+        timeout=timeout,
+        interval=0.1,
+        clock=clock,
+    )
+    return index
+
+
+def _query(address: str) -> RaftMember | None:
+    try:
+        return query_member(address)
+    except RaftProbeError:
+        return None

@@ -1,0 +1,204 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decide whether a member is in sync: whether it counts towards the quorum, and could take over from the leader.
+
+``status``, ``verify`` and the gates all ask ``why_not_in_sync``. They differ only in how they find the chain's tip.
+"""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Collection, Mapping
+
+from ...module_utils._types.mode import Mode
+from ...module_utils._types.status import Status
+from .._findings.finding import BLOCK, DEGRADED, OK, Finding, declare_rule
+from .._run.running_nodes import MAX_LAG, block_age_s, block_times, height_of
+
+# A block that was produced this shortly before a member was read may not have reached it yet.
+_PROPAGATION_S = 1.0
+REPLACE_HINT = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
+CHECK_JOURNAL = "Check the node's journal on that host."
+STOPPED = "member-stopped"
+NOT_RESPONDING = "does not respond as a Raft member"
+
+MEMBER_SILENT = declare_rule(
+    "member-silent",
+    BLOCK,
+    why="A member whose node does not respond cannot take over if the leader fails.",
+    evidence="the node's RPC.",
+    message="The node's status could not be read: {found}",
+    remedy="check the journal of the node's unit on this host, then run verify again",
+)
+
+FOLLOWER_LAGS = declare_rule(
+    "follower-lags",
+    BLOCK,
+    OK,
+    why="A member that does not catch up must not become the leader.",
+    evidence=f"its height is more than {MAX_LAG} blocks behind the latest block that existed when it was read.",
+    remedy="search its journal for 'failed to sync'. Do not let it become the leader until it has caught up",
+)
+
+EXECUTION_SILENT = declare_rule(
+    "execution-silent",
+    BLOCK,
+    why="Without its execution client, a member can neither produce nor sync blocks.",
+    evidence="the client's JSON-RPC, queried on its own host.",
+    message="The execution client does not respond: {found}",
+    remedy="check the execution client's unit and journal. Without it, this member can neither produce nor sync blocks",
+)
+EXECUTION_BEHIND = declare_rule(
+    "execution-behind",
+    BLOCK,
+    why="The execution client is not importing its node's blocks, or syncs from its own peers.",
+    evidence="the client's latest block, compared with the node's. The limit is one block in preflight, and "
+    f"{MAX_LAG} blocks in `verify`.",
+    remedy="check the Engine API connection and the JWT secret between the node and its execution client",
+)
+
+
+NOT_JOINED = declare_rule(
+    "not-joined",
+    BLOCK,
+    why="A member that is not configured for its cluster does not rejoin it after a restart.",
+    evidence="the mode link.",
+    remedy="run the playbook without tags",
+)
+CRASH_LOOP = declare_rule(
+    "crash-loop",
+    BLOCK,
+    why="A node that keeps crashing responds for a moment after each start, but cannot take over.",
+    evidence="the count of crashes that the member's unit keeps.",
+    remedy="check the node's journal, and see docs/troubleshoot/outage.md#crash-loop",
+)
+RAFT_SILENT = declare_rule(
+    "raft-silent",
+    BLOCK,
+    why="A member that does not respond on its Raft port does not count towards the quorum.",
+    evidence="a request to that port, from the member's own host.",
+    remedy="check the node's journal",
+)
+RAFT_LOG_BEHIND = declare_rule(
+    "raft-log-behind",
+    BLOCK,
+    why="A member without the whole Raft log does not count towards the quorum, even if it gets every block over P2P.",
+    evidence="its last Raft index, compared with the one that the other members reported just before.",
+    remedy="check that the members reach each other on the Raft port, and read the node's journal",
+)
+
+
+class Tip(t.NamedTuple):
+    """The last Raft log entry and the last block that existed before a member was read."""
+
+    raft_index: int
+    height: int
+
+
+def tip_of(earlier: Collection[Status]) -> Tip:
+    """Return the tip from readings that had all finished before the members were read again."""
+    return Tip(
+        max((status["raft_index"] or 0 for status in earlier), default=0), max(map(height_of, earlier), default=0)
+    )
+
+
+def tip_before(status: Status, statuses: Mapping[str, Status]) -> Tip:
+    """Return the tip for one of several members that were read at the same time, in an unknown order."""
+    raft_index, height = tip_of(statuses.values())
+    # Its host has asked the other Raft ports first. A member that reaches none of them is cut off.
+    if status["reference_index"] is not None:
+        raft_index = status["reference_index"]
+    profile = status.get("profile")
+    age_s, block_time_s = block_age_s(status), (profile["block_time_s"] if profile else None) or 1.0
+    # A member with a recent block may merely have been read first.
+    if age_s is not None and age_s <= MAX_LAG * block_time_s + _PROPAGATION_S:
+        read_ns = (status["read_at"] - _PROPAGATION_S) * 1e9
+        height = max((int(block) for block, time_ns in block_times(statuses).items() if time_ns <= read_ns), default=0)
+    return Tip(raft_index, height)
+
+
+def why_not_in_sync(name: str, status: Status, tip: Tip, commands: Mapping[str, str]) -> Finding | None:
+    """Return the main reason why a member is not in sync, None if it is. Its ``found`` is a short form for lists.
+
+    It needs every Raft log entry, and nearly every block in both its node and its execution client. ev-node elects a
+    leader by its Raft log only, but a leader whose client lags produces no blocks.
+    """
+    return (
+        _unit_problem(name, status, commands)
+        or _node_problem(name, status, tip)
+        or client_problem(name, status, tip.height)
+    )
+
+
+def _finding(identity: str, name: str, found: str, message: str, remedy: str) -> Finding:
+    return Finding(identity, DEGRADED, name, message, remedy, "a member in sync", found)
+
+
+def not_joined(name: str, commands: Mapping[str, str]) -> Finding:
+    message = f"{name} is a member of the Raft cluster, but is not configured to run in it."
+    return _finding(NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {commands['migrate']}")
+
+
+def _unit_problem(name: str, status: Status, commands: Mapping[str, str]) -> Finding | None:
+    rebuild = f"{commands['rebuild']} -e evnode_rebuild={name}"
+    if status["mode"] == Mode.ABSENT:
+        message = f"{name} is a member of the Raft cluster, but its host has no node."
+        return _finding(NOT_JOINED.id, name, "has no node", message, REPLACE_HINT)
+    if status["mode"] not in (Mode.RAFT, None) or status["raft"] is False:
+        return not_joined(name, commands)
+    if cause := status["reasons"].get("start"):
+        remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
+        return _finding("cannot-start", name, "cannot start", f"{name} cannot start: {cause.rstrip('.')}.", remedy)
+    if status["crashes"]:
+        message = f"{name} is in a crash loop: its node has crashed {status['crashes']} times in a row."
+        remedy = f"{CHECK_JOURNAL} If its data is damaged, run {rebuild} (see docs/troubleshoot/outage.md#crash-loop)"
+        return _finding(CRASH_LOOP.id, name, "in a crash loop", message, remedy)
+    if status["unit_active"] is False:
+        remedy = f"{CHECK_JOURNAL} To start it, run {commands['migrate']}"
+        return _finding(STOPPED, name, NOT_RESPONDING, f"{name} is stopped.", remedy)
+    return None
+
+
+def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:
+    height, index, errors = status["height"], status["raft_index"], status["reasons"]
+    check_port = f"Check that the other members reach its Raft port. {CHECK_JOURNAL}"
+    if height is None and index is not None:
+        message = f"{name} is running, but has not found a leader yet."
+        return _finding(MEMBER_SILENT.id, name, NOT_RESPONDING, message, check_port)
+    if height is None or status["raft"] is None:
+        message = f"{name} does not respond: {errors.get('height') or errors.get('raft', 'no answer')}."
+        return _finding(MEMBER_SILENT.id, name, NOT_RESPONDING, message, CHECK_JOURNAL)
+    if index is None:
+        cause = f": {errors['raft_index']}" if "raft_index" in errors else ""
+        message = f"{name} does not respond on its Raft port, so it does not count towards the quorum{cause}."
+        return _finding(RAFT_SILENT.id, name, NOT_RESPONDING, message, CHECK_JOURNAL)
+    if tip.height - height > MAX_LAG:
+        message = f"{name} is {tip.height - height} blocks behind."
+        remedy = f"If it does not catch up: {CHECK_JOURNAL.lower()}"
+        return _finding(FOLLOWER_LAGS.id, name, f"height {height} of {tip.height}", message, remedy)
+    if index < max(tip.raft_index, 1):
+        found = f"Raft index {index} of {tip.raft_index}"
+        message = f"{name} lacks Raft log entries ({found}), so it does not count towards the quorum."
+        return _finding(RAFT_LOG_BEHIND.id, name, found, message, check_port)
+    return None
+
+
+def client_problem(name: str, status: Status, tip_height: int = 0) -> Finding | None:
+    """Return why the execution client of a responding node could not build the next block; None if it can."""
+    client, errors = status["execution"], status["reasons"]
+    if status["height"] is None:
+        return None
+    height = max(status["height"], tip_height)
+    if "execution" in errors:
+        rule, found, detail = EXECUTION_SILENT, "does not respond", f"does not respond: {errors['execution']}"
+    elif client and client["syncing"]:
+        rule, found, detail = EXECUTION_BEHIND, "syncs from peers", "is syncing from peers instead of from its node"
+    elif client and height - client["height"] > MAX_LAG:
+        found = f"at height {client['height']} of {height}"
+        rule, detail = EXECUTION_BEHIND, f"is {height - client['height']} blocks behind"
+    else:
+        return None
+    remedy = "Check the client's unit and journal."
+    return _finding(rule.id, name, f"execution client {found}", f"Its execution client {detail}.", remedy)
