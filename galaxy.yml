@@ -39,6 +39,7 @@ build_ignore:
   - molecule
   - pyproject.toml
   - reports
-  - requirements*.txt
+  - requirements
+  - requirements.txt
   - tests
   - "*.tar.gz"
