@@ -8,7 +8,6 @@ action_groups:
     - adopt
     - backup
     - binary_export
-    - config_info
     - da_info
     - decide
     - follow_progress

@@ -45,6 +45,19 @@ class Outcome:
         """Return a column of the recap, such as `changed`, `failed` or `unreachable`, summed over all hosts."""
         return sum(counts.get(column, 0) for counts in self.recap.values())
 
+    def module_calls(self) -> list[str]:
+        """Return the task of each module call in a run with -vvv. A task's polls of one node count once."""
+        calls, sections = (
+            [],
+            re.split(r"^(?=TASK \[)", self.log.read_text(encoding="utf-8", errors="replace"), flags=re.M),
+        )
+        for section in sections[1:]:
+            modules = re.findall(r"Using module file \S+/(\w+)\.py", section)
+            is_polling = set(modules) == {"node_status_info"}
+            count = len(set(re.findall(r"<(\S+)> ESTABLISH SSH", section))) if is_polling else len(modules)
+            calls += tasks(section) * count
+        return calls
+
     def tail(self, lines: int = 60) -> str:
         """Return the last lines of the log, for the message of a failed test."""
         output = self.log.read_text(encoding="utf-8", errors="replace").splitlines()

@@ -106,6 +106,17 @@ def test_cluster_continues_at_the_next_block(lab: Settings, migration: Migration
     assert history.cluster_problems(lab, migration.n, migration.hash) == []
 
 
+def test_a_migration_and_status_need_few_module_calls(
+    controller: Controller, migration: Migration, note: Callable[[str], None]
+) -> None:
+    """Run time follows the number of calls, which does not depend on the machine's load."""
+    status = controller.run("healthy", "--tags", "status", "-vvv")
+    assert status.code == 0, status.errors()
+    assert len(status.module_calls()) == 3
+    assert 0 < len(migration.outcome.module_calls()) <= 66
+    note(f"module calls of the migration: {len(migration.outcome.module_calls())}")
+
+
 def test_the_report_shows_the_handover(controller: Controller, migration: Migration) -> None:
     reports = {path: json.loads(path.read_text(encoding="utf-8")) for path in controller.reports.glob("*.json")}
     (path,) = [path for path, report in reports.items() if report["handovers"]]
@@ -229,10 +240,11 @@ def test_run_without_tags_updates_old_drop_in_and_starts_stopped_member(
 
 def test_a_second_run_changes_nothing(lab: Settings, controller: Controller, migration: Migration) -> None:
     before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
-    outcome = controller.run("again")
+    outcome = controller.run("again", "-vvv")
     assert outcome.code == 0, outcome.errors()
     assert outcome.count("changed") == 0
     assert "Already migrated" in outcome.text
+    assert 0 < len(outcome.module_calls()) <= 15
     assert before.changes() == []
 
 
@@ -331,8 +343,9 @@ def test_rollback_keeps_every_block(
     assert tip and tip > migration.n
     history.wait_for_height(lab, tip)
     blocks = history.blocks(lab, lab.hosts[0], 1, tip)
-    outcome = controller.run("rollback", "--tags", "rollback")
+    outcome = controller.run("rollback", "--tags", "rollback", "-vvv")
     assert outcome.code == 0, outcome.errors()
+    assert 0 < len(outcome.module_calls()) <= 24
     assert "The single sequencer is producing blocks on node-1." in outcome.text
     assert history.single_problems(lab, blocks, cluster=True) == []
     downtime = history.max_block_gap_s(lab, lab.hosts[0], tip)

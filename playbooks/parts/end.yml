@@ -8,7 +8,7 @@
   tasks:
     - name: "Skip: this run holds no lock"
       ansible.builtin.meta: end_play
-      when: not (discovery_chain | default({})).changes | default(false)
+      when: not (discovery_chain | default({})).changes | default(false) or plan_inspection.is_up_to_date | default(false)
     - name: Release the run lock
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.lock

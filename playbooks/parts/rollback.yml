@@ -33,10 +33,11 @@
         - name: Run the rollback
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.rollback
-        - name: Release the run lock
+        - name: Release the run lock on members that were not cleaned up
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.lock
             tasks_from: release.yml
+          when: rollback_left.changes is not defined
         - name: Report the result of the rollback
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.rollback

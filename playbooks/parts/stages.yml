@@ -40,6 +40,24 @@
   ansible.builtin.import_playbook: plan.yml
   tags: [plan, prepare]
 
+- name: Check the running cluster
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  ignore_unreachable: true # the run lock then fails on that host
+  tags: [plan]
+  tasks:
+    - name: "Skip: this run has work to do, or only shows the plan"
+      ansible.builtin.meta: end_play
+      when: >-
+        not discovery_chain.changes or discovery_chain.state != 'cluster' or discovery_chain.starting | length > 0
+        or node_config_checked.states | length != groups['evnode_members'] | length
+    - name: Inspect the members
+      ansible.builtin.import_role:
+        name: evnode.sequencer_ha.plan
+        tasks_from: inspect.yml
+
 - name: Acquire the run lock
   hosts: evnode_members
   strategy: ansible.builtin.linear
@@ -50,6 +68,9 @@
     - name: "Skip: this run changes nothing"
       ansible.builtin.meta: end_play
       when: not (discovery_chain | default({})).changes | default(false) # status alone does not run discovery
+    - name: "Skip: the cluster is up to date"
+      ansible.builtin.meta: end_play
+      when: plan_inspection.is_up_to_date | default(false)
     - name: Check the plan approval and acquire the run lock
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml
@@ -105,6 +126,9 @@
     - name: "Skip: there is no complete cluster yet"
       ansible.builtin.meta: end_play
       when: discovery_chain.state != 'cluster'
+    - name: "Skip: the cluster is up to date"
+      ansible.builtin.meta: end_play
+      when: plan_inspection.is_up_to_date | default(false)
     - name: Compare the passphrases and the JWT secrets
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml
@@ -153,6 +177,9 @@
   ignore_unreachable: true # a membership change rolls back the old cluster here
   tags: [config]
   tasks:
+    - name: "Skip: the cluster is up to date"
+      ansible.builtin.meta: end_play
+      when: plan_inspection.is_up_to_date | default(false)
     - name: Write or restore the configuration
       block:
         - name: Write the configuration without a restart
@@ -277,6 +304,9 @@
   become: true
   tags: [finalize]
   tasks:
+    - name: "Skip: the cluster is up to date"
+      ansible.builtin.meta: end_play
+      when: plan_inspection.is_up_to_date | default(false)
     - name: Write the final configuration and restart the followers
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml

@@ -15,8 +15,8 @@ from ansible.plugins.action import ActionBase
 from ..plugin_utils._action.remote import send
 from ..plugin_utils._output import live as _live
 
-# Seconds between two polls, and between two printed lines if there is no progress line.
-_INTERVAL, _SAY = 2.0, 30.0
+# Seconds between two polls, min and max, and between two printed lines if there is no progress line.
+_INTERVAL, _MAX_INTERVAL, _SAY = 2.0, 10.0, 30.0
 # A member within this many blocks of the newest one is at the tip, because the chain grows while it is polled.
 TIP = 2
 # Seconds without a new block after which a follower counts as stuck.
@@ -98,6 +98,12 @@ class SyncProgress:
             return None
         (then, low), (now, high) = self._seen[0], self._seen[-1]
         return (high - low) / (now - then) if now > then else None
+
+    def poll_interval_s(self) -> float:
+        """Return the time until the next poll. Each costs the follower a second of CPU, so a long sync gets fewer."""
+        rate = self.rate()
+        time_left_s = (self.target - (self.height or 0)) / rate if rate else 0
+        return min(max(time_left_s / 2, _INTERVAL), _MAX_INTERVAL)
 
     def _line(self) -> str:
         height = self.height or 0
@@ -229,8 +235,8 @@ class ActionModule(ActionBase):
                     f"{follow.state()}. Allow more time, or check the node's log.",
                 )
                 break
-            remaining_s = started + args["timeout"] - now if args["timeout"] else _INTERVAL
-            self._clock.sleep(min(_INTERVAL, max(0.0, remaining_s)))
+            remaining_s = started + args["timeout"] - now if args["timeout"] else _MAX_INTERVAL
+            self._clock.sleep(min(follow.poll_interval_s(), max(0.0, remaining_s)))
         if checks and not result.get("failed"):
             result.update(self._unlinked_blocks(args["unit"], checks.unlinked_heights, variables))
         result.update(changed=False, height=follow.height, target=follow.target, seconds=round(now - started, 3))

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 
 from ansible.plugins.action import ActionBase
@@ -12,10 +13,15 @@ from ..module_utils._member.member import addresses_of
 from ..module_utils._node.flags import mask_environment
 from ..module_utils._node.host_address import rewrite_for_host
 from ..module_utils._system.errors import HaError
-from ..plugin_utils._action.remote import execute
+from ..plugin_utils._action.controller import identity
+from ..plugin_utils._action.remote import execute, member_options, require_no_log, secrets_hidden
+from ..plugin_utils._action.run_values import cluster_rtt_ms, peer_ids
 from ..plugin_utils._config import sources
+from ..plugin_utils._config.file_set import Options, build_file_set, pack_request
 from ..plugin_utils._config.original import has_own_unit
 from ..plugin_utils._run.run import Run
+
+_NEED_MATERIAL = ("prepared", "installed", "inspected", "sealed", "data_moved")
 
 
 class ActionModule(ActionBase):
@@ -23,25 +29,38 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        run, name = Run(task_vars), str((task_vars or {})["inventory_hostname"])
-        chain = run.chain
-        is_first = name == run.sequencer and not run.sequencer_profile["provisioned"]
-        material = (run.results.get("node_config_material", run.sequencer) or {}).get("material")
-        variables = (material or {}).get("environment") or []
-        default_args = {
-            "profile": chain["sequencer"],
-            "role": "sequencer" if is_first else "joiner",
-            "cluster": chain["cluster"],
-            "name": name,
-            "run": chain["run"],
-            # Added here and not in the task, because everything that prints a task's arguments would print these
-            # secrets.
-            "environment": list(rewrite_for_host(variables, *addresses_of(name, chain["cluster"]["members"]))),
-        }
-        if self._task.args.get("state") == "installed":
-            default_args.update(_from_original(run, name))
-        result.update(execute(self, module_args={**default_args, **self._task.args}, task_vars=task_vars))
+        run, state = Run(task_vars), self._task.args.get("state")
+        options = member_options(run)
+        if state == "configured":
+            require_no_log(self)
+        else:
+            with secrets_hidden(run):
+                options.update(_unit_options(run, state))
+        if self._task.args.get("release_lock"):
+            options["controller"] = identity(os.getppid())
+        result.update(execute(self, module_args={**options, **self._task.args}, task_vars=task_vars))
         return result
+
+
+def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
+    """Return the options with secrets. Everything that prints a task's arguments would print them."""
+    if state in _NEED_MATERIAL:
+        sources.refuse_untrusted_material(run)
+    cluster, material = run.chain["cluster"], sources.find_material(run)
+    variables = (material.get("environment") if material else None) or []
+    is_first = run.host == run.sequencer and not run.sequencer_profile["provisioned"]
+    options: dict[str, t.Any] = {
+        "role": "sequencer" if is_first else "joiner",
+        "environment": list(rewrite_for_host(variables, *addresses_of(run.host, cluster["members"]))),
+    }
+    if state in ("installed", "inspected"):
+        options.update(_from_original(run, run.host))
+    if state == "inspected":
+        final = Options(cluster, peer_ids(run), cluster_rtt_ms(run), "final", ["follower", "raft"])
+        on_disk = sources.readings_of(run)[run.host]
+        options["files"] = pack_request({"files": build_file_set(run, final, on_disk).files, "based_on": on_disk})
+        options["run_key"] = run.variable("discovery_run_key")
+    return options
 
 
 def _from_original(run: Run, name: str) -> dict[str, t.Any]:

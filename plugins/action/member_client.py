@@ -13,6 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._member.member import profile_of, rewrite_for_member
 from ..module_utils._node.flags import execution_url
 from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._config.sources import find_material
 from ..plugin_utils._run.run import Run
 
 _NODE = ("unit", "user", "group", "home", "jwt_file")
@@ -33,7 +34,7 @@ class ActionModule(ActionBase):
         members = run.chain["cluster"]["members"]
         profile = profile_of(name, run.chain["sequencer"], members)
         execution = profile.get("execution") or {}
-        material = (run.results.get("node_config_material", run.sequencer) or {}).get("material")
+        material = find_material(run)
         # A profile hides the account and the password in a URL.
         arguments = json.loads(base64.b64decode(material["arguments"])) if material else []
         (member,) = (member for member in members if member["name"] == name)

@@ -11,7 +11,7 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._system.errors import HaError
 from ..module_utils._types.mode import Mode
-from ..plugin_utils._action.remote import quiet, send
+from ..plugin_utils._action.remote import quiet, require_no_log, send
 from ..plugin_utils._config.profile import Reading
 from ..plugin_utils._run.running_nodes import has_recent_block
 
@@ -26,8 +26,8 @@ class ActionModule(ActionBase):
         arguments = self._task.args
         if not boolean(arguments.get("health", False)):
             return {**result, **send(self, module_args=arguments, task_vars=task_vars)}
-        # The module's result is censored below, and so would be the reason for a failed connection.
-        self._low_level_execute_command("true", sudoable=False)
+        if boolean(arguments.get("config", False)):
+            require_no_log(self)
         first = self._read_health({**arguments, "grow_by": 0}, task_vars)
         status: t.Any = first.get("status") or {}
         interval_s = (status.get("profile") or {}).get("longest_interval_s") or 1.0

@@ -8,11 +8,10 @@ import getpass
 import os
 import socket
 import typing as t
-from pathlib import Path
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._system.procfs import stat_fields
+from ..plugin_utils._action.controller import gone, identity
 from ..plugin_utils._action.remote import send
 
 
@@ -36,32 +35,3 @@ class ActionModule(ActionBase):
             answer = send(self, module_args={**module_args, "take_over": True}, task_vars=task_vars)
         result.update(answer)
         return result
-
-
-def identity(pid: int, proc: Path = Path("/proc")) -> str:
-    """Return a unique name for a process: host, boot id, process id and start time."""
-    return f"{socket.gethostname()} {_boot_id(proc)} {pid} {_start_time(pid, proc)}"
-
-
-def gone(name: str, proc: Path = Path("/proc")) -> bool:
-    """Return whether the named process ran on this controller since its last boot, and has ended.
-
-    False for a process of another controller, whose state is unknown.
-    """
-    fields = name.split()
-    if len(fields) != 4 or fields[:2] != [socket.gethostname(), _boot_id(proc)] or not fields[2].isdigit():
-        return False
-    return _start_time(int(fields[2]), proc) != fields[3]
-
-
-def _boot_id(proc: Path) -> str:
-    try:
-        return (proc / "sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
-    except OSError:
-        return "unknown"
-
-
-def _start_time(pid: int, proc: Path) -> str:
-    """Return the start time of a process in clock ticks since boot, ``none`` if it does not exist."""
-    fields = stat_fields(str(proc / str(pid) / "stat"))
-    return fields[19] if len(fields) > 19 and fields[0] not in "ZX" else "none"

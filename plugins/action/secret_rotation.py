@@ -13,7 +13,7 @@ from ansible.parsing.vault import is_encrypted
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._system.errors import HaError
-from ..plugin_utils._action.remote import call, secrets_hidden
+from ..plugin_utils._action.remote import call, member_options, secrets_hidden
 from ..plugin_utils._config.signer_file import reencrypt, trim
 from ..plugin_utils._run.run import Run
 
@@ -33,13 +33,7 @@ class ActionModule(ActionBase):
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
         run, arguments = Run(variables), dict(self._task.args)
-        chain = run.chain
-        arguments["member"] = {
-            "profile": chain["sequencer"],
-            "cluster": chain["cluster"],
-            "name": str(variables["inventory_hostname"]),
-            "run": chain["run"],
-        }
+        arguments["member"] = member_options(run)
         with secrets_hidden(run):
             if arguments.get("src"):
                 path = Path(arguments["src"]).expanduser()

@@ -10,12 +10,15 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR
 from ..module_utils._types.readings import ProbeResult
-from ..plugin_utils._action.remote import call, pipelining_problem, secrets_hidden
+from ..plugin_utils._action.remote import call, pipelining_problem, require_no_log, secrets_hidden
 from ..plugin_utils._config.profile import Reading
 from ..plugin_utils._preflight.sequencer_problems import checked_profile
 from ..plugin_utils._run.run import Run
+
+_CONFIGURATION = ("config", "config_error", "material", "material_error")
 
 
 class ActionModule(ActionBase):
@@ -32,6 +35,8 @@ class ActionModule(ActionBase):
                 "config_dir": {"type": "path", "default": CONFIG_DIR},
                 "judge": {"type": "bool", "default": True},
                 "material": {"type": "bool", "default": False},
+                "config": {"type": "bool", "default": False},
+                "setting_types": {"type": "bool", "default": False},
             }
         )
         # ``call`` also refuses to run without pipelining, but only this result stops the run on all hosts.
@@ -40,12 +45,18 @@ class ActionModule(ActionBase):
             return {**result, "failed": True, "msg": problem, "unsafe": True}
         overrides = {name: str(value) for name, value in options["overrides"].items() if value not in (None, "")}
         module_args = {"unit": options["unit"], "config_dir": options["config_dir"], "overrides": overrides}
-        with secrets_hidden(Run(variables)):
+        if options["config"]:
+            require_no_log(self)
+            module_args.update({key: options[key] for key in ("config", "setting_types", "material")})
+        run = Run(variables)
+        with secrets_hidden(run):
             answer = call(self, "sequencer_info", module_args, variables)
             # These facts hold the Python interpreter that was found, so that the next task need not search again.
             raw, result["ansible_facts"] = answer["raw"], answer.get("ansible_facts", {})
             reading = Reading(raw, overrides)
-            if options["material"]:
+            if options["config"]:
+                result.update(_first_configuration(run) or _configuration(answer, reading, options["material"]))
+            elif options["material"]:
                 return {**result, "changed": False, "material": reading.material()}
             probed: ProbeResult | None = {} if options["judge"] else None
             if options["judge"] and (raw["home"] or raw["binary"]):
@@ -57,3 +68,20 @@ class ActionModule(ActionBase):
             # Not part of the profile, because most later tasks get the profile as an argument.
             result["settings"] = (probed or {}).get("binary_settings")
         return result
+
+
+def _first_configuration(run: Run) -> dict[str, t.Any]:
+    """Return what this run has already read: a membership change keeps the configuration from before its rollback."""
+    earlier = run.results.discovered.get(run.host) or {}
+    return {key: earlier[key] for key in _CONFIGURATION if key in earlier}
+
+
+def _configuration(answer: dict[str, t.Any], reading: Reading, with_material: bool) -> dict[str, t.Any]:
+    configuration = {key: answer[key] for key in _CONFIGURATION if key in answer}
+    if with_material:
+        try:
+            configuration["material"] = reading.material()
+        except HaError as exc:
+            # Only a stage that needs it fails, so that preflight can report it and a rollback can continue.
+            configuration["material_error"] = exc.message
+    return configuration

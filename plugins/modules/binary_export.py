@@ -14,7 +14,7 @@ author: The evnode.sequencer_ha authors (@evnode)
 description:
   - This module is internal to the collection.
   - Copies a binary, or archives a directory, to a file in C(/var/tmp) that only root and the SSH user can read.
-    M(ansible.builtin.fetch) can then transfer the file without C(become), which avoids loading it into memory.
+    The action plugin then fetches the file without C(become), which avoids loading it into memory.
   - A binary is read with the permissions of its service account. A directory is only accepted if no user other than
     root can modify it.
 extends_documentation_fragment:
@@ -29,8 +29,8 @@ attributes:
 options:
   state:
     description:
-      - V(present) creates a new export and removes earlier ones for O(unit). V(absent) removes all of them.
-      - V(installed) verifies the file C(/var/lib/evnode-ha-UNIT.upload) and moves it to O(path).
+      - V(present) downloads a new export, and removes earlier ones for O(unit). V(absent) removes the download.
+      - V(installed) copies O(src) to C(/var/lib/evnode-ha-UNIT.upload), verifies it, and moves it to O(path).
     type: str
     choices: [present, installed, absent]
     default: present
@@ -45,7 +45,7 @@ options:
     description: The RV(sha256) of the export. Required if O(state=installed).
     type: str
   reader_uid:
-    description: User ID of the SSH user, who will own the export. Required if O(state=present).
+    description: User ID of the SSH user, who will own the export. Set by the action plugin.
     type: int
   binary:
     description: Details of the binary at O(path). If omitted, O(path) must be a directory or its archive.
@@ -67,6 +67,9 @@ options:
         description: The group of that unit.
         type: str
         required: true
+  src:
+    description: The RV(download) on the controller. For the host, the action plugin replaces it with its upload.
+    type: str
 """
 
 EXAMPLES = r"""
@@ -74,11 +77,14 @@ EXAMPLES = r"""
   evnode.sequencer_ha.binary_export:
     unit: ev-node
     path: /usr/local/lib/ev-node/evnode-libs
-    reader_uid: 1000
   register: libraries
 """
 
 RETURN = r"""
+download:
+  description: Path of the copy on the controller.
+  returned: if O(state=present)
+  type: str
 export:
   description: Path of the temporary file.
   returned: if O(state=present)
@@ -98,7 +104,7 @@ import os
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._operations.binary_export import export_directory, export_file, install, remove_exports
+from ..module_utils._operations.binary_export import export_directory, export_file, install, receive, remove_exports
 from ..module_utils._system import bundled_libraries
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account
@@ -116,6 +122,7 @@ def main() -> None:
                 "type": "dict",
                 "options": {name: {"type": "str", "required": True} for name in ("sha256", "unit", "user", "group")},
             },
+            "src": {"type": "str"},
         },
         required_if=[("state", "present", ["path", "reader_uid"]), ("state", "installed", ["path", "sha256"])],
     )
@@ -126,6 +133,8 @@ def main() -> None:
             remove_exports(unit)
             module.exit_json(changed=False)
         if params["state"] == "installed":
+            if params["src"]:
+                receive(params["src"], unit)
             install(path, service_account(binary) if binary else None, params["sha256"], unit=unit)
             module.exit_json(changed=True)
         if binary is None:

@@ -118,10 +118,9 @@ from ..module_utils._facts.port import close, listen
 from ..module_utils._node.flags import execution_url
 from ..module_utils._node.kms import Key, check_access
 from ..module_utils._node.rpc import NodeClient, RpcError
-from ..module_utils._node.signer import Signer, verify_passphrase
+from ..module_utils._node.signer import try_signer
 from ..module_utils._system.errors import HaError, python_problem
 from ..module_utils._system.procfs import listening_sockets
-from ..module_utils._system.service_account import service_account
 from ..module_utils._system.systemd import isolated_network
 
 _LISTENER_LIFETIME_S = 30.0
@@ -159,22 +158,6 @@ def _build_query(params: dict[str, t.Any]) -> HostQuery:
     values = {**param_values, **profile_values, "execution_rpc": client, "environment_files": files}
     # None of these values sets one of the trusted paths.
     return HostQuery(**values, role=role, node=node)  # type: ignore[unchecked-path]
-
-
-def _verify_signer(node: dict[str, t.Any]) -> dict[str, str | None]:
-    key = node["signer"]["path"]
-    try:
-        signer = Signer(
-            node["binary"],
-            key,
-            node["passphrase_file"],
-            node["user"],
-            node["proposer_address"],
-            service_account(node),
-        )
-        return {"signer_address": verify_passphrase(signer), "signer_problem": None}
-    except HaError as exc:
-        return {"signer_address": None, "signer_problem": exc.message}
 
 
 def _isolation_problem() -> str:
@@ -220,7 +203,7 @@ def main() -> None:
             with contextlib.suppress(RpcError):  # a preflight check reports a node that does not respond
                 host["running_peer_id"] = NodeClient(node["rpc_address"]).net_info()["id"]
         if module.params["signer"]:
-            host.update(_verify_signer(node))
+            host.update(try_signer(node))
         if (node.get("signer") or {}).get("kms"):
             host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
         host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]

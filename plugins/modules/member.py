@@ -31,6 +31,10 @@ options:
       - V(installed) creates a node key and a systemd unit derived from the sequencer's. The unit cannot start until a
         mode is selected. On the sequencer, it only adds a drop-in through which a symlink selects the node's mode. The
         original unit is not modified, and a restart runs exactly the same command as before.
+      - V(configured) writes O(files). Without them, or if they were built from another configuration than the one on
+        disk, it only returns that configuration, with its secrets.
+      - V(inspected) changes nothing. It returns what a run without tags would have to do on this member, the checksums
+        of its secrets, and the result of V(firewall_read).
       - V(following) runs the node as a full node.
       - V(sealed) writes the cluster membership to the Raft log. For this, a second node process runs in an isolated
         network namespace, without affecting the running node.
@@ -66,6 +70,8 @@ options:
     choices:
       - prepared
       - installed
+      - configured
+      - inspected
       - following
       - sealed
       - mode_restored
@@ -174,6 +180,27 @@ options:
         O(state=firewall_extended).
     type: dict
     default: {}
+  files:
+    description: The files for O(state=configured) and O(state=inspected), as the action plugins encode them.
+    type: str
+  run_key:
+    description: The key for the checksums of O(state=inspected). Set by the action plugin.
+    type: str
+  keep_running_guard:
+    description: With O(state=services_installed), change nothing if the guard is running, and return RV(is_outdated).
+    type: bool
+    default: false
+  probe_firewall:
+    description: Whether O(state=services_installed) implies V(firewall_read) and V(firewall_probing).
+    type: bool
+    default: false
+  release_lock:
+    description: Whether O(state=cleaned_up) is the run's last change on this host, and releases the run lock.
+    type: bool
+    default: false
+  controller:
+    description: Identifies the holder of the run lock. Set by the action plugin.
+    type: str
 """
 
 EXAMPLES = r"""
@@ -204,8 +231,8 @@ is_incomplete:
   description: Whether V(joined) would enable the unit or complete an interrupted upgrade.
   returned: if O(state=restart_checked)
   type: bool
-guard_was_active:
-  description: Whether the guard service was running before this task.
+is_outdated:
+  description: Whether the services need an upgrade that O(keep_running_guard) has prevented.
   returned: if O(state=services_installed)
   type: bool
 moved:
@@ -232,7 +259,7 @@ accepted:
       restricted.
   returned: if O(state=firewall_read)
   type: dict
-acts:
+is_member:
   description: Whether this host is a member of a cluster.
   returned: if O(state=firewall_read)
   type: bool
@@ -273,6 +300,12 @@ def main() -> None:
             "fault": {"type": "str", "choices": ["stopped", "killed", "frozen", "cut off"]},
             "successor": {"type": "str"},
             "addresses": {"type": "dict", "default": {}},
+            "files": {"type": "str", "no_log": True},
+            "run_key": {"type": "str", "no_log": True},
+            "keep_running_guard": {"type": "bool", "default": False},
+            "probe_firewall": {"type": "bool", "default": False},
+            "release_lock": {"type": "bool", "default": False},
+            "controller": {"type": "str"},
         },
         supports_check_mode=True,
     )

@@ -116,6 +116,18 @@ options:
     description: Timeout in seconds for O(grow_by). When it expires, RV(status) contains the last status that was read.
     type: float
     default: 60.0
+  config:
+    description:
+      - Whether to also return the member's configuration on disk, in an internal format. It contains secrets, so the
+        task needs C(no_log). Needs O(health).
+    type: bool
+    default: false
+    version_added: 1.1.0
+  setting_types:
+    description: With O(config), whether to also list the settings in the C(--help) output of the binary.
+    type: bool
+    default: false
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -191,6 +203,7 @@ import json
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._facts.config import try_read
 from ..module_utils._facts.port import find_unresponsive
 from ..module_utils._facts.status import StatusQuery, wait_for_blocks
 from ..module_utils._node.block_log import block_source
@@ -198,6 +211,7 @@ from ..module_utils._system.errors import HaError
 from ..module_utils._system.files import read_bytes
 from ..module_utils._system.paths import RECEIPT, STATE_DIR
 from ..module_utils._system.trusted_path import join
+from ..module_utils._types.mode import Mode
 
 
 def main() -> None:
@@ -222,6 +236,8 @@ def main() -> None:
             "store_timeout": {"type": "float"},
             "grow_by": {"type": "int", "default": 0},
             "grow_timeout": {"type": "float", "default": 60.0},
+            "config": {"type": "bool", "default": False},
+            "setting_types": {"type": "bool", "default": False},
         },
         required_one_of=[("unit", "rpc_address")],
         required_by={"store_timeout": "unit"},
@@ -253,7 +269,11 @@ def main() -> None:
             status["block_source"] = block_source(unit)
     except HaError as exc:
         module.fail_json(msg=exc.message)
-    module.exit_json(changed=False, status=status, earlier=earlier, receipt=receipt, hanging=unresponsive or "")
+    reads_config = module.params["config"] and query.health and status["mode"] == Mode.RAFT
+    config = try_read(unit, setting_types=module.params["setting_types"]) if reads_config else {}
+    module.exit_json(
+        changed=False, status=status, earlier=earlier, receipt=receipt, hanging=unresponsive or "", **config
+    )
 
 
 if __name__ == "__main__":

@@ -78,6 +78,7 @@ runs_controller:
   type: bool
 """
 
+import contextlib
 import os
 
 from ansible.module_utils.basic import AnsibleModule
@@ -87,7 +88,8 @@ from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.lock import acquire, is_local_controller, release
-from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR
+from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, connection_test_unit, lock_path
+from ..module_utils._system.process import run
 from ..module_utils._system.trusted_path import join
 
 
@@ -112,7 +114,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     params = module.params
-    path = join(RUNTIME_DIR, params["unit"], "lock.json")
+    path = lock_path(params["unit"], RUNTIME_DIR)
     controller = params["controller"]
     this_run = {
         "run": params["run"],
@@ -125,8 +127,10 @@ def main() -> None:
         module.exit_json(**result)
     try:
         if params["state"] == "absent":
-            if os.path.exists(path):  # release() would create the directory
-                release(path, this_run)
+            if os.path.exists(path) and release(path, this_run):  # release() would create the directory
+                # The Raft firewall's test connections are needed until the last member has its rules.
+                with contextlib.suppress(HaError):
+                    run(["systemctl", "stop", connection_test_unit(params["unit"])])
             module.exit_json(**result)
         lock = acquire(path, this_run, over=params["take_over"])
         if lock.mine:

@@ -119,6 +119,12 @@ options:
     type: str
     choices: [read, present, absent]
     default: present
+  signer:
+    description:
+      - The sequencer's profile. If it is set, the node's binary then opens the signing key as a test, and
+        RV(signer_problem) is returned.
+    type: dict
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -153,6 +159,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+signer_problem:
+  description: Why the signing key could not be opened, or V(null).
+  returned: if O(signer) is set, except in check mode
+  type: str
 files:
   description: The result for each file, in the order of O(files) or O(paths).
   returned: success
@@ -174,28 +184,16 @@ files:
 """
 
 import base64
-import functools
-import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._member.secret_files import (
-    MAX_FILE_BYTES,
-    Change,
-    Secret,
-    decode,
-    parse_mode,
-    put,
-    remove,
-    remove_leftovers,
-)
-from ..module_utils._member.store import ensure_member_path
-from ..module_utils._system import selinux
-from ..module_utils._system.as_account import account, as_account, read_file, rights_for, with_account
+from ..module_utils._member.secret_files import MAX_FILE_BYTES
+from ..module_utils._node.signer import try_signer
+from ..module_utils._operations.write_files import apply_files
+from ..module_utils._system.as_account import read_file, rights_for
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account
-from ..module_utils._system.trusted_path import TrustedPath
 
 
 def main() -> None:
@@ -225,6 +223,7 @@ def main() -> None:
             "group": {"type": "str"},
             "unit": {"type": "str", "default": ""},
             "state": {"type": "str", "choices": ["read", "present", "absent"], "default": "present"},
+            "signer": {"type": "dict"},
         },
         required_together=[("user", "group")],
         supports_check_mode=True,
@@ -232,32 +231,12 @@ def main() -> None:
     check = module.check_mode
     if module.params["state"] == "read":
         module.exit_json(changed=False, files=_read_files(module))
-    adding = module.params["state"] == "present"
-    requested = [file for file in module.params["files"] if file["present"]]
-    files, diffs = [], []
     try:
-        # In check mode an earlier task of the same run may be the one that creates the account.
-        service = service_account(module.params, may_be_missing=check)
-        secrets = [_build_secret(request, check=check) for request in requested]
-        if module.params["store"] and not check:
-            ensure_member_path(module.params["store"], service)
-        for request, secret_at in zip(requested, secrets):
-            path = request["path"]
-            rights = rights_for(path, service)
-            owned = secret_at if rights.uid == os.geteuid() else functools.partial(secret_at, owner=rights)
-            action = put if adding else remove if request["signs"] else remove_leftovers
-            change = Change(*with_account(rights, path, functools.partial(_apply, action, owned, check)))
-            if adding and request["environment_file"] and selinux.is_enabled():
-                relabel = functools.partial(selinux.ensure_label, path, selinux.READ, check=check)
-                if as_account(rights, relabel):
-                    change = Change(True, change.before, f"{change.after}, SELinux type {selinux.READ.new_type}")
-            files.append({"path": path, "changed": change.changed})
-            if change.changed:
-                headers = {"before_header": path, "after_header": path}
-                diffs.append({**headers, "before": f"{change.before}\n", "after": f"{change.after}\n"})
+        files, diffs = apply_files(module.params, adding=module.params["state"] == "present", check=check)
     except HaError as exc:
         module.fail_json(msg=exc.message)
-    module.exit_json(changed=any(file["changed"] for file in files), files=files, diff=diffs)
+    signer = try_signer(module.params["signer"]) if module.params["signer"] and not check else {}
+    module.exit_json(changed=any(file["changed"] for file in files), files=files, diff=diffs, **signer)
 
 
 def _read_files(module: AnsibleModule) -> list[dict[str, t.Any]]:
@@ -281,25 +260,6 @@ def _read_files(module: AnsibleModule) -> list[dict[str, t.Any]]:
     if errors:
         module.fail_json(msg=". ".join(errors))
     return files
-
-
-def _apply(
-    action: t.Callable[..., Change], secret_at: t.Callable[..., Secret], check: bool, path: TrustedPath
-) -> Change:
-    return action(secret_at(path), check=check)
-
-
-def _build_secret(request: dict[str, t.Any], *, check: bool) -> t.Callable[..., Secret]:
-    """Validate a request, and return its ``Secret`` as a function of the path."""
-    return functools.partial(
-        Secret,
-        content=decode(request["content"]),
-        owner=account(request["owner"], request["group"], may_be_missing=check),
-        mode=parse_mode(request["mode"]),
-        parents_mode=None if request["parents_mode"] is None else parse_mode(request["parents_mode"]),
-        if_held=request["if_held"],
-        keep_time=request["keep_time"],
-    )
 
 
 if __name__ == "__main__":

@@ -95,19 +95,14 @@ interrupted:
   type: bool
 """
 
-import hashlib
-import hmac
-import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._member import file_pair
 from ..module_utils._member.member import Client, Member, profile_of
 from ..module_utils._member.secret_files import decode
 from ..module_utils._operations import rotate_jwt, rotate_passphrase
-from ..module_utils._system.as_account import read_file
+from ..module_utils._operations.inspection import read_checksums
 from ..module_utils._system.errors import HaError
-from ..module_utils._system.service_account import service_account
 
 
 def main() -> None:
@@ -139,7 +134,7 @@ def main() -> None:
     )
     try:
         if params["state"] == "read":
-            module.exit_json(changed=False, **_read_checksums(member, params["run_key"].encode()))
+            module.exit_json(changed=False, **read_checksums(member, params["run_key"].encode()))
         content = decode(params["content"])
         if params["secret"] == "jwt":
             changes = rotate_jwt.rotate(member, content, check=module.check_mode)
@@ -148,19 +143,6 @@ def main() -> None:
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(changed=bool(changes), changes=changes)
-
-
-def _read_checksums(member: Member, run_key: bytes) -> dict[str, t.Any]:
-    """Return keyed checksums, which can be compared within this run and reveal nothing about a weak secret."""
-    profile, account = member.profile, service_account(member.profile)
-    has_key = (profile.get("signer") or {}).get("type") == "file" and bool(profile.get("passphrase_file"))
-    passphrase = read_file(account, profile["passphrase_file"]) if has_key else None
-    jwt = read_file(account, profile["jwt_file"]) if profile.get("jwt_file") else None
-    secrets = {"passphrase": (passphrase or b"").strip(), "jwt": rotate_jwt.normalize(jwt or b"")}
-    return {
-        "checksums": {name: hmac.new(run_key, value, hashlib.sha256).hexdigest() for name, value in secrets.items()},
-        "interrupted": has_key and file_pair.is_interrupted(rotate_passphrase.pair_paths(member), account),
-    }
 
 
 if __name__ == "__main__":

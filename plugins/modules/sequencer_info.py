@@ -79,6 +79,18 @@ options:
   probe:
     description: Set by the action plugin for its second call to the host. Do not set it yourself.
     type: dict
+  config:
+    description:
+      - Whether to also return the member's configuration on disk, in an internal format. It contains secrets, so the
+        task needs C(no_log). With it, O(material) is returned beside the profile.
+    type: bool
+    default: false
+    version_added: 1.1.0
+  setting_types:
+    description: With O(config), whether to also list the settings in the C(--help) output of the binary.
+    type: bool
+    default: false
+    version_added: 1.1.0
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 """
@@ -184,6 +196,7 @@ material:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._facts.config import try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
 from ..module_utils._system.errors import HaError, python_problem
 from ..module_utils._system.paths import CONFIG_DIR
@@ -213,6 +226,8 @@ def main() -> None:
             "judge": {"type": "bool", "default": True},
             "material": {"type": "bool", "default": False},
             "probe": {"type": "dict"},
+            "config": {"type": "bool", "default": False},
+            "setting_types": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )
@@ -225,7 +240,10 @@ def main() -> None:
             module.exit_json(changed=False, probed=probe(parameters["probe"]))
         config_dir = CONFIG_DIR if parameters["config_dir"] == CONFIG_DIR else require_trusted(parameters["config_dir"])
         raw = read(parameters["unit"], config_dir, overrides)
-        module.exit_json(changed=False, raw=raw, addresses=interface_addresses())
+        # On a joiner, a unit of the same name may run any binary.
+        runs_help = parameters["setting_types"] and (raw["managed"] or parameters["material"])
+        config = try_read(parameters["unit"], setting_types=runs_help) if parameters["config"] else {}
+        module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
     except HaError as exc:
         module.fail_json(msg=exc.message)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import re
+import typing as t
 from collections.abc import Mapping, Sequence
 
 from .._member import mode as _mode
@@ -139,3 +140,11 @@ def _parse_arguments(line: str, binary: str, variables: Mapping[str, str]) -> Se
     if not words or words[0].lstrip("-+!") != binary or "%" in line or "\\" in line:
         return None
     return unit_file.expand(words[1:], variables)
+
+
+def try_read(unit: str, *, setting_types: bool) -> dict[str, t.Any]:
+    """Return ``config``, or ``config_error``: status and rollback must continue without it."""
+    try:
+        return {"config": read(unit, setting_types=setting_types)}
+    except (HaError, OSError, ValueError) as exc:
+        return {"config_error": str(exc)}

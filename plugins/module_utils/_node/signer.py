@@ -16,6 +16,7 @@ from .._system.as_account import account, as_account, read_file
 from .._system.as_user import UserRunner, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.json_text import parse_json
+from .._system.service_account import service_account
 
 if t.TYPE_CHECKING:
     from contextlib import AbstractContextManager
@@ -103,3 +104,20 @@ def verify_passphrase(
 def _link_signer(path: str, config: str) -> None:
     os.mkdir(config, 0o755)
     os.symlink(path, os.path.join(config, "signer.json"))
+
+
+def try_signer(node: dict[str, t.Any]) -> dict[str, str | None]:
+    """Open the signing key of the node with this profile, and return its address or the problem."""
+    key = node["signer"]["path"]
+    try:
+        signer = Signer(
+            node["binary"],
+            key,
+            node["passphrase_file"],
+            node["user"],
+            node["proposer_address"],
+            service_account(node),
+        )
+        return {"signer_address": verify_passphrase(signer), "signer_problem": None}
+    except HaError as exc:
+        return {"signer_address": None, "signer_problem": exc.message}

@@ -5,8 +5,8 @@
 """Export a binary or a directory of the sequencer to a temporary file that the controller can fetch.
 
 Ansible fetches a file over SFTP only if the SSH user can read it. With ``become`` it would load the whole file into
-memory and return it as Base64. On a new member, Ansible uploads the file to a fixed path, and ``install`` verifies it
-and moves it into place.
+memory and return it as Base64. On a new member, ``receive`` copies the upload to a fixed path, and ``install``
+verifies it and moves it into place.
 """
 
 from __future__ import annotations
@@ -45,7 +45,9 @@ def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_u
     """Copy a file with the rights of the account that runs it, and return the copy."""
 
     def write(fd: int) -> None:
-        found = with_account(account, path, lambda own: _copy(own, fd), limit=_COPY_TIMEOUT_S, stream=fd)
+        found = with_account(
+            account, path, lambda own: _copy(own, fd, MAX_BINARY_BYTES), limit=_COPY_TIMEOUT_S, stream=fd
+        )
         if found != sha256:
             raise ExportError(
                 f"{path} was replaced during this run: its SHA-256 is {found} instead of {sha256}. Run the playbook "
@@ -71,8 +73,32 @@ def _archive(directory: TrustedPath, fd: int) -> None:
 
 
 def upload_path(unit: str) -> TrustedPath:
-    """Return where the role provision uploads an export on a new member."""
+    """Return where an export waits for its installation on a new member."""
     return join(_UPLOAD_DIR, f"{_prefix(unit)}upload")
+
+
+def receive(source: str, unit: str) -> None:
+    """Copy the SSH user's file with that user's rights to where only root can change it, before it is verified."""
+    status, upload = os.lstat(source), upload_path(unit)
+    fd = _create(upload)
+    try:
+        with_account(
+            Account(status.st_uid, status.st_gid),
+            source,
+            lambda own: _copy(own, fd, 2 * MAX_BINARY_BYTES),
+            limit=_COPY_TIMEOUT_S,
+            stream=fd,
+        )
+    except BaseException:
+        remove_files([upload])
+        raise
+    finally:
+        os.close(fd)
+
+
+def _create(path: TrustedPath) -> int:
+    remove_files([path])
+    return os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600)
 
 
 def install(path: str, account: Account | None, sha256: str, *, unit: str) -> None:
@@ -139,13 +165,13 @@ def _export(path: str, write: t.Callable[[int], None], unit: str, reader_uid: in
     return Export(export, sha256)
 
 
-def _copy(path: TrustedPath, fd: int) -> str:
+def _copy(path: TrustedPath, fd: int, max_bytes: int) -> str:
     """Copy a regular file to a descriptor in chunks, and return its SHA-256."""
     digest = hashlib.sha256()
     with open_regular(path) as source, open(fd, "wb", closefd=False) as target:
         for chunk in iter(lambda: source.read(1 << 20), b""):
-            if source.tell() > MAX_BINARY_BYTES:
-                raise ExportError(f"{path} is larger than {MAX_BINARY_BYTES >> 20} MiB. Check that it is the binary.")
+            if source.tell() > max_bytes:
+                raise ExportError(f"{path} is larger than {max_bytes >> 20} MiB. Check that it is the binary.")
             digest.update(chunk)
             target.write(chunk)
     return digest.hexdigest()

@@ -26,7 +26,7 @@ from .._system import systemd, unit_writer
 from .._system.errors import HaError, printable
 from .._system.host_port import host_of, port_number
 from .._system.nftables import delete_table, delete_table_command, load_rules, replace_table_script
-from .._system.paths import CONFIG_DIR, MARK, UNITS
+from .._system.paths import CONFIG_DIR, MARK, UNITS, connection_test_unit
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, PROC, tcp_sockets
 from .._system.trusted_path import TrustedPath, join
@@ -205,10 +205,6 @@ def start_test_connections(port: RaftPort, peers: Iterable[Peer], *, run: Runner
     systemd.launch(
         systemd.TransientUnit(connection_test_unit(port.unit), argv, _TEST_CONNECTIONS_TIMEOUT_S, properties), run=run
     )
-
-
-def connection_test_unit(unit: str) -> str:
-    return f"evnode-raft-calls-{unit}.service"
 
 
 def close_port(

@@ -9,6 +9,8 @@ Each function imports its own dependencies, because the host compiles every impo
 
 from __future__ import annotations
 
+import base64
+import json
 import os
 import types
 import typing as t
@@ -18,6 +20,7 @@ from .._system import systemd
 from .._system.errors import HaError
 from .._system.files import remove_tree
 from .._system.trusted_path import join
+from .._types.config import WriteRequest
 from .._types.mode import Mode
 
 if t.TYPE_CHECKING:
@@ -97,6 +100,40 @@ def install_unit(member: Member, check: bool) -> StateResult:
     if member.watch_port is not None:
         changes += install_services(member, check).changes
     return StateResult(changes, outcome.diffs, results, warnings)
+
+
+def write_config(member: Member, check: bool) -> StateResult:
+    """Write the member's configuration files, or return the ``config`` from which they have to be built."""
+    from .write_files import apply_files
+
+    request: WriteRequest | None = json.loads(base64.b64decode(member.files)) if member.files else None
+    if not request or request["based_on"]:
+        from .._facts.config import read
+
+        on_disk = read(member.unit)
+        if not request or on_disk != {**(request["based_on"] or {}), "setting_types": None}:
+            return StateResult([], returned={"config": on_disk})
+    # The store's path in these files has to exist before a node starts with them.
+    params = {**member.profile, "store": member.profile["db_path"], "files": request["files"]}
+    files, _diffs = apply_files(params, adding=True, check=check)
+    return StateResult([f"write {file['path']}" for file in files if file["changed"]], returned={"files": files})
+
+
+def inspect_member(member: Member, _check: bool) -> StateResult:
+    """Return the work that is ``pending`` for a run without tags, and what has to be compared between members."""
+    from .inspection import find_due_restart, find_leftovers, read_checksums
+
+    config, unit = write_config(member, check=True), install_unit(member, check=True)
+    pending = [*config.changes, *unit.changes, *unit.warnings, *find_due_restart(member), *find_leftovers(member)]
+    if "config" in config.returned:
+        pending.append("the configuration has changed during this run")
+    firewall = {
+        **read_firewall(member, check=True).returned,
+        "has_firewall": bool(open_raft_port(member, check=True).changes),
+    }
+    return StateResult(
+        [], returned={"pending": pending, **firewall, **read_checksums(member, str(member.run_key).encode())}
+    )
 
 
 def restore_original_unit(member: Member, check: bool) -> StateResult:
@@ -239,8 +276,13 @@ def install_services(member: Member, check: bool) -> StateResult:
     """Install the watch service, which listens on ``watch_port`` if that is set, and the guard service."""
     from .._services import member_services
 
-    guard_was_active = member_services.is_guard_active(member)
-    return StateResult(member_services.install(member, check=check), returned={"guard_was_active": guard_was_active})
+    is_kept = member.keep_running_guard and member_services.is_guard_active(member)
+    changes = member_services.install(member, check=check or is_kept)
+    returned = {"is_outdated": is_kept and bool(changes)}
+    if member.probe_firewall:
+        returned.update(read_firewall(member, check).returned)
+        start_test_connections(member, check)
+    return StateResult([] if is_kept else changes, returned=returned)
 
 
 def inject_fault(member: Member, check: bool) -> StateResult:
@@ -277,7 +319,7 @@ def read_firewall(member: Member, check: bool) -> StateResult:
         returned={
             "addresses": raft_firewall.find_source_addresses(peers),
             "accepted": {peer.name: list(peer.sources) for peer in accepted},
-            "acts": raft_firewall.is_member(port),
+            "is_member": raft_firewall.is_member(port),
         },
     )
 
@@ -323,7 +365,8 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     """Remove what a former cluster has left on this host."""
     from .._services import member_services
     from .._system.files import remove_files
-    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
+    from .._system.lock import release
+    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG, lock_path
     from .._system.trusted_path import join
     from .leave import leave
 
@@ -336,6 +379,8 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     names = () if member.keep_staged and not remains else (APPLIED_CONFIG, ORIGINAL_CONFIG)
     records = [join(member.state, name) for name in names]
     records = [path for path in records if os.path.exists(path)] if check else remove_files(records)
+    if member.release_lock and not check:
+        release(lock_path(member.unit, member.run_dir), {"run": member.run, "controller": member.controller})
     return done._replace(changes=[*changes, *done.changes, *(f"remove {path}" for path in records)])
 
 
@@ -363,6 +408,8 @@ def uninstall(member: Member, check: bool) -> StateResult:
 STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "prepared": prepare_host,
     "installed": install_unit,
+    "configured": write_config,
+    "inspected": inspect_member,
     "following": run_as_follower,
     "sealed": seal_membership,
     "mode_restored": restore_raft_mode,

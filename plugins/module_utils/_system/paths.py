@@ -68,3 +68,11 @@ def variables_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedPa
 
 def handover_unit(unit: str) -> str:
     return f"evnode-handover-{unit}.service"
+
+
+def lock_path(unit: str, run_dir: TrustedPath = RUNTIME_DIR) -> TrustedPath:
+    return join(run_dir, unit, "lock.json")
+
+
+def connection_test_unit(unit: str) -> str:
+    return f"evnode-raft-calls-{unit}.service"

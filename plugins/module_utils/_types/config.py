@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A member's configuration on disk, and how it compares with the desired one."""
+"""A member's configuration on disk, and a request to write it."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ class ForeignYaml(t.TypedDict):
 
 
 class OnDisk(t.TypedDict):
-    """The result of config_info. It contains secrets.
+    """A member's configuration on disk. It contains secrets.
 
     ``process`` identifies the node's current start. ``original`` and ``applied`` are the texts of the two records.
     ``unit_arguments``: the command line in the operator's unit files, None if there is none or it cannot be parsed.
@@ -51,3 +51,25 @@ class OnDisk(t.TypedDict):
     environment: t.Sequence[str]
     variables: t.Mapping[str, str]
     setting_types: t.Mapping[str, str] | None
+
+
+class _FileRequired(t.TypedDict):
+    path: str
+    content: str
+    owner: str
+    group: str
+    mode: str
+    parents_mode: str
+
+
+class File(_FileRequired, total=False):
+    """A file in the format of the module secret_files."""
+
+    keep_time: bool
+
+
+class WriteRequest(t.TypedDict):
+    """``based_on``: the configuration from which the ``files`` were built, if the host has to confirm it first."""
+
+    files: t.Sequence[File]
+    based_on: OnDisk | None

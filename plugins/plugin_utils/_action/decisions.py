@@ -22,6 +22,7 @@ from .._operations.gates import (
     require_spare_member,
 )
 from .._operations.handover import cutover_outcome, rollback_outcome
+from .._operations.inspection import evaluate_inspection
 from .._operations.outage import recover_from_outage
 from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
@@ -47,6 +48,7 @@ DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
     "da_rollback": rollback_warnings,
     "drill": measure_drill,
     "health": summarize_run,
+    "inspection": evaluate_inspection,
     "lead": check_leadership_transfer,
     "spare_member": require_spare_member,
     "peers_in_sync": require_peers_in_sync,

@@ -14,6 +14,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
 from ...module_utils._system.errors import HaError
+from .._run.chain import Cluster
 from .._run.run import Run
 
 
@@ -37,13 +38,30 @@ def secrets_hidden(run: Run) -> Iterator[None]:
 @contextlib.contextmanager
 def quiet(action: ActionBase) -> Iterator[None]:
     """Treat everything inside as ``no_log``, because connection plugins print the results of modules from -vvv on."""
+    try:
+        with _no_log(action, True):
+            yield
+    except AnsibleConnectionFailure:
+        # ``no_log`` has censored the reason. Connect once more for a command without secrets, whose error shows it.
+        with _no_log(action, False):
+            action._low_level_execute_command("true", sudoable=False)
+        raise
+
+
+def require_no_log(action: ActionBase) -> None:
+    if not action._task.no_log:
+        raise AnsibleActionFail("This task returns secrets, so it requires no_log: true. Add that to the task.")
+
+
+@contextlib.contextmanager
+def _no_log(action: ActionBase, no_log: bool) -> Iterator[None]:
     contexts = [action._play_context, getattr(action._connection, "_play_context", None)]
     before = [(context, context.no_log) for context in contexts if context is not None]
     task_before = action._task.no_log
     try:
         for context, _value in before:
-            context.no_log = True
-        action._task.no_log = True
+            context.no_log = no_log
+        action._task.no_log = no_log
         yield
     finally:
         for context, value in before:
@@ -112,19 +130,20 @@ def call(
     action: ActionBase, module: str, arguments: Mapping[str, t.Any], task_vars: Mapping[str, t.Any]
 ) -> dict[str, t.Any]:
     """Run a module of the collection on the task's host. Raises AnsibleActionFail with the message of the module."""
-    try:
-        with quiet(action):
-            answer = execute(
-                action,
-                module_name=module,
-                module_args=arguments,
-                task_vars=task_vars,
-            )
-    except AnsibleConnectionFailure:
-        # ``no_log`` has censored the reason. Connect once more for a command without secrets, whose error shows it.
-        action._low_level_execute_command("true", sudoable=False)
-        raise
+    with quiet(action):
+        answer = execute(action, module_name=module, module_args=arguments, task_vars=task_vars)
     if answer.get("failed"):
         # Pass on the message only, because the invocation in the result may hold secrets.
         raise AnsibleActionFail(str(answer.get("msg") or f"{module} failed without a message"))
     return answer
+
+
+def member_options(run: Run, cluster: Cluster | None = None) -> dict[str, t.Any]:
+    """Return what identifies the task's host as a member, by default of the cluster that discovery has described."""
+    chain = run.chain
+    return {
+        "profile": chain["sequencer"],
+        "cluster": cluster or chain["cluster"],
+        "name": run.host,
+        "run": chain["run"],
+    }

@@ -45,8 +45,6 @@ def cluster_rtt_ms(run: Run) -> float:
 
 def has_config_inputs(run: Run) -> bool:
     """Return whether this run has already read everything from which the members' configuration is built."""
-    if "material" not in (run.results.get("node_config_material", run.sequencer) or {}):
-        return False
     return run.chain["state"] == "cluster" or (all(peer_ids(run).values()) and cluster_rtt_ms(run) > 0)
 
 

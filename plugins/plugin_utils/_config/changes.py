@@ -13,7 +13,6 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK, as_sentence, merge_equal
-from .._run.results import reason_of
 from .._run.run import Run
 from . import sources
 from .compare import ConfigState, config_state, rollback_changes
@@ -97,6 +96,7 @@ def config_states(
 
 def check_config(run: Run) -> ConfigCheck:
     """Return what applying the inventory changes. Raises HaError if it is invalid and ``strict`` is set."""
+    sources.refuse_untrusted_material(run)
     errors = override_errors(run)
     if errors and run.values["strict"]:
         raise HaError("\n".join([*errors, "The configuration was not changed."]))
@@ -108,9 +108,8 @@ def check_config(run: Run) -> ConfigCheck:
         if run.values["strict"]:
             raise
         lines.append(f"WARNING: {exc.message}")
-    for name, result in run.results.by_member("node_config_on_disk").items():
-        if result and (reason := reason_of(result)):
-            lines.append(f"WARNING: The configuration of {name} could not be read: {reason}")
+    for name, error in sources.read_errors(run).items():
+        lines.append(f"WARNING: The configuration of {name} could not be read: {error}")
     lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
     lines += _section("Drift (manual edits):", {name: state["drift"] for name, state in states.items()})
     lines += _section("Restart pending:", _pending_restarts(states))

@@ -45,6 +45,15 @@ _PATHS = {
 _NO_LIMIT = (1 << 64) - 1
 
 
+class Material(t.TypedDict):
+    """The node's configuration with its secrets. ``base`` is its evnode.yaml and ``arguments`` JSON, both in Base64."""
+
+    working_directory: str | None
+    base: str
+    arguments: str
+    environment: t.Sequence[str]
+
+
 class Reading:
     """Data read from a sequencer's host. ``request`` tells what to probe next, ``profile`` evaluates the results."""
 
@@ -305,7 +314,7 @@ class Reading:
             **{option: setting_text(f"{provider}.{name}") for option, name in options.items()},
         }
 
-    def material(self) -> dict[str, object]:
+    def material(self) -> Material:
         """Return the node's configuration with its secrets, for tasks with ``no_log`` only."""
         for finding, remedy in self.refused_paths():
             # Members get these values in files of root, which later runs trust.

@@ -4,29 +4,44 @@
 
 """Collect the inputs of the desired configuration from the inventory and from what the run has read.
 
-Everything here returns secrets. The role node_config reads the hosts, in ``live.yml`` and ``read.yml``.
+Everything here returns secrets. Discovery reads the hosts, and a decision may name a later reading as ``config``.
 """
 
 from __future__ import annotations
 
 import base64
+import typing as t
 from collections.abc import Mapping
 
 from ...module_utils._types.config import OnDisk
 from ...module_utils._types.mode import Mode
-from .._run.results import reason_of
 from .._run.run import Run
 from .desired import Inputs, desired, last_applied, single_arguments, single_yaml
 from .member_files import read_arguments
 from .original import Original, OriginalError, has_own_unit, of_cluster, without_generated
+from .profile import Material
 from .snapshot import APPLICATION_FLAGS, Snapshot, as_texts
-
-_ON_DISK = "node_config_on_disk"
 
 
 def readings_of(run: Run) -> dict[str, OnDisk]:
     """Return the configuration on disk of each host that was read."""
-    return {name: on_disk for name, on_disk in run.results.parts(_ON_DISK, "config").items() if on_disk}
+    return {name: on_disk for name, on_disk in run.results.parts("config", "config").items() if on_disk}
+
+
+def read_errors(run: Run) -> dict[str, str]:
+    """Return why the configuration of a reachable host could not be read."""
+    return {name: error for name, error in run.results.parts("config", "config_error").items() if error}
+
+
+def find_material(run: Run) -> Material | None:
+    """Return the sequencer's own configuration, None if it was not read or is refused."""
+    return t.cast("Material | None", (run.results.get("host", run.sequencer) or {}).get("material"))
+
+
+def refuse_untrusted_material(run: Run) -> None:
+    """Raise OriginalError if members would get a path or a binary that the service account may have chosen."""
+    if error := (run.results.get("host", run.sequencer) or {}).get("material_error"):
+        raise OriginalError(f"{run.sequencer}: {error}")
 
 
 def cluster_readings(run: Run, fresh: Mapping[str, OnDisk] | None = None) -> dict[str, OnDisk]:
@@ -48,11 +63,11 @@ def cluster_readings(run: Run, fresh: Mapping[str, OnDisk] | None = None) -> dic
 def running_sequencer(run: Run) -> Original:
     """Return the configuration of the single sequencer, exactly as it runs. Raises OriginalError."""
     name = run.sequencer
-    material = (run.results.get("node_config_material", name) or {}).get("material")
-    on_disk = run.results.get(_ON_DISK, name)
-    # Without that reading it is unknown whether these are the files of a single sequencer.
-    if not material or (on_disk is not None and "config" not in on_disk):
-        raise OriginalError(f"The configuration of {name} could not be read: {reason_of(on_disk) or 'no result'}")
+    refuse_untrusted_material(run)
+    material, on_disk, error = find_material(run), readings_of(run).get(name), read_errors(run).get(name)
+    # Without the files on disk it is unknown whether these are those of a single sequencer.
+    if not material or error:
+        raise OriginalError(f"The configuration of {name} could not be read: {error or 'no result'}")
     # The unit gets the directory from discovery, and later runs trust the relative paths that are resolved against it.
     directory = material.get("working_directory")
     if directory and directory != run.sequencer_profile["working_directory"]:
@@ -66,7 +81,7 @@ def running_sequencer(run: Run) -> Original:
         yaml=base64.b64decode(material["base"]),
         arguments=read_arguments(material["arguments"]),
         environment=material.get("environment") or [],
-        variables=((on_disk or {}).get("config") or {}).get("variables") or {},
+        variables=on_disk["variables"] if on_disk else {},
     )
 
 

@@ -13,8 +13,8 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._config.changes import config_states, override_errors
 from .._config.compare import ConfigState
+from .._config.sources import read_errors
 from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
-from .._run.results import reason_of
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
 
@@ -48,9 +48,8 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | No
     for name, state in states.items():
         yield from (Finding("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
     yield from (Finding("config-invalid", NOTICE, ALL, error, "") for error in errors)
-    for name, result in run.results.by_member("node_config_on_disk", list(members)).items():
-        if result and (why := reason_of(result)):
-            yield Finding("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
+    for name, why in read_errors(run).items():
+        yield Finding("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
 
 
 def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Finding]:

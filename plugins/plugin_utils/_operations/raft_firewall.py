@@ -28,14 +28,16 @@ class RaftPorts(t.TypedDict):
 
 def raft_ports(run: Run) -> Verbatim[RaftPorts]:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
-    connecting, accepted = run.results.parts("ports", "addresses"), run.results.parts("ports", "accepted")
-    acts = {name: (result or {}).get("acts", False) for name, result in run.results.by_member("ports").items()}
+    reading = "services" if any(run.results.parts("services", "addresses").values()) else "ports"
+    connecting, accepted, is_member = (
+        run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member")
+    )
     addresses = {
         name: {other: connecting[other].get(name) or [] for other in run.names if other != name} for name in run.names
     }
     return {
         "addresses": addresses,
-        "differ": [name for name in run.names if acts[name] and _differ(accepted[name], addresses[name])],
+        "differ": [name for name in run.names if is_member[name] and _differ(accepted[name], addresses[name])],
     }
 
 

@@ -62,7 +62,13 @@ class Run:
         self.needs, self.values, self.commands = needs, values, commands
         self._variables, self._task_tags = variables or {}, task_tags
         self._groups = self._variables.get("groups") or {}
-        self._aliases = {"host": "discovery_self", "chain": "discovery_chain", **uses, **needs}
+        self._aliases = {
+            "host": "discovery_self",
+            "config": "discovery_self",
+            "chain": "discovery_chain",
+            **uses,
+            **needs,
+        }
         hostvars = HostVariables(self._variables.get("hostvars") or {})
         self.settings = Settings(hostvars, self.names, self.sequencer or next(iter(self.names), ""))
         self.results = TaskResults(hostvars, self.names, self._aliases)

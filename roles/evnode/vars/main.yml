@@ -38,5 +38,5 @@ evnode_block_timeout: >-
      + [0, (evnode_node.longest_interval_s | default(0)) - (evnode_node.block_time_s | default(0, true))] | max }}
 
 # These contain secrets, and exist only in the controller's memory.
-evnode_live: "{{ hostvars[evnode_sequencer_host].node_config_material.material }}"
+evnode_live: "{{ hostvars[evnode_sequencer_host].discovery_self.material | default({}) }}"
 evnode_keys: "{{ hostvars[evnode_sequencer_host].secrets_read.files }}"

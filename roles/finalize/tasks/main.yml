@@ -15,11 +15,12 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: check.yml
-  when: discovery_chain.state != 'single' and node_config_checked is not defined
+  when: node_config_checked is not defined and (discovery_chain.state != 'single' or preflight_result is not defined)
 
 - name: Write the followers' final peers and Raft timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
+    tasks_from: write.yml
   vars:
     node_config_modes: "{{ finalize_modes }}"
     node_config_stage: final
@@ -39,6 +40,7 @@
 - name: Write the leader's final configuration (no restart)
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
+    tasks_from: write.yml
   vars:
     node_config_modes: "{{ finalize_modes }}"
     node_config_stage: final
@@ -54,4 +56,6 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: services.yml
+  vars:
+    node_config_probes_firewall: "{{ evnode_close_raft_ports }}"
   when: discovery_chain.state != 'cluster'

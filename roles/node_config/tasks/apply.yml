@@ -16,5 +16,5 @@
   when: node_config_checked.states[inventory_hostname].drift | default([]) | length > 0
 
 - name: Write the configuration
-  ansible.builtin.include_tasks:
-    file: main.yml
+  ansible.builtin.import_tasks:
+    file: write.yml

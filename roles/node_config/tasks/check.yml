@@ -1,9 +1,4 @@
 ---
-- name: Read the members' configuration
-  ansible.builtin.include_tasks:
-    file: live.yml
-  when: node_config_on_disk is not defined
-
 - name: Compare the configuration with the inventory
   evnode.sequencer_ha.decide:
     about: config

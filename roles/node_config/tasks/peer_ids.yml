@@ -6,8 +6,8 @@
     rpc_address: "{{ evnode_node.rpc_address if evnode_is_sequencer else omit }}"
   timeout: 300
   register: node_config_peer
-  # Also on the sequencer, whose running node may use another key than the one in its key file.
-  when: not evnode_peer_ids[inventory_hostname] or evnode_is_sequencer and discovery_chain.state == 'single'
+  # Also on the sequencer, whose running node may use another key than the one in its key file. Preflight checks that too.
+  when: not evnode_peer_ids[inventory_hostname] or evnode_is_sequencer and discovery_chain.state == 'single' and preflight_result is not defined
 
 - name: Check that no two members share a peer ID
   ansible.builtin.assert:

@@ -1,12 +1,17 @@
 ---
 - name: Read the configuration again
-  ansible.builtin.import_tasks:
-    file: read.yml
+  evnode.sequencer_ha.member:
+    state: configured
+  timeout: 300
+  register: node_config_reread
+  no_log: true # it may hold a DA token
+  ignore_errors: true # the health check reports a member that cannot be read
+  ignore_unreachable: true
 
 - name: List the restarted members and the pending restarts
   evnode.sequencer_ha.decide:
     about: config_applied
-    needs: { checked: node_config_checked }
+    needs: { checked: node_config_checked, config: node_config_reread }
   run_once: true
   register: node_config_applied
 

@@ -1,9 +1,5 @@
 ---
 # Another tool may have replaced or removed the members' units and files, or an earlier version may have written them.
-- name: Read the sequencer's own configuration
-  ansible.builtin.import_tasks:
-    file: live.yml
-
 - name: Check the inventory's settings
   ansible.builtin.include_tasks:
     file: check.yml

@@ -1,9 +1,5 @@
 ---
 # The inputs of every member's configuration, read once per run.
-- name: Read the sequencer's own configuration
-  ansible.builtin.include_tasks:
-    file: live.yml
-  when: hostvars[evnode_sequencer_host].node_config_material.material is not defined
 - name: Read the peer IDs
   ansible.builtin.include_tasks:
     file: peer_ids.yml

@@ -1,8 +1,12 @@
 ---
+# Runs before the test ports are opened, because they stay open for only 30 s.
 - name: Read the execution clients
-  ansible.builtin.include_tasks:
-    file: clients.yml
-  when: evnode_execution_rpc | length > 0
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.provision
+    tasks_from: client_info.yml
+  vars:
+    provision_installs: false
+  when: evnode_execution_rpc | length > 0 and discovery_chain.joining | length > 0
 
 # Every finding is collected, and none hides another: no task here fails.
 - name: Inspect the host, test the signing key and open the probe ports
@@ -13,7 +17,7 @@
     raft_dir: "{{ evnode_cluster.raft_dir }}"
     role: "{{ 'joiner' if evnode_joins else 'sequencer' if evnode_is_sequencer and discovery_chain.state == 'single' else omit }}"
     run_key: "{{ discovery_run_key }}"
-    arguments: "{{ evnode_live.arguments if preflight_client_has_password else omit }}"
+    arguments: "{{ evnode_live.arguments | default(omit) if preflight_client_has_password else omit }}"
     ports: "{{ preflight_ports.probed }}"
     open_ports: "{{ preflight_ports.opened }}"
     copy_ports: "{{ preflight_ports.for_copy }}"
@@ -39,24 +43,10 @@
   register: preflight_rtt
   ignore_errors: true # so are connections that were not measured
 
-# The systemd module fails for a transient unit that has already exited.
-- name: Close the probed ports
-  ansible.builtin.command: systemctl stop evnode-probe.service # noqa: command-instead-of-module
-  failed_when: false
-  register: preflight_closed
-  changed_when: false
-  ignore_errors: true # they are closed after half a minute anyway
-
-- name: Read the DA settings
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-    tasks_from: live.yml
-    apply:
-      ignore_errors: true # other checks report why the configuration cannot be used
-
-- name: Test the member's DA token, funds and start height
+- name: Close the probe ports, and test the member's DA token, funds and start height
   evnode.sequencer_ha.da_info:
     mode: raft
+    close_probe_ports: true
   timeout: 300
   register: preflight_da
   ignore_errors: true # it is reported as unchecked

@@ -5,12 +5,6 @@
   register: provision_account
   when: evnode_joins
 
-# First, because it refuses a binary that only the running process names.
-- name: Read the secret variables of the sequencer's unit
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-    tasks_from: live.yml
-
 - name: Copy the sequencer's binary
   ansible.builtin.include_tasks:
     file: program.yml

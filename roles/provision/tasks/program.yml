@@ -5,90 +5,29 @@
 # root and the SSH user can read the temporary files.
 - name: Copy a binary or a directory from the sequencer
   block:
-    - name: Create a temporary directory on the controller
-      ansible.builtin.tempfile:
-        state: directory
-        prefix: evnode-ha-program.
-      delegate_to: localhost
-      run_once: true
-      vars:
-        ansible_become: false
-      register: provision_directory
-      changed_when: false
-    - name: Read the ID of the SSH user
-      ansible.builtin.command: id -u
-      vars:
-        ansible_become: false
-      register: provision_reader
-      changed_when: false
-      when: evnode_is_sequencer
-    - name: Stage the binary or its libraries in /var/tmp on the sequencer
+    - name: Fetch the binary or directory to the controller
       evnode.sequencer_ha.binary_export:
         unit: "{{ evnode_unit }}"
         path: "{{ provision_source }}"
         binary: "{{ provision_binary | default(omit, true) }}"
-        reader_uid: "{{ provision_reader.stdout }}"
-      timeout: 600
+      timeout: 7200 # a large binary over a slow link
       register: provision_export
       when: evnode_is_sequencer
-    # With become, fetch would load the whole file into memory.
-    - name: Fetch the binary or directory to the controller
-      ansible.builtin.fetch:
-        src: "{{ provision_export.export }}"
-        dest: "{{ provision_directory.path }}/program"
-        flat: true
-      vars:
-        ansible_become: false
-      changed_when: false
-      when: evnode_is_sequencer
-    - name: Upload the binary or directory to the new members
-      ansible.builtin.copy:
-        src: "{{ provision_directory.path }}/program"
-        dest: /var/lib/evnode-ha-{{ evnode_unit }}.upload
-        owner: root
-        group: root
-        mode: "0600"
-      changed_when: false
-      when: evnode_joins and provision_is_missing
     - name: Install the binary or directory on the new members
       evnode.sequencer_ha.binary_export:
         state: installed
+        src: "{{ hostvars[evnode_sequencer_host].provision_export.download }}"
         unit: "{{ evnode_unit }}"
         path: "{{ provision_dest }}"
         sha256: "{{ hostvars[evnode_sequencer_host].provision_export.sha256 }}"
         binary: "{{ provision_binary | default(omit, true) }}"
-      timeout: 600
+      timeout: 7200 # a large binary over a slow link
       when: evnode_joins and provision_is_missing
   always:
-    # The controller comes first: this cleanup must not depend on a member that has become unreachable.
-    - name: Clean up the controller
-      delegate_to: localhost
-      run_once: true
-      vars:
-        ansible_become: false
-      when: provision_directory.path is defined
-      block:
-        # A younger directory may belong to a run for another chain.
-        - name: Find temporary directories of killed runs
-          ansible.builtin.find:
-            paths: "{{ provision_directory.path | dirname }}"
-            patterns: evnode-ha-program.*
-            file_type: directory
-            age: 1h
-          register: provision_stale
-        - name: Remove the temporary directories on the controller
-          ansible.builtin.file:
-            path: "{{ provision_removed }}"
-            state: absent
-          loop: >-
-            {{ [provision_directory.path]
-               + provision_stale.files | default([]) | selectattr('uid', 'eq', provision_directory.uid | default(none))
-                 | map(attribute='path') | list if provision_directory.path is defined else [] }}
-          loop_control:
-            loop_var: provision_removed
-          changed_when: false
-    - name: Remove the export on the sequencer
+    # This contacts no host, so it does not depend on a member that has become unreachable.
+    - name: Remove the download from the controller
       evnode.sequencer_ha.binary_export:
         state: absent
         unit: "{{ evnode_unit }}"
-      when: evnode_is_sequencer
+        src: "{{ hostvars[evnode_sequencer_host].provision_export.download | default(omit) }}"
+      run_once: true

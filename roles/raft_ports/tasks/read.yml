@@ -3,10 +3,12 @@
   evnode.sequencer_ha.member:
     state: firewall_read
   register: raft_ports_read
+  when: not raft_ports_is_probing
 
 - name: Find missing or outdated Raft firewall rules
   evnode.sequencer_ha.decide:
     about: raft_ports
     needs: { ports: raft_ports_read }
+    uses: { services: node_config_services }
   run_once: true
   register: raft_ports_compared

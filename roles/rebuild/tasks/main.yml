@@ -4,11 +4,6 @@
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
 
-- name: Read the node's environment variables
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-    tasks_from: live.yml
-
 - name: Read the latest blocks
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"

@@ -8,6 +8,7 @@
 - name: Write the followers' Raft timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
+    tasks_from: write.yml
   vars:
     node_config_modes: [raft]
     node_config_stage: final
@@ -27,6 +28,7 @@
 - name: Write the leader's Raft timeouts (no restart)
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
+    tasks_from: write.yml
   vars:
     node_config_modes: [raft]
     node_config_stage: final

@@ -6,20 +6,16 @@
     peer_ids: "{{ evnode_peer_ids }}"
     round_trip_ms: "{{ evnode_max_rtt_ms }}"
     stage: final
-    modes: ["{{ item }}"]
-  loop: "{{ rollback_modes }}"
-  register: rollback_updated
+    modes: "{{ rollback_modes }}"
+  register: rollback_written
   no_log: "{{ evnode_secure_logging and not ansible_diff_mode }}" # the module masks the diff itself
   ignore_errors: true
   when: discovery_self.sequencer.mode | default('') in ['raft', 'follower']
-- name: Warn about a configuration that was not updated
-  ansible.builtin.debug:
-    msg: >-
-      WARNING: {{ inventory_hostname }} may start with outdated settings in mode {{ rollback_outdated | map(attribute='item')
-      | join(' and ') }}, because its files could not be updated: {{ rollback_outdated[0].msg | default('no message') }}
-  vars:
-    rollback_outdated: "{{ rollback_updated.results | default([]) | select('failed') | list }}"
-  when: rollback_outdated | length > 0
+
+- name: Write as many modes as possible
+  ansible.builtin.include_tasks:
+    file: each_mode.yml
+  when: rollback_written is failed
 
 - name: List the steps that check mode skips
   evnode.sequencer_ha.decide:

@@ -1,10 +1,5 @@
 ---
 # Nothing here fails: a rollback is the emergency exit.
-- name: Read the members' configuration
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-    tasks_from: read.yml
-
 - name: Compare the cluster's settings with the single sequencer's
   evnode.sequencer_ha.decide:
     about: rollback_config

@@ -3,22 +3,17 @@
   ansible.builtin.import_tasks:
     file: read.yml
 
-- name: Write the keys on the new members
+- name: Write the keys on the new members, and decrypt the signing key as a test
   ansible.builtin.import_tasks:
     file: write.yml
+  vars:
+    secrets_tests_signer: "{{ evnode_node.signer.type == 'file' }}"
   when: evnode_joins
 
-- name: Decrypt the signing key as a test
-  evnode.sequencer_ha.host_info:
-    profile: "{{ evnode_node }}"
-    signer: true
-  timeout: 300
-  register: secrets_opened
-  when: evnode_joins and evnode_node.signer.type == 'file' and not ansible_check_mode # check mode has not copied the key
 - name: Check that the signing key was decrypted
   ansible.builtin.assert:
     that:
-      - not secrets_opened.host.signer_problem
-    fail_msg: "{{ secrets_opened.host.signer_problem | default('', true) }}"
+      - not secrets_written.signer_problem
+    fail_msg: "{{ secrets_written.signer_problem | default('', true) }}"
     quiet: true
-  when: secrets_opened is not skipped
+  when: secrets_written.signer_problem is defined

@@ -6,4 +6,7 @@
     user: "{{ evnode_node.user }}"
     group: "{{ evnode_node.group }}"
     state: "{{ secrets_state }}"
+    signer: "{{ evnode_node if secrets_tests_signer | default(false) | bool else omit }}"
+  timeout: 300
+  register: secrets_written
   no_log: "{{ evnode_secure_logging and not ansible_diff_mode }}"

@@ -4,6 +4,8 @@
     unit: "{{ evnode_unit }}"
     overrides: "{{ evnode_overrides }}"
     health: true
+    config: true
+    setting_types: "{{ evnode_config_overrides | default({}, true) | length > 0 }}"
     details: "{{ 'status' in evnode_run_tags }}"
     protections: true
     da: true
@@ -13,21 +15,16 @@
     grow_timeout: "{{ [evnode_block_timeout | float, 300] | min if (raft_bootstrap_recovery | default({})).start | default([]) else 10 }}"
   timeout: 720
   register: verification_health
+  no_log: true # it may hold a DA token
   ignore_errors: true # a host that cannot be read is a finding
   ignore_unreachable: true
   when: not (discovery_self | default({})).unreachable | default(false) # an earlier task has already waited for it
-
-- name: Read the member's configuration
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-    tasks_from: read.yml
-    rolespec_validate: false
-  when: (verification_health.status | default({})).mode | default('') == 'raft'
 
 - name: Compute the health of the chain
   evnode.sequencer_ha.decide:
     about: health
     needs: { status: verification_health }
+    uses: { config: verification_health }
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
       rollback: "{{ rollback_outcome | default({}) }}"

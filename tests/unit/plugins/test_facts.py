@@ -120,7 +120,7 @@ def test_da_access_of_a_member_without_a_configuration() -> None:
 
 
 @pytest.mark.parametrize("state", ["running", "stopped", "no unit"])
-def test_sequencer_info_and_config_info(tmp_path: Path, state: str) -> None:
+def test_sequencer_info_and_read_config(tmp_path: Path, state: str) -> None:
     fake = FakeHost(tmp_path)
     if state != "no unit":
         fake.unit("/opt/node", "start", "--home", str(fake.home))

@@ -21,7 +21,7 @@ def test_each_host_is_probed_with_its_own_settings(tmp_path: Path) -> None:
         material = {"base": base64.b64encode(original.encode()).decode(), "arguments": "WyJzdGFydCJd"}
         chain = {"state": "single", "sequencer": {"da_start_height": 0}, "cluster": {"members": []}}
         hosts: dict[str, dict[str, Any]] = {
-            "node-1": {"node_config_material": {"material": material}, "expected": ["ok", False]},
+            "node-1": {"discovery_self": {"material": material}, "expected": ["ok", False]},
             "node-2": {"evnode_config_overrides": {"da.start_height": 50}, "expected": ["ok", True]},
             "node-3": {
                 "evnode_config_overrides": {"da.auth_token": "a-wrong-token"},

@@ -28,10 +28,6 @@ _ALLOWED = {
     "restart_copy",
     # A checksum.
     "restart_sha256", "evnode_program_sha256",
-    # Temporary files on the controller.
-    "provision_directory.path", "provision_removed",
-    # Created by binary_export, and fetched without root.
-    "provision_export.export",
 }  # fmt: skip
 
 

@@ -27,9 +27,7 @@ def test_every_playbook_ends_with_the_health(path: Path) -> None:
 
 def test_a_chain_that_is_down_fails_the_run_with_the_state_as_its_last_line(tmp_path: Path) -> None:
     results = {**cluster(age_s=30), "node-2": member("node-2", age_s=30, missing_protections=[NO_NFT])}
-    run_with_stubs(
-        tmp_path, [], {name: {} for name in results}, {"node_status_info": results, "config_info": {"config": {}}}
-    )
+    run_with_stubs(tmp_path, [], {name: {} for name in results}, {"node_status_info": results})
     plays = [{"hosts": "evnode_members", "gather_facts": False, "tasks": [role("verification", "status")]}]
     (tmp_path / "run.yml").write_text(json.dumps(plays))
     done = playbook.run(tmp_path, "run.yml", ANSIBLE_COLLECTIONS_PATH=str(tmp_path / "collections"))

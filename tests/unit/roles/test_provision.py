@@ -111,7 +111,7 @@ def test_output_contains_no_secrets_of_the_execution_client(tmp_path: Path) -> N
     known = {
         "discovery_chain": {"sequencer": node, "cluster": {"members": members}},
         "provision_client_source": {"source": source},
-        "node_config_material": {"material": material},
+        "discovery_self": {"material": material},
         "provision_client": {"needed": True},
     }
     create = {"evnode.sequencer_ha.member_client": {"state": "prepared"}}

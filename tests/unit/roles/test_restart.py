@@ -21,7 +21,7 @@ def test_the_host_of_the_controller_is_not_booted(tmp_path: Path, boots: bool) -
         host["lock_taken"] = {"runs_controller": name == "node-3"}
     answers.update(rtt_info={"rtt": []}, member_config={"long_timeouts": False})
     material = {"base": "", "arguments": base64.b64encode(b'["start"]').decode()}
-    answers.update(sequencer_info={"material": material}, config_info={"config": {}})
+    hosts["node-1"]["discovery_self"] = {**hosts["node-1"].get("discovery_self", {}), "material": material}
     run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "--check", code=2 if boots else 0)
     assert ("running on the member node-3" in " ".join(run.shown.split())) is boots
 

@@ -20,7 +20,7 @@ from .stub_modules import run_with_stubs
 def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: Path) -> None:
     hosts, _answers = synced_members(leader="node-1")
     failure = {"failed": True, "msg": "injected failure"}
-    answers = {"config_info": {**failure, "node-3": {"unreachable": True}}, "decide": failure, "da_info": failure}
+    answers = {"decide": failure, "da_info": failure}
     run = run_with_stubs(tmp_path, [role("rollback", "settings")], hosts, answers)
     assert "WARNING: The rollback may revert settings" in run.shown
     assert run.calls[-1].arguments["about"] == "da_rollback"

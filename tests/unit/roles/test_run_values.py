@@ -14,7 +14,7 @@ from .runs import CHECKOUT, play
 
 UNKNOWN = {"node-1": "A", "node-2": "", "node-3": ""}
 MEASURED = {
-    "node-1": {"node_config_material": {"material": {}}, "preflight_rtt": {"rtt": [{"max_ms": 3.5}, {"max_ms": None}]}},
+    "node-1": {"discovery_self": {"material": {}}, "preflight_rtt": {"rtt": [{"max_ms": 3.5}, {"max_ms": None}]}},
     "node-2": {"provision_unit": {"peer_id": "B"}, "node_config_rtt": {"rtt": [{"max_ms": 9}]}},
     "node-3": {"provision_unit": {"peer_id": None}, "node_config_peer": {"peer_id": "C"}, "preflight_rtt": {}},
 }
@@ -24,7 +24,7 @@ MEASURED = {
     ("results", "peer_ids", "rtt_ms", "is_known"),
     [
         (MEASURED, {"node-1": "A", "node-2": "B", "node-3": "C"}, 9, True),
-        ({"node-1": {"node_config_material": {"material": {}}}}, UNKNOWN, 60, False),
+        ({"node-1": {"discovery_self": {"material": {}}}}, UNKNOWN, 60, False),
     ],
     ids=["read in this run", "recorded"],
 )

@@ -11,20 +11,21 @@ from pathlib import Path
 from .runs import role
 from .stub_modules import run_with_stubs
 
-RUNNING = {"changes": ["write the guard"], "guard_was_active": True}
+RUNNING = {"is_outdated": True}
 
 
 def test_stopped_guards_start_first_and_current_ones_are_left_alone(tmp_path: Path) -> None:
     answers = {
         "node-1": RUNNING,
-        "node-2": {**RUNNING, "changes": []},
-        "node-3": {**RUNNING, "guard_was_active": False},
+        "node-2": {"is_outdated": False},
+        "node-3": {"is_outdated": False, "changed": True},
         "node-4": RUNNING,
     }
     run = run_with_stubs(
         tmp_path, [role("node_config", "services")], {name: {} for name in answers}, {"member": answers}
     )
-    assert [call.host for call in run.calls[len(answers) :]] == ["node-3", "node-1", "node-4"]
+    assert [call.host for call in run.calls[len(answers) :]] == ["node-1", "node-4"]
+    assert all(call.arguments["keep_running_guard"] for call in run.calls[: len(answers)])
 
 
 def test_a_failed_upgrade_reaches_no_other_member(tmp_path: Path) -> None:

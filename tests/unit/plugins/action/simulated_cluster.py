@@ -69,6 +69,7 @@ class Host:
     files: dict[str, bytes] = dataclasses.field(default_factory=dict)
     times: dict[str, int] = dataclasses.field(default_factory=dict)
     started: int = 0
+    calls: int = 0
     running: Snapshot = dataclasses.field(default_factory=lambda: Snapshot(b"", [], {}))
     own_yaml: bytes = b""
     foreign_yaml: bytes | None = None
@@ -98,7 +99,7 @@ class Host:
         paths = [f"{CONFIG}/raft/{name}" for name in ("args.env", "evnode.yaml")] if self.mode == "raft" else []
         return next((f"{path} changed since the node started" for path in paths if self.times[path] > self.started), "")
 
-    def config_info(self) -> dict[str, t.Any]:
+    def read_config(self) -> dict[str, t.Any]:
         original, applied = (self.files.get(f"{STATE}/{name}-config.json") for name in ("original", "applied"))
         return {
             "unit": "chain",
@@ -129,10 +130,13 @@ class Host:
         return {"base": encoded(files.yaml), "arguments": encoded(json.dumps(files.arguments).encode())}
 
     def call(self, module_name: str, module_args: dict[str, t.Any], task_vars: object) -> dict[str, t.Any]:
-        if module_name.endswith(".config_info"):
-            return {"config": self.config_info()}
+        assert (module_name, module_args["state"]) == ("evnode.sequencer_ha.member", "configured")
+        self.calls += 1
+        request = json.loads(base64.b64decode(module_args["files"])) if "files" in module_args else None
+        if not request or request["based_on"] not in (None, self.read_config()):
+            return {"config": self.read_config()}
         files = []
-        for file in module_args["files"]:
+        for file in request["files"]:
             changed = self.write(file["path"], base64.b64decode(file["content"]), keep_time=file.get("keep_time"))
             files.append({"path": file["path"], "changed": changed})
         return {"files": files}
@@ -157,9 +161,9 @@ class Cluster:
     def read(self, state: str = "cluster") -> None:
         """Begin a run."""
         self.registered = {
-            name: {"node_config_on_disk": {"config": host.config_info()}} for name, host in self.hosts.items()
+            name: {"discovery_self": {"config": host.read_config()}} for name, host in self.hosts.items()
         }
-        self.registered[self.sequencer]["node_config_material"] = {"material": self.hosts[self.sequencer].material()}
+        self.registered[self.sequencer]["discovery_self"]["material"] = self.hosts[self.sequencer].material()
         profile = {**PROFILE, "provisioned": self.hosts[self.sequencer].provisioned}
         self.shared = {"discovery_chain": {"state": state, "sequencer": profile}}
 
@@ -238,7 +242,7 @@ class Cluster:
         before = self.decide("config", strict=strict)
         self.finalize(restarts_leader=restarts_leader)
         for name, host in self.hosts.items():
-            self.registered[name]["node_config_on_disk"] = {"config": host.config_info()}
+            self.registered[name]["discovery_self"] = {"config": host.read_config()}
         return f"{before}\n{self.decide('config_applied')}".strip()
 
     def lose(self, name: str) -> None:

@@ -194,20 +194,22 @@ def test_raft_firewall_is_updated_only_on_active_members_that_differ() -> None:
 
     def compared(**changed: t.Any) -> t.Any:
         hosts = {
-            name: {"raft_ports_read": {"acts": True, "addresses": connects[name], "accepted": accepts[name]}}
+            name: {"raft_ports_read": {"is_member": True, "addresses": connects[name], "accepted": accepts[name]}}
             for name in NAMES
         }
         return run_decision("raft_ports", {**hosts, **{name.replace("_", "-"): host for name, host in changed.items()}})
 
     assert compared() == {"differ": [], "addresses": accepts, "about": "raft_ports", "changed": False}
-    open_to_all = {"raft_ports_read": {"acts": True, "addresses": connects["node-2"], "accepted": {}}}
+    open_to_all = {"raft_ports_read": {"is_member": True, "addresses": connects["node-2"], "accepted": {}}}
     assert compared(node_2=open_to_all)["differ"] == ["node-2"]
-    no_member = {"raft_ports_read": {**open_to_all["raft_ports_read"], "acts": False}}
+    no_member = {"raft_ports_read": {**open_to_all["raft_ports_read"], "is_member": False}}
     assert compared(node_2=no_member)["differ"] == []
     silent = compared(node_2=open_to_all, node_3={"raft_ports_read": {"unreachable": True}})
     assert silent["differ"] == ["node-2"]
     assert silent["addresses"]["node-1"] == {"node-2": ["10.0.0.2"], "node-3": []}
-    changed_value = {"raft_ports_read": {"acts": True, "addresses": {**connects["node-2"], "node-1": ["10.0.0.9"]}}}
+    changed_value = {
+        "raft_ports_read": {"is_member": True, "addresses": {**connects["node-2"], "node-1": ["10.0.0.9"]}}
+    }
     changed_value["raft_ports_read"]["accepted"] = accepts["node-2"]
     assert compared(node_2=changed_value)["differ"] == ["node-1"]
 

@@ -61,7 +61,7 @@ def test_an_aborted_cutover_restarts_exactly_what_ran_before() -> None:
 def test_relative_paths_are_not_recorded_for_another_working_directory() -> None:
     cluster = Cluster()
     cluster.read("single")
-    cluster.registered["m1"]["node_config_material"]["material"]["working_directory"] = "/srv/n"
+    cluster.registered["m1"]["discovery_self"]["material"]["working_directory"] = "/srv/n"
     cluster.shared["discovery_chain"]["sequencer"]["working_directory"] = "/etc"
     with pytest.raises(HaError, match="working directory of the node on m1 has changed"):
         sources.running_sequencer(cluster.inventory())
@@ -218,7 +218,7 @@ def test_the_diff_masks_a_vaulted_value_that_is_replaced(cluster: Cluster, monke
     cluster.apply(restarts_leader=True)
     monkeypatch.setattr(Settings, "hide", Hider(["https://da/hush-new"]))
     cluster.set(evnode_config_overrides={"da.address": "https://da/hush-new"})
-    before = cluster.hosts["m2"].config_info()["raft"]["yaml"]
+    before = cluster.hosts["m2"].read_config()["raft"]["yaml"]
     monkeypatch.setattr(
         member_config.ActionModule,
         "_before",
@@ -545,3 +545,16 @@ def test_the_home_has_a_current_copy_of_the_configuration_for_backups(cluster: C
     for host in cluster.hosts.values():
         (copy,) = (content for path, content in host.files.items() if path.endswith("/config/evnode.yaml.backup"))
         assert b"token-new" in copy and copy == host.files[f"{CONFIG}/raft/evnode.yaml"]
+
+
+def test_files_are_built_again_if_the_host_has_changed_since_discovery() -> None:
+    cluster = Cluster().migrate()
+    cluster.set(evnode_config_overrides={"log.level": "debug"})
+    cluster.read()
+    cluster.hosts["m3"].start("raft")
+    for name, calls in (("m2", 1), ("m3", 2)):
+        host = cluster.hosts[name]
+        host.calls = 0
+        assert cluster.write(name, "final", ["raft"])["restart_reason"] == "log.level changed"
+        assert host.calls == calls
+        assert json.loads(host.read_config()["applied"])["process"] == str(host.started)

@@ -41,10 +41,11 @@ class Member:
         self.hidden.append(action._task.no_log is True and action._connection._play_context.no_log is True)
         if module_args.get("state") == "read":
             return {"files": [self._read(path) for path in module_args["paths"]]}
-        if module_name.endswith(".config_info"):
-            return {"config": Host(2, "follower").config_info()}
-        assert module_name.endswith(".secret_files")
-        files = [{"path": file["path"], "changed": self._written(file)} for file in module_args["files"]]
+        assert module_name.endswith(".member")
+        if "files" not in module_args:
+            return {"config": Host(2, "follower").read_config()}
+        request = json.loads(base64.b64decode(module_args["files"]))
+        files = [{"path": file["path"], "changed": self._written(file)} for file in request["files"]]
         changed = any(file["changed"] for file in files)
         return {"changed": changed, "files": files, "invocation": {"module_args": module_args}}
 
@@ -97,7 +98,7 @@ def variables(base: bytes = BASE, **settings: t.Any) -> dict[str, t.Any]:
     arguments = base64.b64encode(b'["start"]').decode()
     material = {"base": base64.b64encode(base).decode(), "arguments": arguments}
     hosts = {name: dict(settings) for name in ("m1", "m2", "m3")}
-    hosts["m1"]["node_config_material"] = {"material": material}
+    hosts["m1"]["discovery_self"] = {"material": material}
     groups = {"evnode_members": ["m1", "m2", "m3"], "evnode_sequencer": ["m1"]}
     chain = {"state": "single", "sequencer": PROFILE}
     return {"inventory_hostname": "m2", "hostvars": hosts, "groups": groups, "discovery_chain": chain}

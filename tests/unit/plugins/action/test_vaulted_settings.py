@@ -76,10 +76,9 @@ def play(directory: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_n
     """Run tasks on three members simulated on this machine, and return all output, including the reports."""
     local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
     read = {
-        "discovery_self": {"sequencer": complete(Profile, PROFILE)},
+        "discovery_self": {"sequencer": complete(Profile, PROFILE), "material": MATERIAL},
         "preflight_host": {"host": complete(HostFacts, {})},
         "preflight_rtt": {"rtt": [], "ports": []},
-        "node_config_material": {"material": MATERIAL},
     }
     hosts = {name: {"ansible_host": f"10.0.0.{name[-1]}"} for name in NAMES}
     hosts["node-3"].update(of_node_3)

@@ -15,6 +15,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import from_backup
@@ -229,7 +230,7 @@ def test_block_production_needs_evidence_and_confirmation(found: t.Any, settings
 def test_an_incomplete_request_contacts_no_host(settings: dict[str, object], message: str) -> None:
     host = {"evnode_restore_from": "/backup", "evnode_program": __file__, **settings}
     groups = {"evnode_members": ["a"], "evnode_sequencer": ["a"]}
-    with pytest.raises(match=message):
+    with pytest.raises(HaError, match=message):
         request(Run({"groups": groups, "hostvars": {"a": host}, "ansible_run_tags": ["restore"]}))
 
 

@@ -1,0 +1,32 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decide whether a run without tags has nothing to change on a running cluster, so that it needs no lock."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._run.run import Run
+from .raft_firewall import raft_ports
+from .rotation import secret_warnings
+
+
+class Inspection(t.TypedDict):
+    """``lines``: the warnings of the stages that are skipped."""
+
+    is_up_to_date: bool
+    lines: t.Sequence[str]
+
+
+def evaluate_inspection(run: Run) -> Inspection:
+    """A member that could not be inspected counts as one with pending work, so the stages run and report why."""
+    results = run.results.by_member("ports").values()
+    if any((result or {}).get("pending") != [] for result in results):
+        return {"is_up_to_date": False, "lines": []}
+    if run.settings.get("evnode_close_raft_ports"):
+        is_up_to_date = not raft_ports(run)["differ"]
+    else:
+        is_up_to_date = not any(result["has_firewall"] for result in results)
+    return {"is_up_to_date": is_up_to_date, "lines": secret_warnings(run) if is_up_to_date else []}

@@ -1,0 +1,22 @@
+---
+# A reading from before the run lock decides only that nothing is done. Every stage that runs reads the host again.
+- name: Compare the member's files, unit, services and firewall with the inventory
+  evnode.sequencer_ha.member:
+    state: inspected
+    watch_port: "{{ evnode_watch_port }}"
+  timeout: 300
+  register: plan_member
+  ignore_errors: true # the stages then run, and report the cause
+
+- name: Check whether the cluster is up to date
+  evnode.sequencer_ha.decide:
+    about: inspection
+    needs: { ports: plan_member, secrets_compared: plan_member }
+  run_once: true
+  register: plan_inspection
+
+- name: Warn about secrets that differ between members
+  ansible.builtin.debug:
+    msg: "{{ plan_inspection.lines }}"
+  run_once: true
+  when: plan_inspection.lines | length > 0
