@@ -506,6 +506,9 @@
 - fault: an application that keeps its database elsewhere
   does: mv @home@/data/executor @home@/executor
   finds: {application-data-elsewhere: node-1}
+- fault: databases with unknown names
+  does: cd @home@/data; for name in */; do mv "$name" "own-$name"; done
+  finds: {flush-order-unknown: node-1}
 - fault: promotable
   settings: {node.promotable: true}
   finds: {promotable: node-1}

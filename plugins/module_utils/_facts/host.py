@@ -314,7 +314,7 @@ def _read_home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
     if db_path:
         facts["store_bytes"] = disk.allocated_bytes(db_path)
         with contextlib.suppress(OSError):
-            facts["store_databases"] = len(list_databases(db_path))
+            facts["store_databases"] = list_databases(db_path)
         facts["home_has_blocks"] = facts["store_bytes"] is not None
         facts["checkpoint_bytes"] = disk.checkpoint_bytes(db_path)
         facts["changing_bytes"] = disk.checkpoint_bytes(db_path, _CHANGING_S)

@@ -62,9 +62,12 @@ class StoreFlush:
     def poll(self) -> None:
         """Flush if the node has stored a block, or does not respond: it may have stored one before it exited."""
         now, logged = self._clock.monotonic(), self._logged_height()
-        if logged != self._logged:
+        has_new_block = logged != self._logged
+        if has_new_block:
             self._logged, self._progress_at = logged, now
         is_expected = self._height not in (None, logged) and now - self._progress_at < _IDLE_INTERVAL_S
+        # One timeout must not leave a second of blocks unflushed.
+        is_expected = is_expected or (has_new_block and self._height is None)
         if not is_expected and now - self._queried_at < _IDLE_INTERVAL_S:
             return
         self._queried_at = now

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import typing as t
 from collections.abc import Iterator
 
 _BLOCK_STORES = ("testapp", "evm-single", "standin")
@@ -24,6 +25,11 @@ def list_databases(store: str) -> list[str]:
     with os.scandir(store) as entries:
         names = [entry.name for entry in entries if entry.is_dir() and entry.name != "lost+found"]
     return sorted(names, key=lambda name: (name != _APPLICATION, name in _BLOCK_STORES, name))
+
+
+def is_order_known(names: t.Sequence[str]) -> bool:
+    """Return whether the names show which database is the block store, so that it is flushed last."""
+    return any(name in _BLOCK_STORES for name in names) or len(set(names) - {_APPLICATION}) <= 1
 
 
 class Flusher:

@@ -116,7 +116,7 @@ class _HostFactsRequired(t.TypedDict):
     mode: str | None
     store_open: bool | None
     store_bytes: int | None
-    store_databases: int | None
+    store_databases: t.Sequence[str] | None
     checkpoint_bytes: int | None
     half_copies: t.Sequence[str]
     home_genesis_sha256: str | None

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ...module_utils._node.databases import is_order_known
 from .._findings.finding import WARN, Finding, declare_rule
 from .evidence import Evidence
 
@@ -35,6 +36,15 @@ APPLICATION_DATA_ELSEWHERE = declare_rule(
     remedy="move the application's database into that directory, or make sure that the application flushes or replays "
     "its own state",
 )
+FLUSH_ORDER_UNKNOWN = declare_rule(
+    "flush-order-unknown",
+    WARN,
+    why="The guard has to flush the application's database before the block store. It knows the names that ev-node's "
+    "own applications use, and flushes other databases in alphabetical order.",
+    evidence="the names of the directories in `db_path`.",
+    message="The guard cannot tell which database is the block store, and flushes in this order: {found}",
+    remedy="unless the block store is the last, make sure that the application flushes or replays its own state",
+)
 
 
 def check_block_time(evidence: Evidence) -> Iterator[Finding]:
@@ -47,5 +57,8 @@ def check_block_time(evidence: Evidence) -> Iterator[Finding]:
 def check_application_data(evidence: Evidence) -> Iterator[Finding]:
     """An execution client keeps its data elsewhere too, but its node replays the blocks that it has lost."""
     host, profile = evidence.sequencer_host, evidence.sequencer
-    if host and profile and not profile["execution"] and host["store_databases"] == 1:
+    databases = (host["store_databases"] if host and profile and not profile["execution"] else None) or []
+    if len(databases) == 1:
         yield APPLICATION_DATA_ELSEWHERE(evidence.sequencers[0], "the application's database", str(evidence.db_path))
+    elif not is_order_known(databases):
+        yield FLUSH_ORDER_UNKNOWN(evidence.sequencers[0], "a known block store", ", ".join(databases))

@@ -139,7 +139,7 @@ def test_the_databases_of_a_store_are_its_subdirectories(tmp_path, commands, pro
     for name in ("testapp", "executor", "lost+found"):
         (tmp_path / "home" / "data" / name).mkdir(parents=True)
     (tmp_path / "home" / "data" / "cache.gob").touch()
-    assert collect_facts(tmp_path, commands, proc)["store_databases"] == 2
+    assert collect_facts(tmp_path, commands, proc)["store_databases"] == ["executor", "testapp"]
 
 
 def test_a_member(tmp_path, commands, proc):

@@ -117,3 +117,10 @@ def test_a_missing_store_is_no_error_while_the_node_is_down(member, caplog):
     member.height, member.flush_error = None, FileNotFoundError("gone")
     assert member.poll(1) == ["query", "flush"]
     assert (member.service.error, caplog.messages) == (None, [])
+
+
+def test_one_failed_query_does_not_delay_the_flush_of_the_next_block(member):
+    member.logged, member.height = 8, None
+    member.poll()
+    member.logged = member.height = 9
+    assert member.poll() == ["query", "flush"]

@@ -345,7 +345,8 @@ SIDE_EFFECTS = {"address-not-on-host", "host-in-no-group", "unit-name-taken", "p
 WARNS: list[tuple[str, str, Callable[[World], t.Any]]] = [
     ("duplicate-flag", "node-1", problem("duplicate_flag")),
     ("short-block-time", "node-1", change_sequencer(block_time_s=0.499)),
-    ("application-data-elsewhere", "node-1", change_host("node-1", store_databases=1)),
+    ("application-data-elsewhere", "node-1", change_host("node-1", store_databases=["testapp"])),
+    ("flush-order-unknown", "node-1", change_host("node-1", store_databases=["blocks", "state"])),
     ("home-in-use", "node-3", change_host("node-3", home_genesis_sha256="g1", home_has_blocks=True)),
     ("public-address", "node-3", change_member("node-3", address="8.8.8.8")),
     ("namespace-unknown", "node-1", change_sequencer(namespaces={})),
@@ -407,12 +408,19 @@ def test_half_a_second_is_no_short_block_time(world):
 
 @pytest.mark.parametrize(
     ("databases", "execution"),
-    [(2, None), (None, None), (1, dict.fromkeys(("eth_url", "engine_url"), "http://127.0.0.1:1"))],
+    [
+        (["state", "testapp"], None),
+        (["executor", "blocks"], None),
+        (None, None),
+        (["evm-single"], dict.fromkeys(("eth_url", "engine_url"), "http://127.0.0.1:1")),
+    ],
 )
 def test_application_data_that_is_flushed_unknown_or_replayed_is_no_finding(world, databases, execution):
     world["hosts"]["node-1"]["store_databases"] = databases
     world["sequencer"]["execution"] = execution
-    assert "application-data-elsewhere" not in {check_id for check_id, _severity, _member in found(world)}
+    assert not {"application-data-elsewhere", "flush-order-unknown"} & {
+        check_id for check_id, _severity, _member in found(world)
+    }
 
 
 def test_few_forks_do_not_matter_to_a_cluster(world):
