@@ -119,7 +119,7 @@ def test_preflight_knows_every_tool() -> None:
         used[path] = set(in_tasks(yaml.safe_load(path.read_text())))
     known = {*PACKAGES, *CHECKED_ELSEWHERE}
     assert {str(path.relative_to(ROOT)): names - known for path, names in used.items() if names - known} == {}
-    assert {"busctl", "id", "prlimit", "setpriv", "ss", "ssh", "tar", "xargs"} <= set().union(*used.values())
+    assert {"busctl", "prlimit", "setpriv", "ss", "ssh", "tar", "xargs"} <= set().union(*used.values())
 
 
 def test_every_known_tool_is_needed_for_something() -> None:

@@ -59,6 +59,7 @@ def test_check_mode_polls_once(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_long_sync_reports_progress(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(follow_progress, "_MAX_INTERVAL", 2.0)  # this node advances with each poll
     bench = Bench(monkeypatch, [*range(0, 90, 3), 100])
     bench.run(timeout=600)
     assert bench.lines == [
@@ -170,3 +171,11 @@ def test_follower_is_waited_for_while_it_gains_on_the_chain() -> None:
 )
 def test_module_result_is_parsed(answer: dict[str, t.Any], polled: PollResult) -> None:
     assert parse_poll(answer) == polled
+
+
+@pytest.mark.parametrize(("blocks_per_s", "interval_s"), [(0, 2), (1, 10), (10, 4.5), (50, 2)])
+def test_a_long_sync_is_polled_less_often(blocks_per_s, interval_s) -> None:
+    progress = follow_progress.SyncProgress("node-3", 100, 0)
+    for now in (0, 1):
+        progress.record_poll(follow_progress.PollResult(now * blocks_per_s, None), now)
+    assert progress.poll_interval_s() == interval_s

@@ -10,6 +10,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.action import follow_progress
 from tests.unit.plugins.action.test_follow_progress import Bench
 
 if t.TYPE_CHECKING:
@@ -54,6 +55,7 @@ def test_a_fork_is_reported_as_the_cause_of_following_the_da_layer(monkeypatch: 
 
 
 def test_catching_up_from_the_da_layer_is_no_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(follow_progress, "_MAX_INTERVAL", 2.0)  # this node advances with each poll
     result, _bench = sync(
         monkeypatch, lambda poll, _args: {"height": poll, "block_source": "da" if poll < 110 else "p2p"}
     )

@@ -100,7 +100,7 @@ def variables(base: bytes = BASE, **settings: t.Any) -> dict[str, t.Any]:
     hosts = {name: dict(settings) for name in ("m1", "m2", "m3")}
     hosts["m1"]["discovery_self"] = {"material": material}
     groups = {"evnode_members": ["m1", "m2", "m3"], "evnode_sequencer": ["m1"]}
-    chain = {"state": "single", "sequencer": PROFILE}
+    chain = {"run": "r", "state": "single", "sequencer": PROFILE}
     return {"inventory_hostname": "m2", "hostvars": hosts, "groups": groups, "discovery_chain": chain}
 
 
@@ -149,7 +149,7 @@ def test_timeouts_stay_long_until_the_node_with_a_long_lease_restarts(member: Me
     def finalize(state: str, lease_ms: float, **options: bool) -> tuple[bool, bool]:
         given = variables()
         given["discovery_chain"]["state"] = state
-        given["hostvars"]["m1"]["discovery_self"] = {"sequencer": {"lease_ms": lease_ms}}
+        given["hostvars"]["m1"].setdefault("discovery_self", {}).update({"sequencer": {"lease_ms": lease_ms}})
         action = make(member_config.ActionModule, {**ARGUMENTS, "stage": "final", **options}, member.execute)
         result = action.run(task_vars=given)
         return result["changed"], result["long_timeouts"]

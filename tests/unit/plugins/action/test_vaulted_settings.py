@@ -26,7 +26,7 @@ NAMES = ["node-1", "node-2", "node-3"]
 PROFILE = {
     "mode": "single", "home": "/srv/chain", "db_path": "/srv/chain/data", "user": "root", "group": "root",
     "unit": "chain", "cluster": 0, "membership": {}, "active_state": "active", "handed_over": False,
-    "node": {"leads": None},
+    "node": {"leads": None}, "binary": "/opt/node", "yaml_path": "/srv/chain/config/evnode.yaml",
 }  # fmt: skip
 MATERIAL = {
     "base": base64.b64encode(b"node: {block_time: 1s}\nda: {address: http://da, namespace: lab}\n").decode(),
