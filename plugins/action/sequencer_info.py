@@ -47,7 +47,7 @@ class ActionModule(ActionBase):
         module_args = {"unit": options["unit"], "config_dir": options["config_dir"], "overrides": overrides}
         if options["config"]:
             require_no_log(self)
-            module_args.update({key: options[key] for key in ("config", "setting_types", "material")})
+            module_args.update({key: options[key] for key in ("config", "setting_types")})
         run = Run(variables)
         with secrets_hidden(run):
             answer = call(self, "sequencer_info", module_args, variables)

@@ -196,7 +196,7 @@ material:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.config import try_read
+from ..module_utils._facts.config import may_run_binary, try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
 from ..module_utils._system.errors import HaError, python_problem
 from ..module_utils._system.paths import CONFIG_DIR
@@ -240,8 +240,7 @@ def main() -> None:
             module.exit_json(changed=False, probed=probe(parameters["probe"]))
         config_dir = CONFIG_DIR if parameters["config_dir"] == CONFIG_DIR else require_trusted(parameters["config_dir"])
         raw = read(parameters["unit"], config_dir, overrides)
-        # On a joiner, a unit of the same name may run any binary.
-        runs_help = parameters["setting_types"] and (raw["managed"] or parameters["material"])
+        runs_help = parameters["setting_types"] and may_run_binary(raw)
         config = try_read(parameters["unit"], setting_types=runs_help) if parameters["config"] else {}
         module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
     except HaError as exc:

@@ -23,6 +23,7 @@ from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, join
 from .._types.config import ForeignYaml, ModeTexts, OnDisk
 from .._types.mode import Mode
+from .._types.readings import Raw
 from . import discovery, wrapper
 
 _MAX_FILE_BYTES = 1 << 20
@@ -43,11 +44,11 @@ def read(
     host = host or discovery.Host()
     properties = all_properties(f"{unit}.service", run=host.run)
     mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found", state_dir=state_dir)
-    account = discovery._read_account(properties)
+    account = discovery.read_account(properties)
     rights = discovery.rights_of(account)
     mode_variables = join(config_dir, unit, "current", "args.env")
     variable_files = [file for file in properties["EnvironmentFiles"] if file[0] != mode_variables]
-    command = discovery._read_command({**properties, "EnvironmentFiles": variable_files}, account)
+    command = discovery.read_command({**properties, "EnvironmentFiles": variable_files}, account)
     binary = command["argv"][0] if command["argv"] else ""
     unit_paths = [path for path in (properties["FragmentPath"], *properties["DropInPaths"]) if path]
     texts = [_read_unit_text(path, rights) for path in unit_paths]
@@ -92,7 +93,7 @@ def read(
         "argument_variables": re.findall(r"\$\{?(\w+)", operator_line),
         "environment": [*properties["Environment"], *(f"{name}={value}" for name, value in wrapper_variables.items())],
         "variables": {name: value for name, value in command["environment"].items() if name not in ("HOME", "USER")},
-        "setting_types": discovery._read_setting_types({**account, "binary": binary}, host.run_as)
+        "setting_types": discovery.read_setting_types({**account, "binary": binary}, host.run_as)
         if runs_help
         else None,
     }
@@ -148,3 +149,9 @@ def try_read(unit: str, *, setting_types: bool) -> dict[str, t.Any]:
         return {"config": read(unit, setting_types=setting_types)}
     except (HaError, OSError, ValueError) as exc:
         return {"config_error": str(exc)}
+
+
+def may_run_binary(raw: Raw) -> bool:
+    """Return whether the binary is known to be a node. If it runs as another account, that may have replaced it."""
+    process = raw["process"]
+    return raw["managed"] or bool(process and raw["runs_node"] and process["uid"] == raw["account"]["uid"])

@@ -118,7 +118,7 @@ class Host(t.NamedTuple):
 
 
 class _Start(t.NamedTuple):
-    """How a node starts. ``argv_by_root``: see ``_read_command``. ``wrapped``: the node, if a script starts it."""
+    """How a node starts. ``argv_by_root``: see ``read_command``. ``wrapped``: the node, if a script starts it."""
 
     argv: list[str]
     argv_by_root: list[str]
@@ -141,10 +141,10 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
     repeats_unit = os.path.exists(os.path.join(os.path.dirname(managed_drop_in), FIRST_DROP_IN))
     provisioned = repeats_unit or (fragment != "" and is_managed_unit(fragment))
     managed_unit = os.path.exists(managed_drop_in) or provisioned
-    account = _read_account(properties, overrides)
+    account = read_account(properties, overrides)
 
     mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found")
-    command = _read_command(properties, account)
+    command = read_command(properties, account)
     saved_dir = None
     if mode == Mode.LOST or (managed_unit and mode in _mode.MODES):
         saved_dir = _original_directory(config_dir, unit, mode)
@@ -165,7 +165,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
         is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(start.node_pid or line.flags)
         chosen_by_root = not node or node.binary is not None or "binary" in overrides
         home, home_error = _find_default_home(
-            binary if is_node else "", chosen_by_root, command, _read_account(properties), process, host
+            binary if is_node else "", chosen_by_root, command, read_account(properties), process, host
         )
     yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
     return {
@@ -309,7 +309,7 @@ def interface_addresses(*, run: Runner = _run) -> list[str]:
 def start_arguments(unit: str, *, run: Runner = _run) -> list[str]:
     """Return the arguments with which systemd starts the node in its current mode. They may contain secrets."""
     properties = all_properties(f"{unit}.service", run=run)
-    return list(_read_command(properties, _read_account(properties))["argv"][1:])
+    return list(read_command(properties, read_account(properties))["argv"][1:])
 
 
 def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> ProbeResult:
@@ -321,7 +321,7 @@ def probe(request: Mapping[str, t.Any], *, host: Host | None = None) -> ProbeRes
     """
     account = rights_of(request)
     run = (host or Host()).run_as
-    settings = _read_setting_types(request, run) if request.get("settings") else None
+    settings = read_setting_types(request, run) if request.get("settings") else None
     return {
         "binary_settings": settings,
         "binary_version": version.read(request["binary"], request["user"], account, run) if settings else None,
@@ -443,7 +443,7 @@ def _read_text(path: TrustedPath) -> str:
     return (read_bytes(path) or b"").decode("utf-8", "replace") if path else ""
 
 
-def _read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> AccountFacts:
+def read_account(properties: Mapping[str, t.Any], overrides: Mapping[str, str] | None = None) -> AccountFacts:
     """Return the account of a unit with all its groups. The IDs are null if the account does not exist."""
     named = overrides or {}
     user, group = named.get("user") or properties["User"] or "root", named.get("group") or properties["Group"]
@@ -483,7 +483,7 @@ def _group_name(gid: int) -> str:
         return str(gid)
 
 
-def _read_command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[str, t.Any]:
+def read_command(unit: Mapping[str, t.Any], account: Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return the command line with which the unit starts the node, and the values that it is built from.
 
     In ``argv_by_root`` and ``environment_by_root``, a random string replaces each variable that the account can set. So
@@ -760,7 +760,7 @@ def _run_binary(request: Mapping[str, t.Any], arguments: list[str], run: UserRun
         return None
 
 
-def _read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] | None:
+def read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[str, str] | None:
     """Return the type of each ``--evnode`` setting in the binary's help; None if it lists none."""
     result = _run_binary(request, ["start", "--help"], run)
     if result is None or result.rc != 0:

@@ -17,14 +17,16 @@ from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
 
-def read_peers(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> list[str]:
-    """Return the other members' Raft addresses. The collection generates this file in block style, and root owns it."""
+def read_peers(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> dict[str, str]:
+    """Return the other members' Raft addresses by node ID. The collection generates this file in block style."""
     text = (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
     peers = re.search(r"^raft:\n(?: .*\n)*? +peers:(.*)", text, re.MULTILINE)
-    return re.findall(r"@([\w.:\[\]-]+:\d+)", peers[1]) if peers else []
+    return dict(re.findall(r"([^\s,\"']+)@([\w.:\[\]-]+:\d+)", peers[1])) if peers else {}
 
 
-def wait_for_reference(address: str, peers: t.Sequence[str], timeout: float, clock: Clock = SYSTEM_CLOCK) -> int | None:
+def wait_for_reference(
+    address: str, peers: t.Mapping[str, str], timeout: float, clock: Clock = SYSTEM_CLOCK
+) -> int | None:
     """Return the peers' last index, once the member at ``address`` has it or after the timeout.
 
     None if no peer responds, 0 if none is known.
@@ -32,7 +34,9 @@ def wait_for_reference(address: str, peers: t.Sequence[str], timeout: float, clo
     if not peers:
         return 0
     with concurrent.futures.ThreadPoolExecutor(len(peers)) as pool:
-        responses = [(peer.term, peer.last_index) for peer in pool.map(_query, peers) if peer]
+        members = list(pool.map(_query, peers.values()))
+    # A host that was restored from a snapshot may run an earlier cluster, which has other node IDs.
+    responses = [(peer.term, peer.last_index) for peer in members if peer and peer.node_id in peers]
     if not responses:
         return None
     # The log of a deposed leader may be longer, with entries that will never be committed.

@@ -316,7 +316,13 @@ def wait_for_blocks(
         interval=_POLL_INTERVAL_S,
         clock=clock,
     )
-    return first, collect(query._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S)))
+    query = query._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S))
+    current = collect(query)
+    if current["crashes"] and is_caught_up(current):
+        # Its crash loop may just have ended, which shows only once the node has run for long enough.
+        clock.sleep(max(crash_loop.RECOVERED_AFTER_S - (current["unit_since_s"] or 0), 0))
+        current = collect(query)
+    return first, current
 
 
 def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:

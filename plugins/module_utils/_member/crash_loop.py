@@ -30,7 +30,7 @@ DELAYS_S = (2, 4, 8, 16, 30)
 """Added to RestartSec=, from ``MIN_CRASHES`` on. The last one is the cap."""
 _RESET_AFTER_S = 60
 """A node that has run for this long starts with a count of 0."""
-_RECOVERED_AFTER_S = 20
+RECOVERED_AFTER_S = 20
 """A node that has run for this long is no longer reported."""
 _RECORD = "crashes"
 """In the guard's directory: the count, and the Unix time of the node's last start."""
@@ -69,7 +69,7 @@ def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
     ``since_s``: how long the unit has been in its current state.
     """
     state = systemd.active_state(f"{unit}.service", run=run)
-    if state == "inactive" or (state == "active" and (since_s or 0) >= _RECOVERED_AFTER_S):
+    if state == "inactive" or (state == "active" and (since_s or 0) >= RECOVERED_AFTER_S):
         return 0
     record = read_bytes(join(guard_directory(unit), _RECORD), max_bytes=4096, follow_link=False)
     if record is None:

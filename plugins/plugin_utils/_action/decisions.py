@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
-from .._config.changes import check_config, report_restarts, rollback_check
+from .._config.changes import check_config, check_rollback_config, report_restarts
 from .._discovery.chain import describe_chain
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
@@ -60,7 +60,7 @@ DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
     "replace": check_replacement,
     "request": request,
     "rollback": check_rollback,
-    "rollback_config": rollback_check,
+    "rollback_config": check_rollback_config,
     "restart_steps": restart_order,
     "restart_scope": restart_scope,
     "restarted": restart_report,

@@ -148,7 +148,7 @@ def report_restarts(run: Run) -> dict[str, list[str]]:
     return {"lines": lines}
 
 
-def rollback_check(run: Run) -> ConfigCheck:
+def check_rollback_config(run: Run) -> ConfigCheck:
     """Return what a rollback does to the settings. Never raises, because a rollback is the emergency exit."""
     errors, name = override_errors(run), run.sequencer
     lines = _format_warnings(errors)

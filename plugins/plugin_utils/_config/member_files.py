@@ -74,7 +74,7 @@ class Member(t.NamedTuple):
 
 @dataclasses.dataclass(frozen=True)
 class Request:
-    """Input for the files of a member; see the options of member_config."""
+    """Input for the files of a member, which ``file_set`` collects."""
 
     profile: Profile
     base: bytes

@@ -4,7 +4,9 @@
 
 """Collect the inputs of the desired configuration from the inventory and from what the run has read.
 
-Everything here returns secrets. Discovery reads the hosts, and a decision may name a later reading as ``config``.
+Everything here returns secrets, such as ``da.auth_token``. They come from the single sequencer's ``Material`` or a
+member's ``OnDisk``, are recorded as the ``Original``, and become a member's ``Snapshot`` with the inventory's inputs.
+Discovery reads the hosts, and a decision may name a later reading as ``config``.
 """
 
 from __future__ import annotations
@@ -35,7 +37,8 @@ def read_errors(run: Run) -> dict[str, str]:
 
 def find_material(run: Run) -> Material | None:
     """Return the sequencer's own configuration, None if it was not read or is refused."""
-    return t.cast("Material | None", (run.results.get("host", run.sequencer) or {}).get("material"))
+    result = run.results.get("provision_material", run.sequencer) or run.results.get("host", run.sequencer)
+    return t.cast("Material | None", (result or {}).get("material"))
 
 
 def refuse_untrusted_material(run: Run) -> None:

@@ -22,7 +22,7 @@ class Inspection(t.TypedDict):
 
 def evaluate_inspection(run: Run) -> Inspection:
     """A member that could not be inspected counts as one with pending work, so the stages run and report why."""
-    results = run.results.by_member("ports").values()
+    results = run.results.by_member("inspection").values()
     if any((result or {}).get("pending") != [] for result in results):
         return {"is_up_to_date": False, "lines": []}
     if run.settings.get("evnode_close_raft_ports"):

@@ -11,7 +11,7 @@
 - name: Check whether the cluster is up to date
   evnode.sequencer_ha.decide:
     about: inspection
-    needs: { ports: plan_member, secrets_compared: plan_member }
+    needs: { inspection: plan_member, ports: plan_member, secrets_compared: plan_member }
   run_once: true
   register: plan_inspection
 

@@ -5,6 +5,17 @@
   register: provision_account
   when: evnode_joins
 
+# The members get this reading, and not the one from before preflight and the run lock.
+- name: Read the sequencer's configuration again, including secrets
+  evnode.sequencer_ha.sequencer_info:
+    unit: "{{ evnode_unit }}"
+    overrides: "{{ evnode_overrides }}"
+    material: true
+  timeout: 300
+  register: provision_material
+  no_log: "{{ evnode_secure_logging }}" # it may hold a DA token
+  when: evnode_is_sequencer
+
 - name: Copy the sequencer's binary
   ansible.builtin.include_tasks:
     file: program.yml

@@ -157,3 +157,18 @@ def test_sequencer_info_and_read_config(tmp_path: Path, state: str) -> None:
 )
 def test_an_object_of_the_host_code_has_the_keys_of_its_json_form(on_host, as_json) -> None:
     assert on_host.__annotations__.keys() == fields(as_json).keys()
+
+
+@pytest.mark.parametrize(
+    ("managed", "runs_node", "uid", "expected"),
+    [
+        (True, False, None, True),
+        (False, True, 7, True),
+        (False, True, 8, False),
+        (False, False, 7, False),
+        (False, False, None, False),
+    ],
+)
+def test_discovery_runs_only_a_binary_that_is_the_units_own_node(managed, runs_node, uid, expected) -> None:
+    raw = {"managed": managed, "runs_node": runs_node, "process": uid and {"uid": uid}, "account": {"uid": 7}}
+    assert config.may_run_binary(raw) is expected

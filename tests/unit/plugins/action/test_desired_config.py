@@ -558,3 +558,13 @@ def test_files_are_built_again_if_the_host_has_changed_since_discovery() -> None
         assert cluster.write(name, "final", ["raft"])["restart_reason"] == "log.level changed"
         assert host.calls == calls
         assert json.loads(host.read_config()["applied"])["process"] == str(host.started)
+
+
+def test_members_get_the_token_that_was_read_under_the_run_lock() -> None:
+    cluster = Cluster()
+    cluster.read("single")
+    sequencer = cluster.hosts["m1"]
+    sequencer.own_yaml = sequencer.own_yaml.replace(b"token-old", b"token-new")
+    cluster.registered["m1"]["provision_material"] = {"material": sequencer.material()}
+    cluster.stage()
+    assert cluster.hosts["m2"].snapshot("raft").values()["da.auth_token"] == "token-new"

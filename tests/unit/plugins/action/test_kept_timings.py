@@ -12,6 +12,7 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_config
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RESTART_DELAY
 from tests.unit.plugins.action.test_member_actions import ARGUMENTS, Member, make, variables
 
 CURRENT = {
@@ -31,7 +32,7 @@ def written(down: list[str], overrides: dict[str, str], **options: bool) -> tupl
     make(member_config.ActionModule, {**ARGUMENTS, "stage": "final", **options}, member.execute).run(task_vars=given)
     directory = "/etc/evnode-ha/chain/raft"
     raft = yaml.safe_load(member.files[f"{directory}/evnode.yaml"][0])["raft"]
-    return {name: raft[name] for name in CURRENT}, int(member.files[f"{directory}/{member_config.RESTART_DELAY}"][0])
+    return {name: raft[name] for name in CURRENT}, int(member.files[f"{directory}/{RESTART_DELAY}"][0])
 
 
 @pytest.mark.parametrize("overrides", [{}, LONGER], ids=["shorter", "longer"])

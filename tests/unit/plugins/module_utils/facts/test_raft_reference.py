@@ -14,11 +14,11 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_pro
 
 @pytest.mark.parametrize("quote", ["", '"'])
 def test_the_peers_are_those_of_the_section_raft(tmp_path, quote):
-    assert raft_reference.read_peers("chain", str(tmp_path)) == []
+    assert raft_reference.read_peers("chain", str(tmp_path)) == {}
     (tmp_path / "chain/raft").mkdir(parents=True)
     text = f"p2p:\n  peers: x@y:1\nraft:\n  enable: true\n  peers: {quote}a@127.0.0.2:5001,b@[::1]:5001{quote}\n"
     (tmp_path / "chain/raft/evnode.yaml").write_text(text)
-    assert raft_reference.read_peers("chain", str(tmp_path)) == ["127.0.0.2:5001", "[::1]:5001"]
+    assert raft_reference.read_peers("chain", str(tmp_path)) == {"a": "127.0.0.2:5001", "b": "[::1]:5001"}
 
 
 @pytest.mark.parametrize(
@@ -27,13 +27,18 @@ def test_the_peers_are_those_of_the_section_raft(tmp_path, quote):
         ({"b": (2, 10), "c": (2, 9)}, 10, False),
         ({"b": (2, 11), "c": None}, 11, True),
         ({"b": (2, 10), "deposed": (1, 12)}, 10, False),
+        ({"b": (2, 10), "restored c": (5, 99)}, 10, False),
         ({"b": None, "c": None}, None, False),
         ({}, 0, False),
     ],
 )
 def test_a_member_gets_time_to_receive_the_index_of_the_newest_term(monkeypatch, fake_clock, peers, expected, waits):
     logs = {"a": (2, 10), **peers}
-    monkeypatch.setattr(raft_reference, "_query", lambda name: logs[name] and RaftMember(name, name, *logs[name]))
+    monkeypatch.setattr(
+        raft_reference,
+        "_query",
+        lambda name: logs[name] and RaftMember(name.removeprefix("restored "), name, *logs[name]),
+    )
     began = fake_clock.monotonic()
-    assert raft_reference.wait_for_reference("a", list(peers), 3, fake_clock) == expected
+    assert raft_reference.wait_for_reference("a", {name: name for name in peers}, 3, fake_clock) == expected
     assert fake_clock.monotonic() - began == pytest.approx(3 if waits else 0, abs=0.2)
