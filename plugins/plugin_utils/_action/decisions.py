@@ -27,9 +27,8 @@ from .._operations.outage import recover_from_outage
 from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
 from .._operations.restart import require_access, restart_order, restart_report, restart_scope
-from .._operations.rollback import check_rollback, rollback_warnings
+from .._operations.rollback import check_rollback, rollback_steps, rollback_warnings
 from .._plan.approval import check_start, plan_run
-from .._plan.downtime import rollback_steps
 from .._preflight.preflight import preflight
 from .._run.request import request
 from .._run.results import Registered

@@ -27,6 +27,7 @@ from .._health.stranded_blocks import (
 )
 from .._health.verification import recorded_last_block
 from .._plan.approval import check_start
+from .._plan.downtime import TO_SINGLE, describe_expected
 from .._run.members import quorum
 from .._run.results import Registered, reason_of
 from .._run.run import Run
@@ -281,3 +282,12 @@ def check_rollback(run: Run) -> RollbackCheck:
         )
     check = check_automatic if run.values.get("cutover") else check_requested
     return check(run, last_block)
+
+
+def rollback_steps(run: Run) -> list[str]:
+    """Return the steps of ``--tags rollback``, with the expected downtime."""
+    others = ", ".join(name for name in run.names if name != run.sequencer)
+    return [
+        f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
+        f"{run.sequencer} will continue as the single sequencer. {describe_expected(run, TO_SINGLE)}",
+    ]

@@ -50,18 +50,9 @@ _LEADER_CHANGE_S = (0.3, 2.0)
 
 def leader_restart_downtime(run: Run) -> str:
     """Return a sentence with the downtime to expect when the leader is restarted."""
-    return _describe_downtime(run, _LEADER_CHANGE_S)
+    return describe_expected(run, _LEADER_CHANGE_S)
 
 
-def rollback_steps(run: Run) -> list[str]:
-    """Return the steps of ``--tags rollback``, with the expected downtime."""
-    others = ", ".join(name for name in run.names if name != run.sequencer)
-    return [
-        f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
-        f"{run.sequencer} will continue as the single sequencer. {_describe_downtime(run, TO_SINGLE)}",
-    ]
-
-
-def _describe_downtime(run: Run, takes: Sequence[float]) -> str:
+def describe_expected(run: Run, takes: Sequence[float]) -> str:
     low, high = expected_downtime(run.sequencer_profile, (takes[0], takes[1]))
     return f"Expected downtime: {low} to {high} s."
