@@ -77,13 +77,16 @@ class ExecutionClient:
     def syncing(self) -> bool:
         """Return whether the client is fetching blocks from peers, which a client driven by its node never does.
 
-        geth also reports progress while it has every block but is still indexing transactions.
+        geth also reports progress while it has every block but is still indexing transactions. Its highest block is
+        then the last one that a peer has announced, or 0.
         """
         progress = self._call("eth_syncing", [])
         if not isinstance(progress, dict):
             return progress is not False
-        current, highest = progress.get("currentBlock"), progress.get("highestBlock")
-        return current is None or current != highest
+        try:
+            return int(progress["currentBlock"], 16) < int(progress["highestBlock"], 16)
+        except (KeyError, TypeError, ValueError):
+            return True
 
     def _block(self, name: str) -> dict[str, t.Any]:
         block = self._call("eth_getBlockByNumber", [name, False])

@@ -414,3 +414,9 @@ def test_requests_to_a_slow_node_have_an_overall_timeout(recorded_node, monkeypa
     assert status["height"] == 41
     assert now[0] < 65
     assert "earlier requests used up the timeout of 60 s" in status["reasons"]["headers.1"]
+
+
+def test_an_indexing_geth_that_has_never_had_a_peer_does_not_sync(monkeypatch):
+    progress = {"currentBlock": "0x81", "highestBlock": "0x0", "txIndexRemainingBlocks": "0x1"}
+    monkeypatch.setattr(ExecutionClient, "_call", lambda *_arguments: progress)
+    assert ExecutionClient("http://127.0.0.1:1").syncing() is False
