@@ -86,7 +86,7 @@ class CallbackModule(CallbackBase):
         )
         ended = f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M:%S} UTC"
         check_mode = bool(context.CLIARGS.get("check"))
-        data = report(t.cast("Decisions", self._decisions), self._stages, ended, commands, check_mode=check_mode)
+        data = report(t.cast(Decisions, self._decisions), self._stages, ended, commands, check_mode=check_mode)
         path = Path(self.get_option("directory")).absolute() / str(data["run"])
         try:
             path.parent.mkdir(mode=0o750, parents=True, exist_ok=True)

@@ -170,7 +170,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
     yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
     return {
         "unit": unit,
-        "properties": t.cast("UnitProperties", {name: properties[name] for name in _PROPERTIES if name in properties}),
+        "properties": t.cast(UnitProperties, {name: properties[name] for name in _PROPERTIES if name in properties}),
         "unit_settings": _read_unit_settings(unit, config_dir, properties, account, command, start, unit_text),
         "wrapper": _describe_wrapper(node, command["argv"], properties, unit_text) if node else None,
         "runs_node": start.node_pid is not None,
@@ -834,7 +834,7 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> No
         facts["age_s"] = round(time.time() - reply["newest"], 3)
     try:
         facts["hash"] = client.hash_of(reply["height"]) if reply["height"] else None
-        facts["namespaces"] = t.cast("Namespaces", client.namespaces())
+        facts["namespaces"] = t.cast(Namespaces, client.namespaces())
         # A node without Raft logs a stack trace on this request.
         facts["leads"] = (client.raft_node() or {}).get("is_leader") if request.get("is_member") else None
         facts["pruned_height"] = client.metadata(_PRUNED_HEIGHT_KEY)

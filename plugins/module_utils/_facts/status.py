@@ -153,9 +153,10 @@ class _Reading:
         self.connection_error: HaError | None = None
 
     def read_many(self, keys: Sequence[str], ask: Callable[[], Mapping[str, t.Any]]) -> None:
+        if self.connection_error:
+            self.reasons.update(dict.fromkeys(keys, self.connection_error.message))
+            return
         try:
-            if self.connection_error:
-                raise self.connection_error
             values = ask()
             self.status.update({key: values.get(key) for key in keys})
         except _EXPECTED_ERRORS as exc:

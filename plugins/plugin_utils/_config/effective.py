@@ -11,8 +11,10 @@ import re
 import typing as t
 from collections.abc import Mapping
 
+# Absolute, or pylint does not recognize its subclasses as exceptions.
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+
 from ...module_utils._node.flags import BOOLEAN_FLAGS, LIST_FLAGS
-from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import split_address
 
 # ev-node's defaults of the settings that this collection reads.

@@ -19,7 +19,8 @@ from collections.abc import Iterator, Mapping
 
 import yaml
 
-from ...module_utils._system.errors import HaError
+# Absolute, or pylint does not recognize its subclasses as exceptions.
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 # The node itself writes fewer than 100 settings, about 8 KiB with their comments, on four levels.
 MAX_BYTES = 256 << 10

@@ -167,7 +167,7 @@ def report(
     closing: RunSummary = decisions.get("health") or {"lines": [], "failure": ""}
     readings = (closing, verified, decisions.get("rollback_outcome"))
     asked_last = next((reading["members"] for reading in readings if reading and reading.get("members")), [])
-    profile = t.cast("Profile | None", chain["sequencer"] or None)
+    profile = t.cast(Profile | None, chain["sequencer"] or None)
     has_changed = any(stage.changed for stage in stages.all)
     data: Report = {
         "run": chain["run"],

@@ -7,13 +7,15 @@
 from __future__ import annotations
 
 import ipaddress
+import typing as t
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from urllib.parse import SplitResult, urlsplit
 
-from netaddr import IPNetwork
-
 from ...module_utils._system.errors import HaError
+
+if t.TYPE_CHECKING:
+    from netaddr import IPNetwork  # optional at run time
 
 
 def is_address(text: str) -> bool:
