@@ -13,11 +13,13 @@ from __future__ import annotations
 import base64
 import json
 import os
+import typing as t
 
 # A plugin must be importable without third-party packages, so the functions import cryptography themselves.
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-
 from ...module_utils._system.errors import HaError
+
+if t.TYPE_CHECKING:
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 
 def reencrypt(signer: bytes, passphrase: bytes, new_passphrase: bytes) -> bytes:
