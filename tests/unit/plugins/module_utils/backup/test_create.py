@@ -23,6 +23,12 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 HOLE = 1 << 24
 
 
+@pytest.fixture(autouse=True)
+def no_memory_limit(monkeypatch):
+    """With the caller's own account a copy runs in this process, whose later tests would keep its memory limit."""
+    monkeypatch.setattr("resource.setrlimit", lambda *_arguments: None)
+
+
 def store_at(path: Path) -> Directory:
     return Directory("", str(path), getpass.getuser(), grp.getgrgid(os.getegid()).gr_name)
 
