@@ -19,7 +19,7 @@ INVENTORY := build/lab/$(LAB_NAME)/inventory.yml
 STANDIN := build/standin/evnode-standin
 SEED ?= 0
 BLOCK_MS ?= 1000
-MODULE := PYTHONPATH=collections $(BIN)/python -m
+PYTHON := PYTHONPATH=collections $(BIN)/python
 # A target that removes its lab uses another one than `make lab`, unless LAB_NAME is given.
 own-lab = $(if $(filter file,$(origin LAB_NAME)),$(1),$(LAB_NAME))
 # Passes N as this option, if it is given.
@@ -147,11 +147,11 @@ lint-style:
 	$(BIN)/ruff format --check .
 	$(BIN)/yamllint --strict .
 	$(BIN)/antsibull-changelog lint
-	$(MODULE) lab.docs --check
+	$(PYTHON) -m lab.docs --check
 
 .PHONY: docs
 docs: $(VENV)/.lab ## regenerate the tables of checks and settings in docs/reference/
-	$(MODULE) lab.docs
+	$(PYTHON) -m lab.docs
 
 .PHONY: lint-types
 lint-types:
@@ -255,7 +255,7 @@ unit-integration:
 
 .PHONY: model
 model: $(VENV)/.ready ## model-check the cutover and the rollback with five members and two faults
-	$(MODULE) lab.model
+	$(PYTHON) -m lab.model
 
 # These need the test packages, not only those of a lab.
 conformance scenarios bench chaos trips stalls changes leaders power preflight-matrix: $(VENV)/.ready
@@ -303,7 +303,7 @@ quick-scenarios:
 
 .PHONY: defects
 defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; N=200 SEED=0
-	$(MODULE) lab.defects $(call count,--defects) --seed $(SEED)
+	$(PYTHON) -m lab.defects $(call count,--defects) --seed $(SEED)
 
 .PHONY: conformance-and-scenarios
 conformance-and-scenarios:
@@ -318,27 +318,27 @@ bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BIN
 
 .PHONY: chaos
 chaos: standin ## inject faults into runs; N=77 SEED=0 LABS=2 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,chaos) $(MODULE) lab.chaos $(call count,--cases)
+	LAB_NAME=$(call own-lab,chaos) $(PYTHON) -m lab.chaos $(call count,--cases)
 
 .PHONY: trips
 trips: standin ## migrate and roll back one chain N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,trips) $(MODULE) lab.chaos.trips $(call count,--trips)
+	LAB_NAME=$(call own-lab,trips) $(PYTHON) -m lab.chaos.trips $(call count,--trips)
 
 .PHONY: stalls
 stalls: standin ## freeze one node briefly during cutovers [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,stalls) $(MODULE) lab.chaos.stalls
+	LAB_NAME=$(call own-lab,stalls) $(PYTHON) -m lab.chaos.stalls
 
 .PHONY: leaders
 leaders: standin ## kill the leader while it replicates a block, N times for each RTT; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,leaders) $(MODULE) lab.chaos.leaders --block-ms $(BLOCK_MS) $(call count,--kills)
+	LAB_NAME=$(call own-lab,leaders) $(PYTHON) -m lab.chaos.leaders --block-ms $(BLOCK_MS) $(call count,--kills)
 
 .PHONY: power
 power: standin ## cut the power of all members N times, losing unflushed data; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,power) $(MODULE) lab.chaos.power --block-ms $(BLOCK_MS) $(call count,--losses)
+	LAB_NAME=$(call own-lab,power) $(PYTHON) -m lab.chaos.power --block-ms $(BLOCK_MS) $(call count,--losses)
 
 .PHONY: changes
 changes: standin ## change a cluster's membership N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,changes) $(MODULE) lab.chaos.changes $(call count,--changes)
+	LAB_NAME=$(call own-lab,changes) $(PYTHON) -m lab.chaos.changes $(call count,--changes)
 
 .PHONY: preflight-matrix
 preflight-matrix: standin ## plant one fault at a time and check what preflight reports; S="WORDS ..." selects some

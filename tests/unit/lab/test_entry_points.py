@@ -16,6 +16,7 @@ import pytest
 from lab.settings import CHECKOUT
 
 MAKEFILE = (CHECKOUT / "Makefile").read_text(encoding="utf-8")
+MAKEFILE = MAKEFILE.replace("$(PYTHON)", re.findall(r"^PYTHON := (.*)", MAKEFILE, re.MULTILINE)[0])
 COMMANDS = sorted(set(re.findall(r"(?:PYTHONPATH=(\S+) )?\$\(BIN\)/python -m (lab[\w.]*)", MAKEFILE)))
 
 
