@@ -113,8 +113,11 @@ def test_a_migration_and_status_need_few_module_calls(
     status = controller.run("healthy", "--tags", "status", "-vvv")
     assert status.code == 0, status.errors()
     assert len(status.module_calls()) == 3
-    assert 0 < len(migration.outcome.module_calls()) <= 66
-    note(f"module calls of the migration: {len(migration.outcome.module_calls())}")
+    calls = migration.outcome.module_calls()
+    # Both followers restart once. On a busy machine, one may also have missed the cutover, and is started for that.
+    late_starts = max(calls.count("Start the member and wait for the sync") - 2, 0)
+    assert 0 < len(calls) - late_starts <= 66
+    note(f"module calls of the migration: {len(calls)}")
 
 
 def test_the_report_shows_the_handover(controller: Controller, migration: Migration) -> None:
