@@ -1,7 +1,8 @@
 ---
-# The most common settings, with their defaults. Usually only evnode_service needs a change: everything else is read from
-# the running sequencer. docs/reference/settings.md lists all settings.
+# The most common settings; those in comments have their defaults. Usually only evnode_service needs a change: the rest is
+# read from the running sequencer. docs/reference/settings.md lists all settings.
 evnode_service: ev-node # the sequencer's systemd unit, without .service; joiners get a unit with the same name
+evnode_client_proxy: true # let clients reach the leader at the existing port of any member; installs HAProxy
 # evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member's private IP address
 # evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
 # evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}
@@ -10,5 +11,5 @@ evnode_service: ev-node # the sequencer's systemd unit, without .service; joiner
 #   A pruned sequencer needs copy, which is then the default.
 # evnode_seed_from: "" # copy from this member instead, so that the sequencer does not stop
 # evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade
-# evnode_intake_ports: [] # client ports to drain before a handover; by default, those of the node's own process
+# evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process
 # evnode_watch_port: 0 # port for /leader (load balancer) and /metrics (Prometheus), such as 9310; 0 disables both

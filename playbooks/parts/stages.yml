@@ -260,6 +260,26 @@
           ansible.builtin.include_tasks:
             file: ../tasks/failed.yml
 
+- name: Route clients to the leader
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  tags: [clients, cutover]
+  tasks:
+    - name: "Skip: the client path is up to date, or not managed"
+      ansible.builtin.meta: end_play
+      when: >-
+        plan_inspection.is_up_to_date | default(false) or ansible_play_hosts | length < groups['evnode_members'] | length
+        or not (lookup('evnode.sequencer_ha.run_value', 'client_parts')
+                or lookup('evnode.sequencer_ha.run_value', 'watch_port'))
+
+    - name: Set up /leader, the proxy and the execution clients' peers
+      ansible.builtin.import_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: clients
+
 - name: Cut over to the cluster
   hosts: evnode_members
   strategy: ansible.builtin.linear

@@ -16,6 +16,8 @@ options:
   _terms:
     description:
       - V(action) is the on-demand action among the tags, or an empty string.
+      - V(client_parts) lists V(proxy) and V(peers) if they are wanted or installed. V(watch_port) is the port in
+        effect.
       - V(has_config_inputs) is whether the run has read everything from which the members' configuration is built.
       - V(jwt_rotation_order) and V(passphrase_rotation_hosts) are the hosts that still need the new secret.
       - V(max_rtt_ms) is the maximum RTT between members. If the run has not measured it, it is the recorded one, or 0.

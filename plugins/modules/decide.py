@@ -30,6 +30,7 @@ options:
       - V(spare_member) checks whether the cluster can tolerate the loss of one member.
       - V(da_access) checks the DA settings before a restart, and V(da_rollback) warns about those after a rollback.
         V(da_drill) and V(da_published) check that a drill can, and does, keep publishing to the DA layer.
+      - V(client_path) checks that the client proxy may be set up, and V(clients_routed) that clients reach the leader.
       - V(inspection) checks whether a run without tags has nothing to change.
       - V(drill) reports the result and the downtime of a failover drill.
       - V(replace) checks whether a wiped member may rejoin, V(peers_in_sync) whether a member may be restarted, and
@@ -53,6 +54,8 @@ options:
       - rollback_outcome
       - backup
       - chain
+      - client_path
+      - clients_routed
       - config
       - config_applied
       - cutover

@@ -136,6 +136,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._facts.discovery import fingerprints
 from ..module_utils._handover import launch
 from ..module_utils._handover.settings import Settings
+from ..module_utils._member.drain import MAX_HANDOVER_INTERVAL_S, with_proxy_ports
 from ..module_utils._member.member import profile_of
 from ..module_utils._member.store import member_path
 from ..module_utils._system.errors import HaError
@@ -176,6 +177,8 @@ def build_settings(params: dict[str, t.Any]) -> Settings:
     settings["limits"] = {"freeze": 30 + 3 * node["block_time_s"] + node["scrape_interval_s"] + idle}
     settings.update(lazy=idle > 0, intake_required=bool(settings["intake_ports"]))
     settings["intake_ports"] = settings["intake_ports"] or node["client_ports"]
+    if node["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S:
+        settings["intake_ports"] = with_proxy_ports(node["unit"], settings["intake_ports"])
     if params["to"] == "single":
         # Every node restarts before members agree, so allow the time that a node may take to become healthy.
         settings["limits"]["agree"] = params["health"]

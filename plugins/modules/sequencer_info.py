@@ -196,6 +196,7 @@ material:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._facts.client_path import list_installed
 from ..module_utils._facts.config import may_run_binary, try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
 from ..module_utils._system.errors import HaError, python_problem
@@ -242,7 +243,8 @@ def main() -> None:
         raw = read(parameters["unit"], config_dir, overrides)
         runs_help = parameters["setting_types"] and may_run_binary(raw)
         config = try_read(parameters["unit"], setting_types=runs_help) if parameters["config"] else {}
-        module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
+        client_path = list_installed(parameters["unit"]) if parameters["config"] else []
+        module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), client_path=client_path, **config)
     except HaError as exc:
         module.fail_json(msg=exc.message)
 

@@ -67,6 +67,11 @@ options:
     description: Bandwidth limit in bytes per second. V(0) means no limit.
     type: int
     default: 0
+  intake_ports:
+    description: If set, O(state=checkpoint) drains these client ports first, or if it is empty, the node's own.
+    type: list
+    elements: int
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -97,7 +102,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._facts.status import StatusQuery, find_addresses
 from ..module_utils._member import incomplete_copy, pause
+from ..module_utils._member.drain import plan_drain
 from ..module_utils._member.member import Client
 from ..module_utils._store_copy import checkpoint, transfer
 from ..module_utils._system import systemd
@@ -136,7 +143,16 @@ def _run_step(params: dict[str, t.Any]) -> dict[str, t.Any]:
         ]
         return {"sources": {store.unit: source._asdict() for store, source in zip(stores, served)}}
     if state == "checkpoint":
-        return {"seconds": checkpoint.take(stores, limit, client=client, directory=transfer.server_directory(unit))}
+        drain = None
+        if params["intake_ports"] is not None:
+            # The profile has the sequencer's RPC address, and the source may be another member.
+            rpc_address = find_addresses(StatusQuery(unit=unit)).rpc_address or node["rpc_address"]
+            drain = plan_drain({**node, "rpc_address": rpc_address}, params["intake_ports"])
+        return {
+            "seconds": checkpoint.take(
+                stores, limit, client=client, drain=drain, directory=transfer.server_directory(unit)
+            )
+        }
     if client:
         systemd.stop(client.service)
     is_last = state == "completed"
@@ -168,6 +184,7 @@ def main() -> None:
             "sources": {"type": "dict", "default": {}},
             "limit": {"type": "int", "default": 0},
             "bandwidth": {"type": "int", "default": 0},
+            "intake_ports": {"type": "list", "elements": "int"},
         },
     )
     try:

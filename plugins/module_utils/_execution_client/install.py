@@ -17,6 +17,7 @@ import typing as t
 from collections.abc import Iterable, Iterator, Sequence
 
 from .._facts.host import find_listeners
+from .._member.client_peers import FLAGS_VARIABLE
 from .._member.incomplete_copy import list_directories
 from .._member.member import Client
 from .._member.new_member import binary_refusal
@@ -352,7 +353,12 @@ def unit_text(source: Source, target: Target) -> str:
                 ("User", source.user),
                 ("Group", source.group),
                 ("EnvironmentFile", target.environment_path),
-                ("ExecStart", unit_writer.Command([source.program[len(source.root) :], *arguments])),
+                (
+                    "ExecStart",
+                    unit_writer.Command(
+                        [source.program[len(source.root) :], *arguments], arguments_from=FLAGS_VARIABLE
+                    ),
+                ),
                 ("Restart", "on-failure"),
                 ("RestartSec", "2"),
                 ("TimeoutStopSec", "10min"),  # a client that is killed may lose blocks

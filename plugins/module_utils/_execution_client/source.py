@@ -45,7 +45,6 @@ _IDENTITY_FLAGS = ("ethstats", "identity", "nodekey", "nodekeyhex", "p2p-secret-
 _NETWORK_FLAGS = ("dev", "holesky", "hoodi", "mainnet", "sepolia")
 SETTINGS = "reth.toml"
 """The configuration file that reth reads and writes in its data directory. It includes the pruning settings."""
-_TABLE = re.compile(rb"\s*\[+\s*([\w-]+)")
 # Such as "x/../y". Earlier versions of adopt did not recognize these as paths, and copied them into the unit.
 _LEAVES_SUBDIRECTORY = re.compile(r"[^./].*/\.\./", re.DOTALL)
 _BY_HAND = "or install an execution client on every new host manually."
@@ -140,7 +139,7 @@ def read(
 ) -> Source:
     """Return the client in ``unit``, or the one behind ``engine_url`` if none is named; HaError if it has no unit."""
     host, is_named = host or discovery.Host(), bool(unit)
-    unit = unit or _client_of(_unit_serving(engine_url, host), host)
+    unit = unit or find_unit(engine_url, host)
     raw, root = client_unit.read_unit(unit, host=host)
     try:
         client = client_unit.describe(unit, raw)
@@ -207,6 +206,11 @@ def read(
         tree=_tree_identity(root) if root else "",
         helpers=helpers,
     )
+
+
+def find_unit(engine_url: str, host: discovery.Host) -> str:
+    """Return the unit of the client behind an Engine API. Raise SourceError if it has none."""
+    return _client_of(_unit_serving(engine_url, host), host)
 
 
 def _tree_identity(root: str) -> str:
@@ -425,21 +429,14 @@ def _read_as_client(path: str, account: Account) -> bytes | None:
 def _own_settings(
     client: client_unit.ClientUnit, flags: Sequence[Flag], account: Account, *, contents: bool
 ) -> Iterator[File]:
-    """Yield the settings that reth keeps in its data directory, without the peers of this host."""
+    """Yield the settings that reth keeps in its data directory. They include which peers it admits."""
     if client.kind != "reth":
         return
     named = [flag.value for flag in flags if flag.name == "config" and flag.value and os.path.isabs(flag.value)]
     path = next(reversed(named), os.path.join(client.root, SETTINGS))
     content = _read_as_client(path, account)
-    if content is None:
-        return
-    lines, is_kept = [], True
-    for line in content.splitlines(keepends=True):
-        table = _TABLE.match(line)
-        is_kept = table[1] != b"peers" if table else is_kept
-        if is_kept:
-            lines.append(line)
-    yield _file_entry(path, b"".join(lines), contents=contents)
+    if content is not None:
+        yield _file_entry(path, content, contents=contents)
 
 
 def _file(unit: str, path: str, account: Account, *, contents: bool) -> File:

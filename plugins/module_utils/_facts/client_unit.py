@@ -9,11 +9,14 @@ from __future__ import annotations
 import os
 import typing as t
 
+from .._member.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
 from .._node import flags as _node_flags
 from .._system import disk
 from .._system.as_account import as_account
 from .._system.errors import HaError, printable
 from .._system.paths import CONFIG_DIR
+from .._system.unit_file import split_variable
+from .._system.unit_writer import variables_from
 from .._types.readings import Raw
 from . import discovery
 
@@ -90,7 +93,22 @@ def read_unit(unit: str, *, host: Host | None = None) -> tuple[Raw, str]:
     root = str(raw["properties"].get("RootDirectory") or "").rstrip("/")
     if root and raw["binary"]:
         raw = discovery.read(unit, CONFIG_DIR, {"binary": root + raw["binary"]}, host=host)
-    return raw, root
+    return _without_peer_flags(raw), root
+
+
+def _without_peer_flags(raw: Raw) -> Raw:
+    """Leave out what the collection has added for this host's peers: it is valid on no other host."""
+    settings = raw["unit_settings"]
+    variables = variables_from(settings["environment"])
+    added = split_variable(variables.get(FLAGS_VARIABLE, ""))
+    if added and raw["arguments"][-len(added) :] == added:
+        raw["arguments"], raw["arguments_by_root"] = (
+            raw["arguments"][: -len(added)],
+            raw["arguments_by_root"][: -len(added)],
+        )
+    own = (f"{FLAGS_VARIABLE}=", f"{VERSION_VARIABLE}=")
+    settings["environment"] = [assignment for assignment in settings["environment"] if not assignment.startswith(own)]
+    return raw
 
 
 def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:

@@ -60,7 +60,7 @@ from .._system.paths import (
 )
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import PROC, credentials, executable, listening_sockets_of, stat_fields
+from .._system.procfs import PROC, credentials, executable, listening_sockets_of, read_variable, stat_fields
 from .._system.service_account import service_account, with_groups
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, from_unit, join, parent
@@ -158,7 +158,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
         # The original command line has no --home. Keep the home that the cluster was created with.
         home = default_home.from_member_arguments(config_dir, unit) or ""
     line, home_error = _node_flags.parse(arguments), None
-    if not line.home and node and (_read_variable(node.pid, "HOME", host) or "") != _unit_home(properties, command):
+    if not line.home and node and (read_variable(node.pid, "HOME", host.proc) or "") != _unit_home(properties, command):
         # Even with an override: in mode single, the unit starts this command line without the script.
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:
@@ -625,7 +625,7 @@ def _read_process(pid: int, host: Host) -> ProcessFacts | None:
         "exe": exe.reported_path,
         "exe_deleted": exe.is_deleted,
         "uid": owner.uid if owner else None,
-        "db_path": _read_variable(pid, "DB_PATH", host),
+        "db_path": read_variable(pid, "DB_PATH", host.proc),
         "confined": _read_confinement(join(base, "attr", "current")),
         "started": _read_start_time(base),
     }
@@ -662,12 +662,6 @@ def _unit_home(properties: Mapping[str, t.Any], command: Mapping[str, t.Any]) ->
     """Return the HOME that systemd gives to a unit's commands. Without ``User=`` it sets none by itself."""
     is_set = properties["User"] or any(item.startswith("HOME=") for item in properties["Environment"])
     return str(command["environment"]["HOME"]) if is_set else ""
-
-
-def _read_variable(pid: int, name: str, host: Host) -> str | None:
-    """Return an environment variable of a process."""
-    items = _read_text(join(host.proc, str(pid), "environ")).split("\0")
-    return next((item.partition("=")[2] for item in items if item.startswith(f"{name}=")), None)
 
 
 def _find_default_home(

@@ -34,6 +34,7 @@ from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from .._types.status import Status
 from . import discovery, protections, strays, unrecoverable
+from .client_path import read_client_path
 from .da import read_da_status
 from .discovery import start_arguments
 from .raft_reference import read_peers, wait_for_reference
@@ -194,6 +195,8 @@ def collect(
         reading.read("execution", lambda: _read_execution(query, heights, total, runner))
     if raft_address is not None:
         reading.read("raft_index", lambda: query_member(raft_address).last_index)
+    if query.health and is_full:
+        reading.read("clients", lambda: read_client_path(unit, runner))
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if query.da and is_full and status["height"] is not None:
         reading.read(

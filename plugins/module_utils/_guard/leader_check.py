@@ -17,7 +17,7 @@ import logging
 import math
 import typing as t
 
-from .._member.guard_state import HAS_LED, UNGUARDED_HEIGHT, publish_height
+from .._member.guard_state import CLEARED_TERM, HAS_LED, UNGUARDED_HEIGHT, publish_height
 from .._node.raft_probe import RaftPortClosedError, has_leader, has_no_leader, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
@@ -146,7 +146,7 @@ class LeaderCheck:
         if lacks_block is None:
             return self._handle_unreadable_log(step)
         if step is Step.LEAD:
-            return True
+            return self._clear_term()
         if term.height is None:
             reason = f"This member is the leader and does not report its height, so it may lack block {logged}."
         else:
@@ -155,6 +155,11 @@ class LeaderCheck:
             return self._kill(reason, term.height + 1 if term.height else logged or 0)
         logger.warning("%s%s", reason, self._transfer_leadership())
         return False
+
+    def _clear_term(self) -> bool:
+        """Let clients reach this term's leader. Return True, because its check is done."""
+        publish_height(self._config.directory, CLEARED_TERM, self._term.number)
+        return True
 
     def _is_node_check_done(self) -> bool:
         wait_s = max(_NODE_CHECK_DONE * self._config.block_time_s, _MIN_NODE_CHECK_S)
@@ -214,7 +219,7 @@ class LeaderCheck:
         if height > logged:
             if not term.is_done:
                 self._query_node()  # for the record of its leadership
-            return True
+            return self._clear_term()
         if not self._query_node():
             return True
         if not term.leads:
@@ -274,7 +279,7 @@ class LeaderCheck:
                 logger.warning("%s%s", reason, self._transfer_leadership())
                 return False
         self._alert_unguarded(f"{reason} It remains the leader.", height)
-        return True
+        return self._clear_term()
 
     def _has_intervened(self) -> bool:
         """Return whether the guard has ended an earlier term at the node's height, or cannot know."""

@@ -15,6 +15,7 @@ import time
 import typing as t
 
 from .._member import fence
+from .._member.drain import close_client_ports
 from .._member.incomplete_copy import list_directories
 from .._member.mode import missing_files
 from .._member.seal import newest_block, sealed_state
@@ -23,7 +24,7 @@ from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
 from .._system import files, systemd
 from .._system.errors import HaError
-from .._system.nftables import close_intake, open_intake
+from .._system.nftables import open_intake
 from .._system.process import run as _run
 from .._system.trusted_path import parent
 from .._system.wait import boot_clock
@@ -135,8 +136,7 @@ class Machine:
         settings = self.settings
         try:
             if settings.intake_ports:
-                url = settings.execution_rpc
-                close_intake(settings.intake_ports, settings.table, client_url=url, run=self.run)
+                close_client_ports(settings.unit, settings.intake_ports, settings.execution_rpc, self.run)
                 self.marks.setdefault("intake_closed", boot_clock())
         except HaError as exc:
             if settings.intake_required:

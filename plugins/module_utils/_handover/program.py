@@ -12,6 +12,7 @@ import re
 import sys
 import typing as t
 
+from .._member.client_proxy import read_proxy
 from .._system import files, systemd
 from .._system import journal as _journal
 from .._system.errors import HaError
@@ -145,7 +146,10 @@ class Handover:
             "start_s": ("told", "started"),
             "election_s": ("started", "stood"),
             "first_block_s": ("started", "first_block"),
-            "clients_refused_s": ("intake_closed", "intake_opened"),
+            "clients_held_s" if read_proxy(self.settings.unit) else "clients_refused_s": (
+                "intake_closed",
+                "intake_opened",
+            ),
         }
         return {
             name: round(marks[end] - marks[begin], 4)

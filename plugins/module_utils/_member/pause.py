@@ -26,6 +26,7 @@ if t.TYPE_CHECKING:
     from .member import Client
 
 _CLIENT_TIMEOUT_S = 120.0
+_CLIENT_RESTART_TIMEOUT_S = 180
 # How often to check that an unresponsive client is still running, and how many restarts by systemd to tolerate.
 _POLL_INTERVAL_S = 2.0
 _MAX_RESTARTS = 3
@@ -64,6 +65,17 @@ def resume(unit: str, *, client: Client | None = None, run: Runner = _run, clock
         # Also stop the timer's service: it starts the node, and would cancel a later stop.
         for kind in ("timer", "service"):
             systemd.stop(f"{timer_unit(unit)}.{kind}", run=run)
+
+
+def restart_with_client(
+    unit: str, client: Client, *, is_active: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+) -> None:
+    """Restart client and node. A client may take long to stop, so a timer starts both again if this process dies."""
+    if is_active:
+        pause(unit, _CLIENT_RESTART_TIMEOUT_S, client=client, run=run)
+    else:
+        systemd.stop(client.service, run=run)
+    resume(unit, client=client, run=run, clock=clock)
 
 
 def _resume_command(unit: str, client: Client | None) -> list[str]:

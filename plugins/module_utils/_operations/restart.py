@@ -10,14 +10,16 @@ import typing as t
 
 from .._facts import unrecoverable
 from .._member import binary_upgrade, fence, pause
+from .._member.client_peers import read_peers
+from .._member.drain import drain_clients, plan_drain
+from .._member.member import Client
 from .._member.mode import current, restart_reason
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
-from .._system.nftables import close_intake, delete_table_command, intake_table, open_intake
+from .._system.nftables import intake_table, open_intake
 from .._system.process import run as _run
-from .._system.systemd import run_after
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from . import guard_check
@@ -27,10 +29,6 @@ if t.TYPE_CHECKING:
 
     from .._member.member import Member
     from .._system.process import Runner
-
-# Seconds after which a timer on the host reopens the client ports, even if this process has died.
-_REOPEN_TIMEOUT_S = 60
-_CLIENT_RESUME_TIMEOUT_S = 180
 
 
 class RestartError(HaError):
@@ -97,9 +95,20 @@ def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, bi
     if upgrade and upgrade.is_due:
         return "a new binary is staged", upgrade
     reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
-    if not reason and member.client and pause.is_outdated(member.client, run=run):
-        reason = "its execution client's binary was replaced while it was running"
+    if not reason and (outdated := _find_outdated_client(member, run)):
+        reason = outdated[1]
     return reason, upgrade
+
+
+def _find_outdated_client(member: Member, run: Runner) -> tuple[Client, str] | None:
+    """Return the member's execution client and the reason, if it needs a restart."""
+    if member.client and pause.is_outdated(member.client, run=run):
+        return member.client, "its execution client's binary was replaced while it was running"
+    peers = read_peers(member.unit, member.state_dir)
+    if peers and peers.needs_restart(run):
+        client = Client(peers.client_unit, member.profile["execution"]["eth_url"])
+        return client, "its execution client's peers have changed"
+    return None
 
 
 def restart_if_needed(
@@ -150,8 +159,8 @@ def restart_if_needed(
         if reason:
             journal.append(member.journal, member.run, "settling", {"reason": reason, "level_peers": len(peer_indexes)})
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
-        if reason and is_leader and member.intake_ports:
-            stack.enter_context(drain_clients(member, node, run, clock))
+        if reason and is_leader:
+            stack.enter_context(drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock))
         with _with_new_binary(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
             height, seconds = restart(active) if reason else catch_up()
             if upgrade:
@@ -181,13 +190,8 @@ def _require_working_guard(member: Member, node: NodeClient, run: Runner, clock:
 def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) -> None:
     systemd.reset_failed(member.service, run=run)
     try:
-        if member.client and pause.is_outdated(member.client, run=run):
-            # A client may take long to stop. A timer on the host starts both again if this process dies.
-            if active:
-                pause.pause(member.unit, _CLIENT_RESUME_TIMEOUT_S, client=member.client, run=run)
-            else:
-                systemd.stop(member.client.service, run=run)
-            pause.resume(member.unit, client=member.client, run=run, clock=clock)
+        if outdated := _find_outdated_client(member, run):
+            pause.restart_with_client(member.unit, outdated[0], is_active=active, run=run, clock=clock)
             return
         (systemd.restart if active else systemd.start)(member.service, run=run)
     except HaError as exc:
@@ -209,41 +213,6 @@ def _with_new_binary(upgrade: binary_upgrade.Upgrade, restart: Callable[[], obje
     upgrade.undo()
     restart()
     raise RestartError(f"{error}. It was rolled back to its previous binary.")
-
-
-@contextlib.contextmanager
-def drain_clients(member: Member, node: NodeClient, run: Runner, clock: Clock) -> Iterator[None]:
-    """Close the client ports, wait until all accepted transactions are in a block, and reopen the ports at the end.
-
-    A leader that stops loses the transactions that it has accepted but not yet put into a block.
-    """
-    table = intake_table(member.unit)
-    timer = f"evnode-intake-{member.unit}"
-
-    def reopen_ports() -> None:
-        open_intake(table, run=run)
-        systemd.stop(f"{timer}.timer", run=run)
-
-    try:
-        run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
-    except systemd.UnitError:
-        reopen_ports()  # a run that was killed less than a minute ago has left its timer
-        run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
-    try:
-        url = str((member.profile.get("execution") or {}).get("eth_url") or "")
-        close_intake(member.intake_ports, table, client_url=url, run=run)
-        clock.sleep(member.profile["scrape_interval_s"])
-        # One block may already be in production; the next one has the transactions that were accepted last.
-        first = int(node.state()["height"])
-        wait_until(
-            lambda: int(node.state()["height"]), lambda height: height >= first + 2,
-            timeout=_REOPEN_TIMEOUT_S / 4, interval=0.1, clock=clock,
-        )  # fmt: skip
-        yield
-    except RpcError as exc:
-        raise RestartError(f"The leader {member.name} was not stopped: {exc.message}") from exc
-    finally:
-        reopen_ports()
 
 
 def _read_raft_role(node: NodeClient) -> dict[str, t.Any] | None:

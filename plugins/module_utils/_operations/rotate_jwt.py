@@ -14,6 +14,7 @@ import typing as t
 
 from .._facts import client_unit, discovery
 from .._member import pause
+from .._member.drain import drain_clients, plan_drain
 from .._member.file_pair import Ownership, ownership_after_write
 from .._node.client_flags import JWT_FLAG, parse_flags
 from .._node.execution import ExecutionClient, ExecutionError
@@ -88,8 +89,8 @@ def rotate(
     indexes = restart.wait_for_peers_in_sync(member, clock) if role else restart.read_peer_indexes(member)
     journal.append(member.journal, member.run, "settling", {"reason": "new JWT secret", "level_peers": len(indexes)})
     with contextlib.ExitStack() as stack:
-        if role and role.get("is_leader") and member.intake_ports:
-            stack.enter_context(restart.drain_clients(member, node, run, clock))
+        if role and role.get("is_leader"):
+            stack.enter_context(drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock))
         restart_with(member, client, outdated, secret, run, clock)
         height, seconds = restart.wait_until_caught_up(member, max(indexes, default=0), node, run, clock)
     journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})

@@ -387,6 +387,7 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
 def uninstall(member: Member, check: bool) -> StateResult:
     """Stop and disable the node, and remove what the collection has installed."""
 
+    from .._clients import peering, proxy
     from .._services import member_services
     from .store_link import unlink_store
 
@@ -395,6 +396,8 @@ def uninstall(member: Member, check: bool) -> StateResult:
         changes.append(f"stop {member.service}")
         if not check:
             systemd.disable(member.service)
+    changes += proxy.remove(member, check=check)
+    changes += peering.remove(member, check=check)
     changes += member_services.remove(member, check=check)
     removed = _remove_unit(member, check)
     changes += unlink_store(member, check=check)

@@ -8,22 +8,21 @@ from __future__ import annotations
 
 import contextlib
 import math
-import shutil
 import typing as t
 
+from .._member.drain import drain_clients, plan_drain
 from .._node.raft_probe import RaftProbeError, query_member, trigger_election
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
-from .restart import drain_clients, wait_until_caught_up
+from .restart import wait_until_caught_up
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
     from .._system.process import Runner
 
-_PATH = "/usr/sbin:/usr/bin:/sbin:/bin"
 _POLL_INTERVAL_S = 0.01
 _IDLE_BLOCK_TIMES = 3
 """After this many block times without a block, the chain counts as idle."""
@@ -54,11 +53,8 @@ def transfer_leadership(
         return True
     successor = next(other for other in member.others if other["name"] == member.successor)
     journal.append(member.journal, member.run, "relieving", {"successor": member.successor})
-    with contextlib.ExitStack() as stack:
-        ports = member.intake_ports or (member.profile["client_ports"] if shutil.which("nft", path=_PATH) else ())
-        if ports:
-            # Until this node is a follower: it would lose the transactions that it accepts in the meantime.
-            stack.enter_context(drain_clients(member._replace(intake_ports=ports), node, run, clock))
+    # Until this node is a follower: it would lose the transactions that it accepts in the meantime.
+    with drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock):
         index = _elect_successor(member, successor["raft_address"], node, clock)
         # A node exits when it loses leadership, and may hang. This restart kills it, and skips the restart delay.
         systemd.reset_failed(member.service, run=run)

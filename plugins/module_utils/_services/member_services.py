@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .._member.client_proxy import read_proxy
 from .._member.history import history_path
 from .._member.raft_record import record_path
 from .._system import systemd
@@ -36,11 +37,21 @@ def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = S
     return [*installed.changes, *removed]
 
 
+def install_watch(member: Member, *, is_passive: bool, check: bool) -> list[str]:
+    """Install only the watch service, for its ``/leader``."""
+    installed = install_services([watch_service.build_spec(member, is_passive=is_passive)], check=check)
+    if member.watch_port and installed.running and not check:
+        watch_service.wait_for_http(member, _run, SYSTEM_CLOCK)
+    return installed.changes
+
+
 def is_guard_active(member: Member, *, run: Runner = _run) -> bool:
     return systemd.active_state(guard_service.locate(member).name, run=run) == "active"
 
 
 def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
-    services = [service.locate(member) for service in (*_ALWAYS, *_FOR_METRICS)]
+    """Remove the services, except a watch service on which the client proxy depends."""
+    kept = watch_service if read_proxy(member.unit) else None
+    services = [service.locate(member) for service in (*_ALWAYS, *_FOR_METRICS) if service is not kept]
     records = (record_path(member.unit), history_path(member.unit))
     return remove_services(services, records=records, check=check, run=run)

@@ -7,8 +7,10 @@
 from __future__ import annotations
 
 import json
+import os
 import typing as t
 
+from .._member.client_proxy import read_proxy
 from .._member.mode import link_path
 from .._member.raft_record import state_directory
 from .._node.flags import HIDDEN
@@ -17,8 +19,10 @@ from .._system import systemd
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.packed import pack
+from .._system.paths import FIRST_DROP_IN
 from .._system.procfs import listening_sockets
 from .._system.service_names import WATCH
+from .._system.trusted_path import join, parent
 from .._system.wait import wait_until
 from . import install
 
@@ -35,7 +39,8 @@ def locate(member: Member) -> install.Service:
     return install.locate_service(WATCH, member)
 
 
-def build_spec(member: Member) -> install.ServiceSpec:
+def build_spec(member: Member, *, is_passive: bool = False) -> install.ServiceSpec:
+    """``is_passive``: the service only serves HTTP, because its cluster does not exist yet or is not finalized."""
     service, node = locate(member), member.profile
     client = (node["execution"] or {}).get("eth_url")
     config = {
@@ -52,6 +57,12 @@ def build_spec(member: Member) -> install.ServiceSpec:
             "members": {each["node_id"]: each["raft_address"] for each in member.cluster["members"]},
         },
     }
+    if is_passive:
+        config.update(cluster=None, raft_logs=None)
+    if not _is_sequencer_host(member):
+        config["is_sequencer_host"] = False
+    if (proxy := read_proxy(member.unit)) and proxy.watch_port != member.watch_port:
+        config["previous_port"] = proxy.watch_port
     settings = [
         ("DynamicUser", "yes"),
         ("StateDirectory", state_directory(member.unit)),
@@ -61,6 +72,13 @@ def build_spec(member: Member) -> install.ServiceSpec:
     description = f"Failover and health monitor for {member.unit}"
     unit = install.render_daemon_unit(description, service, json.dumps(config), settings)
     return install.ServiceSpec(service, pack("_watch.daemon"), unit)
+
+
+def _is_sequencer_host(member: Member) -> bool:
+    """Return whether this host has the sequencer's original unit, whichever host the inventory names by now."""
+    if os.path.exists(join(parent(member.last_drop_in), FIRST_DROP_IN)):
+        return False
+    return bool(member.me.get("sequencer")) or os.path.exists(member.last_drop_in)
 
 
 def _describe_cluster(member: Member) -> dict[str, t.Any] | None:

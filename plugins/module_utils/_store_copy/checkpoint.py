@@ -23,6 +23,7 @@ import typing as t
 from collections.abc import Iterator, Sequence
 
 from .._member import incomplete_copy, pause
+from .._member.drain import Drain, drain_clients
 from .._member.member import Client
 from .._system import as_account, disk, systemd
 from .._system.errors import HaError
@@ -43,7 +44,13 @@ _COPY_TIMEOUT_S, _START_TIMEOUT_S = 3600, 300
 
 
 def take(
-    stores: Sequence[Directory], limit: int, *, client: Client | None = None, directory: TrustedPath, run: Runner = _run
+    stores: Sequence[Directory],
+    limit: int,
+    *,
+    client: Client | None = None,
+    drain: Drain | None = None,
+    directory: TrustedPath,
+    run: Runner = _run,
 ) -> float:
     """Create the checkpoint in a transient unit. Return how many seconds the node was stopped, at most ``limit``.
 
@@ -69,7 +76,7 @@ def take(
         service, argv, _COPY_TIMEOUT_S + limit + _START_TIMEOUT_S, {"ExecStopPost": resume_command}
     )
     # Not in the command line: the client's URL may hold a password.
-    write_atomic(task_file, json.dumps([stores, since, limit, client]).encode(), mode=0o600)
+    write_atomic(task_file, json.dumps([stores, since, limit, client, drain]).encode(), mode=0o600)
     remove_files([result_file])
     try:
         systemd.launch(transient, wait=True, run=run)
@@ -87,18 +94,30 @@ def take(
 def main(arguments: Sequence[str]) -> None:
     """Create the checkpoint that a task file describes, and write the downtime or the error to a result file."""
     task_file, result_file = map(from_unit, arguments)
-    stores, since, limit, client = json.loads(read_bytes(task_file) or b"")
+    stores, since, limit, client, drain = json.loads(read_bytes(task_file) or b"")
     remove_files([task_file])
     outcome: float | str
     try:
-        outcome = make([Directory(*store) for store in stores], since, limit, Client(*client) if client else None)
+        outcome = make(
+            [Directory(*store) for store in stores],
+            since,
+            limit,
+            Client(*client) if client else None,
+            drain=Drain(*drain) if drain else None,
+        )
     except (HaError, OSError) as exc:
         outcome = str(exc)
     write_atomic(result_file, json.dumps(outcome).encode(), mode=0o600)
 
 
 def make(
-    stores: Sequence[Directory], since: int, limit: int, client: Client | None = None, *, run: Runner = _run
+    stores: Sequence[Directory],
+    since: int,
+    limit: int,
+    client: Client | None = None,
+    *,
+    drain: Drain | None = None,
+    run: Runner = _run,
 ) -> float:
     """Create the checkpoint in this process, and return how many seconds the unit was stopped.
 
@@ -123,8 +142,9 @@ def make(
             f"{limit / 2:g} s, so the node was not stopped. Use a file system with reflinks (XFS, Btrfs), or set "
             "evnode_seed_from to a follower."
         )
-    begin = time.monotonic()
-    pause.pause(unit, limit, client=client, run=run)
+    with drain_clients(drain, run=run) if drain else contextlib.nullcontext():
+        begin = time.monotonic()
+        pause.pause(unit, limit, client=client, run=run)
     try:
         properties = ["ActiveState", "ExecMainStartTimestampMonotonic"]
         stopped = systemd.show(f"{unit}.service", properties, run=run)

@@ -65,21 +65,33 @@ def delete_table(table: str, *, run: Runner = _run) -> None:
         )
 
 
-def close_intake(ports: Sequence[int], table: str, *, client_url: str = "", run: Runner = _run) -> None:
-    """Reject new and established TCP connections to these ports with a reset. Loopback stays open.
+def close_intake(
+    ports: Sequence[int],
+    table: str,
+    *,
+    client_url: str = "",
+    is_proxied: bool = False,
+    only_new: bool = False,
+    run: Runner = _run,
+) -> None:
+    """Reject TCP connections to these ports with a reset, also established ones. Loopback stays open.
 
-    If ``client_url`` uses the host's own private address, the node can still reach its execution client there.
+    If ``client_url`` uses the host's own private address, the node can still reach its execution client there. With
+    ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients.
     """
     port_list = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
     is_local = host in ("localhost", "::1") or host.startswith("127.")
+    reject = f"tcp dport {{ {port_list} }} {'tcp flags & (syn | ack) == syn ' if only_new else ''}reject with tcp reset"
+    for_proxy = ["socket transparent 1 accept", f"ip saddr 127.0.0.1 {reject}", f"ip6 saddr ::1 {reject}"]
     rules = replace_table_script(
         table,
         [
             "ip daddr 127.0.0.0/8 accept",
             "ip6 daddr ::1 accept",
+            *(for_proxy if is_proxied else []),
             *([] if is_local else ['iif "lo" accept']),
-            f"tcp dport {{ {port_list} }} reject with tcp reset",
+            reject,
         ],
     )
     result = run(["nft", "-f", "-"], stdin=rules)

@@ -18,6 +18,7 @@ CONFIG_DIR = TrustedPath("/etc/evnode-ha")
 STATE_DIR = TrustedPath("/var/lib/evnode-ha")
 LIBRARY_DIR = TrustedPath("/usr/local/lib")
 MARK = "# Written by evnode.sequencer_ha"
+ADOPTED_CLIENT_MARK = "# The execution client, as it ran before it was moved into this unit."
 RUNTIME_DIR = TrustedPath("/run/evnode-ha")
 MODE_FILES = ("args.env", "evnode.yaml")
 """The files that a member has for each mode."""

@@ -16,7 +16,7 @@ from .files import FileError, read_bytes, read_link
 from .trusted_path import TrustedPath, join
 
 PROC = TrustedPath("/proc")
-ESTABLISHED, LISTEN = "01", "0A"
+ESTABLISHED, SYN_RECEIVED, LISTEN = "01", "03", "0A"
 _DELETED = " (deleted)"
 
 
@@ -120,6 +120,15 @@ def executable(pid: int | str, proc: TrustedPath = PROC) -> Executable:
 def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
     """Return whether the binary of a running process has been replaced since it started."""
     return executable(pid, proc).is_deleted
+
+
+def read_variable(pid: int, name: str, proc: TrustedPath = PROC) -> str | None:
+    """Return an environment variable of a process, None if it has none or has exited."""
+    try:
+        items = (read_bytes(join(proc, str(pid), "environ")) or b"").decode("utf-8", "replace").split("\0")
+    except FileError:
+        return None
+    return next((item.partition("=")[2] for item in items if item.startswith(f"{name}=")), None)
 
 
 def status(pid: int | str, proc: TrustedPath = PROC) -> dict[str, str]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from .trusted_path import TrustedPath, join
 
 WATCH, GUARD, DA_MONITOR, GONE_PEERS = "watch", "guard", "da", "gone"
+PROXY, PROXY_RULES = "proxy", "intercept"
 DAEMONS = (WATCH, GUARD, DA_MONITOR)
 """The services that keep running, and report a version."""
 

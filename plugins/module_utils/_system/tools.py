@@ -30,6 +30,7 @@ PACKAGES = {
     **dict.fromkeys(("groupadd", "useradd"), Package("passwd", "shadow-utils")),
     **dict.fromkeys(("ip", "ss"), Package("iproute2", "iproute")),
     "grep": Package("grep", "grep"),
+    "haproxy": Package("haproxy", "haproxy"),
     "nft": Package("nftables", "nftables"),
     "ping": Package("iputils-ping", "iputils"),
     "sh": Package("dash", "bash"),

@@ -106,6 +106,13 @@ def unit(sections: Mapping[str, Sequence[tuple[str, Value]]], *, comments: Seque
     return text + "\n".join(blocks)
 
 
+def append_arguments_from(text: str, variable: str) -> str:
+    """Return a unit whose ``ExecStart=``, which may span several lines, ends with the arguments in a variable."""
+    if f"${variable}" in text:
+        return text
+    return re.sub(r"^ExecStart=(?:.*\\\n)*.+", rf"\g<0> ${variable}", text, flags=re.MULTILINE)
+
+
 def transient_properties(settings: Mapping[str, str]) -> list[str]:
     """Return the arguments with which ``systemd-run`` sets properties of a transient unit."""
     return [f"--property={_format_line(name, value, literal=False)}" for name, value in settings.items()]
@@ -142,8 +149,12 @@ def arguments_file(arguments: Sequence[str]) -> str:
 
     Raises UnitFileError for an argument with a control character.
     """
-    line = " ".join(_quote_in_variable(argument) for argument in arguments)
-    return environment_file({ARGUMENTS_VARIABLE: line, "LIBP2P_TCP_REUSEPORT": "false"})
+    return environment_file({ARGUMENTS_VARIABLE: join_arguments(arguments), "LIBP2P_TCP_REUSEPORT": "false"})
+
+
+def join_arguments(arguments: Sequence[str]) -> str:
+    """Return the value of a variable that systemd splits into these arguments."""
+    return " ".join(map(_quote_in_variable, arguments))
 
 
 def _format_line(name: str, value: Value, *, literal: bool = True) -> str:

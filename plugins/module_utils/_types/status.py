@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .clients import ClientPathStatus
 from .da import DaStatus
 from .profile import Namespaces, Profile
 from .strays import Stray
@@ -96,6 +97,7 @@ class Status(_StatusRequired, total=False):
     """
 
     profile: Profile | None
+    clients: ClientPathStatus
 
 
 class LastBlock(t.TypedDict, total=False):

@@ -28,6 +28,11 @@ class WatchConfig(t.NamedTuple):
     is_lazy: bool = False
     """Whether the chain runs in lazy mode, in which it produces few blocks while it is idle."""
 
+    is_sequencer_host: bool = True
+    """Whether the node is the single sequencer while it has no mode link."""
+    previous_port: int = 0
+    """A second HTTP port, until the client proxies have stopped using it."""
+
     @property
     def unit(self) -> str:
         """The name of the node's unit."""

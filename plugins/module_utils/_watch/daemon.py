@@ -62,8 +62,9 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     watchdog.start()
     history = HistoryRecord(NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S), state_directory)
     tasks: list[t.Awaitable[None]] = []
-    if config.port:
-        tasks.append((await HttpServer(config, history).start()).serve_forever())
+    for port in filter(None, (config.port, config.previous_port)):
+        server = await HttpServer(config._replace(port=port), history).start()
+        tasks.append(server.serve_forever())
     tasks.append(poll_forever("orphaned block check", _log_new_errors(history.update), _RECORD_INTERVAL_S))
     if config.cluster:
         cluster = stalled_leader.Cluster(**config.cluster)

@@ -4,7 +4,7 @@
 
 """Serve ``/leader`` for load balancers, ``/metrics`` for Prometheus, and ``/in-sync`` for the other members.
 
-A follower accepts transactions but never includes them in a block, so clients must be routed to the leader.
+A follower accepts transactions but includes none until it leads, so clients must be routed to the leader.
 """
 
 from __future__ import annotations
@@ -17,12 +17,13 @@ import resource
 import typing as t
 
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
-from .._member.history import History, HistoryRecord
+from .._member.history import HistoryRecord
 from .._member.successor import IN_SYNC_ROUTE, MAX_LAG
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .config import WatchConfig
-from .metrics import is_producer, render_metrics
+from .leader import LeaderRoute
+from .metrics import render_metrics
 
 _REQUEST_TIMEOUT_S = 5.0
 _RPC_TIMEOUT_S = 0.3  # the other members wait for 0.5 s
@@ -40,11 +41,16 @@ class HttpServer:
     """
 
     def __init__(self, config: WatchConfig, record: HistoryRecord | None = None) -> None:
-        self._config, self._record = config, record
+        self._config, leader = config, LeaderRoute(config)
+        self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
+            "/leader": lambda: (200, "leader\n") if leader.accepts_clients() else (503, "not the leader\n"),
+            IN_SYNC_ROUTE: lambda: _render_in_sync(config),
+            "/metrics": lambda: (200, render_metrics(config, record.history if record else None)),
+        }
         self._max_connections = min(_MAX_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2)
         self._connections: dict[asyncio.StreamWriter, str] = {}
         self._cache: dict[str, tuple[float, asyncio.Future[tuple[int, str]]]] = {}
-        self._workers = concurrent.futures.ThreadPoolExecutor(len(_ROUTES))
+        self._workers = concurrent.futures.ThreadPoolExecutor(len(self._routes))
 
     async def start(self) -> asyncio.AbstractServer:
         """Start listening, and return the server."""
@@ -79,7 +85,9 @@ class HttpServer:
         head = await reader.readuntil(b"\r\n\r\n")
         method, _space, rest = head.partition(b"\r\n")[0].decode("latin-1").partition(" ")
         path = rest.partition(" ")[0]
-        status, text = await self._get_response(path) if path in _ROUTES else (404, "ask for /leader or /metrics\n")
+        status, text = (
+            await self._get_response(path) if path in self._routes else (404, "ask for /leader or /metrics\n")
+        )
         body = text.encode()
         lines = [
             f"HTTP/1.0 {status} {http.HTTPStatus(status).phrase}",
@@ -94,18 +102,13 @@ class HttpServer:
         """Return a response that is at most ``_CACHE_S`` old. Concurrent requests share one."""
         loop = asyncio.get_running_loop()
         created_at, response = self._cache.get(path, (-math.inf, None))
-        history = self._record.history if self._record else None
         if response is None or (response.done() and loop.time() - created_at > _CACHE_S):
-            response = loop.run_in_executor(self._workers, _ROUTES[path], self._config, history)
+            response = loop.run_in_executor(self._workers, self._routes[path])
             self._cache[path] = loop.time(), response
         return await asyncio.shield(response)
 
 
-def _render_leader(config: WatchConfig, _history: History | None) -> tuple[int, str]:
-    return (200, "leader\n") if is_producer(config) else (503, "not the leader\n")
-
-
-def _render_in_sync(config: WatchConfig, _history: History | None) -> tuple[int, str]:
+def _render_in_sync(config: WatchConfig) -> tuple[int, str]:
     """Return whether the node responds, and has about the blocks that its Raft log has."""
     try:
         logged = read_height(guard_directory(config.unit), LOGGED_HEIGHT)
@@ -113,10 +116,3 @@ def _render_in_sync(config: WatchConfig, _history: History | None) -> tuple[int,
     except HaError:
         is_in_sync = False
     return (200, "in sync\n") if is_in_sync else (503, "not in sync\n")
-
-
-_ROUTES: dict[str, t.Callable[[WatchConfig, History | None], tuple[int, str]]] = {
-    "/leader": _render_leader,
-    IN_SYNC_ROUTE: _render_in_sync,
-    "/metrics": lambda config, history: (200, render_metrics(config, history)),
-}

@@ -19,8 +19,8 @@ from .._node.raft_probe import query_member
 from .._node.rpc import NodeClient
 from .._system.daemon import VERSION
 from .._system.errors import HaError, printable
-from .._system.files import read_link
 from .._system.service_names import DA_MONITOR, GUARD, WATCH
+from .leader import read_role
 
 if t.TYPE_CHECKING:
     from .._member.history import History
@@ -52,17 +52,6 @@ HELP = {
     "unguarded_height": "Latest height at which this member led and may have been missing a block, 0 if none.",
     "checkpoint": f"First 48 bits of the hash of the latest block at a multiple of {_CHECKPOINT_INTERVAL}.",
 }
-
-
-def is_producer(config: WatchConfig) -> bool:
-    """Return whether this node responds, and is the cluster's leader or the single sequencer."""
-    try:
-        member = NodeClient(config.rpc_address, timeout=0.5).raft_node()
-    except HaError:
-        return False
-    return (
-        bool(member.get("is_leader")) if member else os.path.basename(read_link(config.switch) or "single") == "single"
-    )
 
 
 def render_metrics(config: WatchConfig, history: History | None = None) -> str:
@@ -120,7 +109,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
         except _READ_ERRORS:
             return {}
 
-    parts = [lambda: {"leader": int(is_producer(config))}, node, da, da_access, raft, guard, guard_raft_log]
+    parts = [lambda: {"leader": int(read_role(config) is not None)}, node, da, da_access, raft, guard, guard_raft_log]
     if config.execution_rpc:
         values["client_up"] = 0
         parts.append(client)

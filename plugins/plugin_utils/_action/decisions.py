@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
+from .._clients.path import require_client_path
 from .._config.changes import check_config, check_rollback_config, report_restarts
 from .._discovery.chain import describe_chain
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
 from .._operations.backup import backup_member
-from .._operations.drill import after_fault, before_drill, measure_drill
+from .._operations.drill import after_fault, before_drill, measure_drill, require_clients_routed
 from .._operations.gates import (
     check_leadership_transfer,
     check_replacement,
@@ -38,6 +39,8 @@ DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
     "rollback_outcome": rollback_outcome,
     "backup": backup_member,
     "chain": describe_chain,
+    "client_path": require_client_path,
+    "clients_routed": require_clients_routed,
     "config": check_config,
     "config_applied": report_restarts,
     "cutover": cutover_outcome,

@@ -140,9 +140,11 @@ def call(
 
 def member_options(run: Run, cluster: Cluster | None = None) -> dict[str, t.Any]:
     """Return what identifies the task's host as a member, by default of the cluster that discovery has described."""
-    chain = run.chain
+    chain, own = run.chain, (run.results.get("host", run.host) or {}).get("sequencer") or {}
+    # They are read from the running process, and the sequencer's may have been stopped.
+    ports = {"client_ports": own["client_ports"]} if own.get("client_ports") else {}
     return {
-        "profile": chain["sequencer"],
+        "profile": {**chain["sequencer"], **ports},
         "cluster": cluster or chain["cluster"],
         "name": run.host,
         "run": chain["run"],

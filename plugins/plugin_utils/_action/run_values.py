@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._types.mode import Mode
+from .._clients.hosts import list_parts
 from .._config.timings import max_rtt_ms
 from .._operations import rotation
 from .._preflight import probed_ports
@@ -83,6 +84,8 @@ def height_before_restart(run: Run) -> int:
 
 VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "action": requested_action,
+    "client_parts": list_parts,
+    "watch_port": lambda run: run.settings.get("evnode_watch_port"),
     "has_config_inputs": has_config_inputs,
     "max_rtt_ms": cluster_rtt_ms,
     "peer_ids": peer_ids,

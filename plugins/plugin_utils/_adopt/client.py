@@ -16,6 +16,7 @@ from ...module_utils._node.client_flags import JWT_FLAG, LISTENERS, PEERS_PORT, 
 from ...module_utils._system import image_root, unit_writer
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import split_address
+from ...module_utils._system.paths import ADOPTED_CLIENT_MARK
 from ...module_utils._system.unit_writer import Command, Units, Value, Variable, Words
 from ...module_utils._types.adoption import ClientFacts, HelperFacts
 from .network import Network
@@ -347,7 +348,7 @@ class _Planner:
                 ],
                 "Install": [("WantedBy", "multi-user.target")],
             },
-            comments=["# The execution client, as it ran before it was moved into this unit. Change it as you like."],
+            comments=[f"{ADOPTED_CLIENT_MARK} Change it as you like."],
         )
 
 

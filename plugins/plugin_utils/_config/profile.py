@@ -10,19 +10,20 @@ import base64
 import functools
 import json
 import os
-import re
 import typing as t
 from collections.abc import Iterator, Mapping
 
+from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._member.store import operator_path
 from ...module_utils._node import flags
 from ...module_utils._system.errors import HaError
-from ...module_utils._system.host_port import port_number, split_address
+from ...module_utils._system.host_port import port_number
 from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Problem, Profile, SettingFacts
 from ...module_utils._types.readings import NO_ANSWER, Probed, ProbeRequest, ProbeResult, Raw
 from .._findings.finding import Rule
+from .._run.running_nodes import instrumentation_ports
 from . import effective as _effective
 from . import node_yaml as _node_yaml
 from .raft_state import read_state
@@ -32,8 +33,6 @@ from .unfit import BAD_FLAG, BAD_SETTING, YAML_BROKEN
 # Time that a node gets to answer and to produce a block, because preflight may run right after its start.
 _STARTUP_TIMEOUT_S = 5.0
 _STALE_S, _STALE_BLOCKS = 10.0, 5
-# Longest block interval at which client ports are closed before a handover: clients are refused for some blocks.
-_MAX_INTAKE_INTERVAL_S = 5.0
 # Paths that the collection uses as root: the name in evnode_overrides, and the node's setting or flag.
 _PATHS = {
     "signer_path": "signer.signer_path",
@@ -467,14 +466,10 @@ class Reading:
         which accepts transactions itself and keeps them while the node is stopped, and on a slow or lazy chain, where
         clients would be refused for too long.
         """
-        if self.execution or self._longest_interval_s > _MAX_INTAKE_INTERVAL_S:
+        if self.execution or self._longest_interval_s > MAX_HANDOVER_INTERVAL_S:
             return []
         node_ports = {port for port in self._ports().values() if port is not None}
-        for key, default in (("prometheus_listen_addr", ":26660"), ("pprof_listen_addr", ":6060")):
-            setting = self.settings.get(f"instrumentation.{key}")
-            node_ports.add(
-                int("0" + re.sub(r"[^0-9]", "", split_address(str(setting.value if setting else default))[1]))
-            )
+        node_ports |= instrumentation_ports(self._shown_settings())
         node_ports |= {port_number(address) for address in self._membership().values()}
         process = self.raw["process"]
         return [port for port in process["open_ports"] if port not in node_ports] if process else []

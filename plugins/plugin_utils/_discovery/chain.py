@@ -34,7 +34,7 @@ from .._run.vault import Verbatim
 from . import availability as _availability
 from .seed import choose_seed, refuse_downtime_in_prepare
 
-CHANGING = frozenset({"provision", "secrets", "sync", "config", "cutover", "finalize"})
+CHANGING = frozenset({"provision", "secrets", "sync", "config", "clients", "cutover", "finalize"})
 """Stages that change hosts."""
 
 

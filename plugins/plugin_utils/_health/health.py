@@ -20,6 +20,7 @@ from .._run.results import UnreadableHost, failure_of
 from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import block_age_s, height_of, profiles_of
 from . import table as status_table
+from .clients import client_reasons
 from .config import RESTART_PENDING, config_reasons
 from .da import health_reasons
 from .in_sync import MEMBER_SILENT, STOPPED
@@ -71,6 +72,7 @@ SOURCES: tuple[Source, ...] = (
     protection_reasons,
     health_reasons,
     config_reasons,
+    client_reasons,
 )
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
 

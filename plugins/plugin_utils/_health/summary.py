@@ -18,6 +18,7 @@ from .._run.chain import Statistics, StatusRow
 from .._run.run import Run
 from .._run.vault import Verbatim
 from . import table as status_table
+from .clients import describe_client_path
 from .health import Health, format_reasons, health, read_hosts
 from .production import SPLIT_BRAIN, Hosts
 from .protections import MissingProtection, missing_protections
@@ -73,7 +74,11 @@ def summarize_run(run: Run) -> RunSummary:
         "stats": {**_statistics(run, state, summary), "evnode_missing_protections": missing},
     }
     if is_status:
-        result["status_table"] = status_table.table(state["members"]) + _peers_line(peers)
+        result["status_table"] = [
+            *status_table.table(state["members"]),
+            *_peers_line(peers),
+            *describe_client_path(hosts.statuses),
+        ]
         result["status_file"] = str(run.settings.get("evnode_status_file") or "")
     return result
 

@@ -12,9 +12,11 @@ from itertools import pairwise
 
 from ...module_utils._system.errors import HaError
 from .._config.timings import HEARTBEAT, duration_ms, timings
-from .._findings.finding import BLOCK, WARN, format_table
+from .._findings.finding import BLOCK, NOTICE, WARN, format_table
+from .._health.clients import client_reasons
 from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
 from .._health.da_access import MANUAL
+from .._health.health import format_reasons
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders
 
@@ -129,3 +131,11 @@ def after_fault(run: Run) -> None:
         f"was {run.values['kind']} ({seen or 'no member responded'}). Run --tags status, and see "
         f"{MANUAL}#nothing-is-published."
     )
+
+
+def require_clients_routed(run: Run) -> None:
+    """Raise HaError unless clients reach the new leader."""
+    statuses = run.results.statuses("status")
+    findings = client_reasons(run, statuses, next(iter(find_leaders(statuses)), None))
+    if lines := format_reasons([finding.as_reason() for finding in findings if finding.severity != NOTICE]):
+        raise HaError("\n".join([f"After the leader was {run.values['kind']}, the client path is broken.", *lines]))

@@ -135,8 +135,10 @@ def describe_downtime(receipt: Receipt) -> str | None:
     downtime_s = pause_s(receipt)
     if downtime_s is None:
         return None
-    refused_s = (receipt.get("parts") or {}).get("clients_refused_s") or 0
-    clients = f" Clients were refused for {refused_s:.1f} s." if round(refused_s, 1) > round(downtime_s, 1) else ""
+    parts = receipt.get("parts") or {}
+    closed_s = parts.get("clients_held_s") or parts.get("clients_refused_s") or 0
+    effect = "The proxy held requests" if "clients_held_s" in parts else "Clients were refused"
+    clients = f" {effect} for {closed_s:.1f} s." if round(closed_s, 1) > round(downtime_s, 1) else ""
     return f"Downtime: {downtime_s:.1f} s after block {receipt.get('n')}.{clients}"
 
 

@@ -12,6 +12,8 @@ from ...module_utils._node.flags import mask_settings
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.host_facts import ClientData, HostFacts
 from ...module_utils._types.mode import Mode
+from .._clients.path import describe_routing
+from .._clients.proxy import plan_proxy
 from .._config.changes import planned_choices
 from .._config.raft_log import estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
@@ -78,6 +80,8 @@ def plan_run(run: Run) -> PlanResult:
             if profile["mode"] == Mode.FOLLOWER and profile["active_state"] == "active"
         ],
         "new_clients": clients(run).step,
+        "routing": describe_routing(run, clients(run).hosts),
+        "has_proxy": plan_proxy(run).spec is not None,
         "wiped": run.settings.get("evnode_wiped"),
         "seed": chain["seed"],
         "raft_dir": chain["cluster"]["raft_dir"],
@@ -99,6 +103,7 @@ def plan_run(run: Run) -> PlanResult:
             {
                 **{rules.planned: run.settings.get(name) for name, rules in RULES.items() if rules.planned},
                 **planned_choices(run),
+                **_proxy_choices(run),
                 "application_flags": inventory_flags(run),
                 "seed": " from ".join(filter(None, (chain["seed"], run.settings.get("evnode_seed_from")))),
             }
@@ -131,6 +136,11 @@ def plan_run(run: Run) -> PlanResult:
         "approved": approved == migration_plan.fingerprint,
         "stats": {"evnode_approved_plan": migration_plan.fingerprint} if pauses else {},
     }
+
+
+def _proxy_choices(run: Run) -> dict[str, list[int]]:
+    """Nothing without a proxy, so that the fingerprints of earlier releases stay valid."""
+    return {"proxy_ports": run.settings.get("evnode_proxy_ports")} if run.settings.get("evnode_client_proxy") else {}
 
 
 def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str], list[str]]:

@@ -13,6 +13,7 @@ import re
 import typing as t
 from collections.abc import Mapping, Sequence
 
+from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._node.flags import mask_arguments, mask_settings
 from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.profile import Profile
@@ -58,6 +59,8 @@ class PlanInputs(t.TypedDict):
     membership_differences: Sequence[str]
     following: Sequence[str]
     new_clients: str
+    routing: str
+    has_proxy: bool
     wiped: str
     seed: str
     seed_from: str
@@ -259,7 +262,7 @@ def accepted_transactions(profile: Profile, source: str, intake_ports: Sequence[
             f"transaction that {source} has accepted gets into a block."
         )
     if profile["execution"]:
-        return f"Pending transactions stay in the execution client on {source}, until {source} produces blocks again."
+        return f"Pending transactions stay in the execution client on {source}, which keeps running."
     return (
         f"Pending transactions on {source} are lost when it stops. To drain them first, list the client ports in "
         "evnode_intake_ports."
@@ -332,7 +335,9 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
         rows["Raft"] = f"port {options['raft_port']}{timings} (timeouts apply once a member has restarted)"
         rows["Directories"] = f"{CONFIG_DIR}/{profile['unit']}/raft, {options['raft_dir']}"
         intake_ports = options["choices"].get("intake_ports") or []
-        rows["Clients"] = accepted_transactions(profile, source, intake_ports)
+        rows["Routing"] = options["routing"]
+        if not options["has_proxy"] or profile["longest_interval_s"] > MAX_HANDOVER_INTERVAL_S:
+            rows["Clients"] = accepted_transactions(profile, source, intake_ports)
         rows["Backups"] = (
             f"on a member, {profile['db_path']} is a symlink, so a backup of it contains no blocks. Add "
             f"{profile['db_path']}.store to your backup jobs; see docs/operate/backup.md"
@@ -433,6 +438,7 @@ def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: P
         )
     steps += [
         "Write the Raft configuration and membership on all members (not active yet).",
+        *(["Start the client proxy on all members, test it, and hand it the clients."] if options["has_proxy"] else []),
         f"Add a systemd drop-in to {profile['unit']}.service on {source} (no restart). With it, a symlink selects "
         "whether the node starts as the single sequencer or as a Raft member.",
         f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "

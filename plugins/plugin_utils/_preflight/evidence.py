@@ -85,6 +85,7 @@ class Evidence(t.NamedTuple):
     outside: Sequence[PortProbe] = ()
     unmeasured: Mapping[str, str] = MappingProxyType({})
     da: Mapping[str, DaReading] = MappingProxyType({})
+    client_path: Sequence[Finding] = ()
 
     @property
     def migrated(self) -> bool:

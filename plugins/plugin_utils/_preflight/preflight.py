@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Callable, Iterable, Iterator
 
 from ...module_utils._types.host_facts import PortProbe, RttMeasurement
+from .._clients.path import check_client_path
 from .._config.changes import by_member
 from .._findings.finding import OK, CheckTable, Finding, format_table, is_blocked, merge_equal, sort_by_severity
 from .._health.da import da_readings
@@ -56,6 +57,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     hosts.check_ports,
     hosts.check_disk_space,
     execution.check_execution_clients,
+    lambda evidence: iter(evidence.client_path),
     joiners.check_joiners,
     joiners.check_pruned_history,
     joiners.check_paths,
@@ -70,7 +72,7 @@ _CONSEQUENCES = {
     "binary-missing": {"signer-locked"},
     "duplicate-address": {"address-not-on-host"},
     "exec-prefix": {"other-account"},
-    "execution-silent": {"chain-stalled"},
+    "execution-silent": {"chain-stalled", "execution-not-peered"},
     "host-in-both-groups": {"home-in-use", "unit-name-taken"},
     "host-unread": {"seed-source"},
     "no-exec": {"binary-not-executable", "signer-locked"},
@@ -168,6 +170,7 @@ def preflight(run: Run) -> Preflight:
             unmeasured=unreadable(run.results.by_member("connections"), "rtt"),
             ports=_port_probes(run),
             da=da_readings(run),
+            client_path=list(check_client_path(run, new_clients.hosts)),
             outside=[
                 port
                 for result in run.results.by_member("connections").values()

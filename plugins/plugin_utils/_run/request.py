@@ -31,7 +31,7 @@ from .vault import Verbatim
 
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
-STAGES = PREPARE | {"config", "cutover", "verify", "finalize"}
+STAGES = PREPARE | {"config", "clients", "cutover", "verify", "finalize"}
 ACTIONS = (
     "status", "adopt", "backup", "restore", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove",
 )  # fmt: skip

@@ -35,6 +35,7 @@ RULES = {
     "evnode_backup_dir": Rules(listed=False),
     "evnode_backup_from": Rules(alike=True, listed=False),
     "evnode_backup_secrets": Rules(alike=True, listed=False),
+    "evnode_client_proxy": Rules(alike=True),
     "evnode_close_raft_ports": Rules(alike=True),
     "evnode_config_overrides": Rules(planned="config"),  # only some keys may differ, see _config/overrides.py
     "evnode_copy_bandwidth": Rules(limits=_NOT_NEGATIVE),
@@ -42,6 +43,7 @@ RULES = {
     "evnode_copy_timeout": Rules(limits=_NOT_NEGATIVE),
     "evnode_drill_budget": Rules(),
     "evnode_environment": Rules(planned="environment"),
+    "evnode_execution_peering": Rules(alike=True),
     "evnode_execution_service": Rules(alike=True, planned="execution_service"),
     "evnode_extra_peers": Rules(alike=True, planned="peers"),
     "evnode_fail_on_degraded": Rules(listed=False),
@@ -55,6 +57,7 @@ RULES = {
     "evnode_overrides": Rules(planned="overrides"),
     "evnode_program": Rules(),
     "evnode_program_sha256": Rules(),
+    "evnode_proxy_ports": Rules(alike=True),
     # Raft and the handover use this port and the next one.
     "evnode_raft_port": Rules(alike=True, planned="raft_port", limits=(1, 65534)),
     "evnode_reboot": Rules(once=True),

@@ -6,9 +6,11 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
-from ...module_utils._types.profile import Profile
+from ...module_utils._system.host_port import split_address
+from ...module_utils._types.profile import Profile, SettingFacts
 from ...module_utils._types.status import Status
 from .results import UnreadableHost, only_readable
 
@@ -75,3 +77,10 @@ def is_aggregator(profile: Profile | None) -> bool | None:
     if str(value(profile, "node.aggregator")).lower() in ("1", "t", "true"):
         return True
     return False if profile and profile["settings_known"] else None
+
+
+def instrumentation_ports(settings: Mapping[str, SettingFacts]) -> set[int]:
+    """Return the ports on which ev-node serves its metrics and its profiler, if they are turned on."""
+    defaults = {"instrumentation.prometheus_listen_addr": ":26660", "instrumentation.pprof_listen_addr": ":6060"}
+    addresses = (str(settings[key]["value"] if key in settings else default) for key, default in defaults.items())
+    return {int("0" + re.sub(r"[^0-9]", "", split_address(address)[1])) for address in addresses}

@@ -44,6 +44,7 @@
       evnode.sequencer_ha.store_copy:
         state: checkpoint
         limit: "{{ data_sync_pause }}"
+        intake_ports: "{{ evnode_intake_ports }}"
       when: data_sync_serves
     - name: Copy the checkpoint (no downtime)
       evnode.sequencer_ha.store_copy:

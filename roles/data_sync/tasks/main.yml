@@ -17,6 +17,15 @@
     node_config_modes: [follower]
   when: evnode_joins
 
+# New clients get their peers before their nodes start. The proxy has to precede a checkpoint of the sequencer.
+- name: Prepare the client path
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: "{{ 'main' if data_sync_stops_sequencer else 'peers' }}"
+  vars:
+    clients_only_joiners: true
+  when: "'peers' in evnode_client_parts or ('proxy' in evnode_client_parts and data_sync_stops_sequencer)"
+
 - name: Copy the chain data
   ansible.builtin.include_tasks:
     file: copy.yml

@@ -6,3 +6,6 @@ data_sync_serves: "{{ inventory_hostname == data_sync_source }}"
 data_sync_client: "{{ evnode_execution_client | default(omit, true) }}"
 data_sync_pause: "{{ 180 if evnode_execution_client else 60 }}" # an execution client is slow to close its database
 data_sync_unlinked_heights: "{{ lookup('evnode.sequencer_ha.run_value', 'unlinked_heights') }}"
+data_sync_stops_sequencer: >-
+  {{ evnode_copies and discovery_chain.state == 'single' and data_sync_source == evnode_sequencer_host
+     and data_sync_to | length > 0 }}

@@ -98,8 +98,8 @@ argument_specs:
         type: str
         default: ""
       evnode_intake_ports:
-        description: TCP ports to close to clients before a handover, until all accepted transactions are in a block.
-          They are reopened afterwards. By default, these are the ports on which the node's process listens for other
+        description: TCP ports to close to clients before a planned stop of the leader, until all accepted transactions
+          are in a block. By default, these are the ports on which the node's process listens for other
           hosts, except P2P, RPC and metrics, if the chain has no execution client and produces a block at least every
           five seconds.
         type: list
@@ -130,9 +130,25 @@ argument_specs:
         description: Whether to take over the run lock from a controller that is gone but still appears connected.
         type: bool
         default: false
+      evnode_client_proxy:
+        description: Whether every member runs a proxy that sends clients to the leader, and holds their requests while
+          there is none. Clients keep their address and port. The run installs HAProxy for it.
+        type: bool
+        default: false
+      evnode_proxy_ports:
+        description: TCP ports that the client proxy intercepts. By default, those on which the node's application, or
+          the execution client's JSON-RPC, serves plain HTTP to other hosts.
+        type: list
+        elements: int
+        default: []
+      evnode_execution_peering:
+        description: Whether the members' execution clients are devp2p peers, so that a transaction that is sent to any of
+          them reaches the leader. A cluster that was created without peering gets it only if the inventory sets this.
+        type: bool
+        default: true
       evnode_watch_port:
         description: TCP port on which every member serves C(/leader) for load balancers, C(/metrics) for Prometheus and
-          C(/in-sync) for the other members. V(0) disables all three.
+          C(/in-sync) for the other members. V(0) disables all three, or selects 9310 with C(evnode_client_proxy).
         type: int
         default: 0
       evnode_fail_on_degraded:

@@ -71,3 +71,24 @@
       timeout_s: "{{ drill_da.timeout_s }}"
   run_once: true
   when: not ansible_check_mode and drill_da.timeout_s > 0
+
+- name: Check the client path
+  when: not ansible_check_mode and evnode_client_parts | length > 0
+  block:
+    - name: Query the proxy and the execution client's peers
+      evnode.sequencer_ha.node_status_info:
+        unit: "{{ evnode_unit }}"
+        overrides: "{{ evnode_overrides }}"
+        health: true
+        newest: 1
+        grow_timeout: 10
+      timeout: 300
+      register: drill_clients
+
+    - name: Check that clients reach the new leader
+      evnode.sequencer_ha.decide:
+        about: clients_routed
+        needs: { status: drill_clients }
+        values:
+          kind: "{{ drill_kind }}"
+      run_once: true

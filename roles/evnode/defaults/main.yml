@@ -27,11 +27,16 @@ evnode_copy_port: 0 # TCP port on the source of a copy; 0 picks a free one
 evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade
 
 # --- The cutover ------------------------------------------------------------------------------------------------------
-evnode_intake_ports: [] # client ports to drain before a handover; by default, those of the node's own process
+evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process
 evnode_health_timeout: 60
 evnode_rollback_trust: "" # force a rollback from this host's block store, which can lose blocks
 evnode_approved_plan: "" # fingerprint of the approved plan; any other plan is refused
 evnode_take_over: false # take over the run lock from a controller that is gone but appears connected
+
+# --- Clients ----------------------------------------------------------------------------------------------------------
+evnode_client_proxy: false # let clients reach the leader at the existing port of any member; installs HAProxy
+evnode_proxy_ports: [] # the ports that the proxy intercepts; by default, those on which the chain serves HTTP clients
+evnode_execution_peering: true # EVM: make the members' execution clients peers; an existing cluster has to set it
 
 # --- Load balancers and monitoring ------------------------------------------------------------------------------------
 evnode_watch_port: 0 # port for /leader (load balancer) and /metrics (Prometheus), such as 9310; 0 disables both

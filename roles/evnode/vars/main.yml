@@ -28,6 +28,9 @@ evnode_execution_rpc: "{{ discovery_chain.execution_rpc[inventory_hostname] | de
 evnode_execution_client: >-
   {{ {'unit': evnode_client_unit, 'url': evnode_execution_rpc} if evnode_client_unit and evnode_execution_rpc else {} }}
 
+evnode_http_port: "{{ lookup('evnode.sequencer_ha.run_value', 'watch_port') }}"
+# The parts of the client path that this run sets up or removes: proxy and peers.
+evnode_client_parts: "{{ lookup('evnode.sequencer_ha.run_value', 'client_parts') }}"
 evnode_peer_ids: "{{ lookup('evnode.sequencer_ha.run_value', 'peer_ids') }}"
 evnode_max_rtt_ms: "{{ lookup('evnode.sequencer_ha.run_value', 'max_rtt_ms') }}"
 evnode_sources_known: "{{ lookup('evnode.sequencer_ha.run_value', 'has_config_inputs') }}"

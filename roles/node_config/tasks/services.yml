@@ -3,7 +3,7 @@
 - name: Install and start the services on members without a running guard
   evnode.sequencer_ha.member:
     state: services_installed
-    watch_port: "{{ evnode_watch_port }}"
+    watch_port: "{{ evnode_http_port }}"
     keep_running_guard: true
     probe_firewall: "{{ node_config_probes_firewall }}"
   register: node_config_services

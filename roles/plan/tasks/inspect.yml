@@ -3,10 +3,16 @@
 - name: Compare the member's files, unit, services and firewall with the inventory
   evnode.sequencer_ha.member:
     state: inspected
-    watch_port: "{{ evnode_watch_port }}"
+    watch_port: "{{ evnode_http_port }}"
   timeout: 300
   register: plan_member
   ignore_errors: true # the stages then run, and report the cause
+
+- name: Inspect the client path
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: inspect.yml
+  when: evnode_client_parts | length > 0
 
 - name: Check whether the cluster is up to date
   evnode.sequencer_ha.decide:

@@ -50,3 +50,9 @@
   timeout: 300
   register: preflight_da
   ignore_errors: true # it is reported as unchecked
+
+- name: Test the client path
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: probe.yml
+  when: evnode_client_parts | length > 0

@@ -33,6 +33,12 @@
     node_config_modes: [raft]
     node_config_stage: final
 
+- name: Write the execution clients' peers
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: peers.yml
+  when: "'peers' in evnode_client_parts"
+
 - name: Restart the members
   ansible.builtin.import_tasks:
     file: rolling.yml
@@ -44,6 +50,12 @@
   when:
     - node_config_written.long_timeouts and not ansible_check_mode
     - restart_scope.selected | length == groups['evnode_members'] | length
+
+- name: Update the client proxy
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: main.yml
+  when: "'proxy' in evnode_client_parts"
 
 - name: Report the restarts
   ansible.builtin.include_tasks:

@@ -43,7 +43,7 @@
   evnode.sequencer_ha.member:
     state: cleaned_up
     cluster: "{{ rollback_cluster }}"
-    watch_port: "{{ evnode_watch_port }}"
+    watch_port: "{{ evnode_http_port }}"
     role: joiner # its unit stays as it is
   when: inventory_hostname in discovery_chain.waiting
 

@@ -1,0 +1,92 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The states of the module ``client_path``. Each function returns the results of the module."""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._facts.port import connect, endpoint_targets
+from .._member.client_peers import read_peers
+from .._member.client_proxy import read_proxy
+from .._member.member import Member
+from .._services import member_services
+from .._system.errors import HaError
+from .._types.clients import ClientHost, PeerSpec, ProxySpec
+from . import peering, proxy
+from .execution_unit import read_execution_unit
+
+
+class Request(t.NamedTuple):
+    """The options of the module. A spec is None if that part has to be absent."""
+
+    member: Member
+    check: bool
+    parts: t.Sequence[str]
+    client_unit: str
+    reserved_ports: t.Sequence[int]
+    endpoints: t.Sequence[t.Mapping[str, t.Any]]
+    is_finalized: bool
+    running: t.Sequence[str]
+    proxy: ProxySpec | None
+    peers: PeerSpec | None
+
+
+def read_host(request: Request) -> dict[str, t.Any]:
+    member, client = request.member, None
+    recorded = read_peers(member.unit)
+    host: ClientHost = {"enodes": recorded.enodes if recorded else {}}
+    if member.profile["execution"]:
+        try:
+            client = read_execution_unit(member, request.client_unit)
+            host["peer"] = peering.inspect_client(member, client)
+        except HaError as exc:
+            host["peer_error"] = exc.message
+    if "proxy" in request.parts:
+        host["proxy"] = proxy.inspect_host(member, client, request.reserved_ports)
+    return {"host": host}
+
+
+def set_peers(request: Request) -> dict[str, t.Any]:
+    member, check = request.member, request.check
+    if "peers" not in request.parts:
+        return {"changes": []}
+    if not request.peers:
+        return {"changes": peering.remove(member, check=check)}
+    client = read_execution_unit(member, request.client_unit)
+    return {"changes": peering.configure(member, client, request.peers, check=check)}
+
+
+def serve_leader(request: Request) -> dict[str, t.Any]:
+    member, check = request.member, request.check
+    if member.watch_port or request.is_finalized or read_proxy(member.unit):
+        return {"changes": member_services.install_watch(member, is_passive=not request.is_finalized, check=check)}
+    return {"changes": member_services.remove(member, check=check)}
+
+
+def start_proxy(request: Request) -> dict[str, t.Any]:
+    spec = request.proxy
+    return {"changes": proxy.start(request.member, spec, request.running, check=request.check) if spec else []}
+
+
+def switch_proxy(request: Request) -> dict[str, t.Any]:
+    member, check, spec = request.member, request.check, request.proxy
+    return {"changes": proxy.enable(member, spec, check=check) if spec else proxy.remove(member, check=check)}
+
+
+def list_pending(request: Request) -> dict[str, t.Any]:
+    steps = (set_peers, start_proxy, switch_proxy)
+    return {"pending": [change for step in steps for change in step(request._replace(check=True))["changes"]]}
+
+
+STATES: dict[str, t.Callable[[Request], dict[str, t.Any]]] = {
+    "read": read_host,
+    "probed": lambda request: {"ports": connect(endpoint_targets(request.endpoints), timeout=2)},
+    "inspected": list_pending,
+    "peered": set_peers,
+    "leader_served": serve_leader,
+    "proxy_started": start_proxy,
+    "proxy_switched": switch_proxy,
+}

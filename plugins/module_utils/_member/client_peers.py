@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The record of the peers that a member's execution client should have."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+
+from .._system import systemd
+from .._system.files import read_bytes
+from .._system.paths import STATE_DIR
+from .._system.process import Runner
+from .._system.process import run as _run
+from .._system.procfs import read_variable
+from .._system.trusted_path import TrustedPath, join
+
+FLAGS_VARIABLE = "EVNODE_PEER_FLAGS"
+"""The end of a managed client's command line. A drop-in sets it, so that the rest of the unit can still be edited."""
+VERSION_VARIABLE = "EVNODE_PEER_VERSION"
+DROP_IN = "evnode-peers.conf"
+
+
+class Peers(t.NamedTuple):
+    """``enodes``: of all members. ``version``: the digest of a managed client's peer settings, None without any.
+
+    ``advice``: see ``PeerHost``.
+    """
+
+    client_unit: str
+    enodes: t.Mapping[str, str]
+    version: str | None
+    advice: str | None
+    is_enabled: bool = True
+
+    def needs_restart(self, run: Runner = _run) -> bool:
+        """Return whether the client is running with other peer settings."""
+        pid = int(systemd.show(f"{self.client_unit}.service", ["MainPID"], run=run).get("MainPID") or 0)
+        return pid > 0 and read_variable(pid, VERSION_VARIABLE) != self.version
+
+
+def record_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
+    return join(state_dir, unit, "client-peers.json")
+
+
+def read_peers(unit: str, state_dir: TrustedPath = STATE_DIR) -> Peers | None:
+    content = read_bytes(record_path(unit, state_dir))
+    return Peers(**json.loads(content)) if content else None

@@ -1,0 +1,114 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Drain a leader before a planned stop, in which it would lose the transactions that are not in a block yet."""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import typing as t
+
+from .._node.rpc import NodeClient, RpcError
+from .._system import systemd, tools
+from .._system.errors import HaError
+from .._system.nftables import close_intake, delete_table_command, intake_table, open_intake
+from .._system.process import Runner
+from .._system.process import run as _run
+from .._system.procfs import ESTABLISHED, SYN_RECEIVED, tcp_sockets
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .client_proxy import Proxy, read_proxy
+
+MAX_HANDOVER_INTERVAL_S = 5.0
+"""By default a handover drains no chain with longer gaps between blocks: it keeps all members closed for several."""
+_REOPEN_TIMEOUT_S = 60
+"""Seconds after which a timer on the host reopens the client ports, even if this process has died."""
+_BLOCKS_TIMEOUT_S, _MAX_BLOCKS_TIMEOUT_S = 15.0, 45.0
+_IN_FLIGHT_TIMEOUT_S = 2.0
+
+
+class Drain(t.NamedTuple):
+    unit: str
+    ports: t.Sequence[int]
+    rpc_address: str
+    client_url: str
+    scrape_interval_s: float
+    timeout_s: float
+
+
+def plan_drain(profile: t.Mapping[str, t.Any], intake_ports: t.Sequence[int]) -> Drain:
+    """Return the drain of a node: of the inventory's ports or else its own, and of those that the proxy intercepts."""
+    unit, block_time_s = str(profile["unit"]), float(profile.get("block_time_s") or 1)
+    own_ports = profile.get("client_ports", ()) if tools.find("nft") else ()
+    # An idle lazy chain produces none of the blocks that the drain waits for.
+    is_lazy = profile.get("longest_interval_s", 0) > block_time_s
+    return Drain(
+        unit,
+        with_proxy_ports(unit, intake_ports or own_ports),
+        str(profile["rpc_address"]),
+        str((profile.get("execution") or {}).get("eth_url") or ""),
+        float(profile.get("scrape_interval_s") or 0),
+        min(max(5 * block_time_s + 1, 0 if is_lazy else _BLOCKS_TIMEOUT_S), _MAX_BLOCKS_TIMEOUT_S),
+    )
+
+
+def with_proxy_ports(unit: str, ports: t.Sequence[int]) -> list[int]:
+    proxy = read_proxy(unit)
+    return list(dict.fromkeys([*ports, *(proxy.ports if proxy else ())]))
+
+
+def close_client_ports(
+    unit: str, ports: t.Sequence[int], client_url: str, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+) -> None:
+    """Close the ports. Requests that a proxy has already sent get their response first, because it repeats none."""
+    proxy, table = read_proxy(unit), intake_table(unit)
+    if proxy:
+        close_intake(ports, table, client_url=client_url, is_proxied=True, only_new=True, run=run)
+        wait_until(lambda: _is_idle(proxy), bool, timeout=_IN_FLIGHT_TIMEOUT_S, interval=0.05, clock=clock)
+    close_intake(ports, table, client_url=client_url, is_proxied=bool(proxy), run=run)
+
+
+def _is_idle(proxy: Proxy) -> bool:
+    """Return whether no member's proxy is connected to this host. Each request has a connection of its own."""
+    others = set(proxy.members.values()) - {proxy.address}
+    sources = set(map(ipaddress.ip_address, [*others, proxy.source_for(proxy.address)]))
+    sockets = (sock for sock in tcp_sockets() if sock.state in (ESTABLISHED, SYN_RECEIVED) and sock.port in proxy.ports)
+    return not any(sock.peer_ip in sources and not sock.ip.is_loopback for sock in sockets)
+
+
+@contextlib.contextmanager
+def drain_clients(
+    drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+) -> t.Iterator[None]:
+    """Close the client ports, wait until all accepted transactions are in a block, and reopen the ports at the end."""
+    if not drain.ports:
+        yield
+        return
+    table, timer = intake_table(drain.unit), f"evnode-intake-{drain.unit}"
+
+    def reopen_ports() -> None:
+        open_intake(table, run=run)
+        systemd.stop(f"{timer}.timer", run=run)
+
+    try:
+        systemd.run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
+    except systemd.UnitError:
+        reopen_ports()  # a run that was killed less than a minute ago has left its timer
+        systemd.run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
+    try:
+        close_client_ports(drain.unit, drain.ports, drain.client_url, run, clock)
+        _wait_for_inclusion(drain, node or NodeClient(drain.rpc_address), clock)
+        yield
+    finally:
+        reopen_ports()
+
+
+def _wait_for_inclusion(drain: Drain, node: NodeClient, clock: Clock) -> None:
+    clock.sleep(drain.scrape_interval_s)
+    try:
+        # One block may already be in production; the next one has the transactions that were accepted last.
+        goal = int(node.state()["height"]) + 2
+        wait_until(lambda: node.state()["height"] >= goal, bool, timeout=drain.timeout_s, interval=0.1, clock=clock)
+    except RpcError as exc:
+        raise HaError(f"The node was not stopped, because it did not respond during the drain: {exc.message}") from exc

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The client path as a whole: what each host is asked to do, its checks, and its description in the plan."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Collection, Iterator
+from urllib.parse import urlsplit
+
+from ...module_utils._system.errors import HaError
+from .._findings.finding import BLOCK, WARN, Finding, declare_rule, format_table, is_blocked, merge_equal
+from .._run.chain import Endpoint
+from .._run.run import Run
+from .hosts import MANUAL, list_parts, read_hosts
+from .peers import check_peers, plan_peers
+from .proxy import plan_proxy, reserved_ports
+
+FOLLOW_THE_LEADER = (
+    "Clients must follow the leader: a follower accepts transactions, but does not include them until it leads."
+)
+PORT_FILTERED = declare_rule(
+    "client-port-filtered",
+    BLOCK,
+    WARN,
+    why="Each member's proxy connects to the client ports and the watch port of all members. Execution clients connect "
+    "to each other's P2P port; that one is only a warning.",
+    evidence="a TCP connection from each member to every other one.",
+    remedy="open that port between the members in all firewalls",
+)
+
+
+class ClientPathCheck(t.TypedDict):
+    has_proxy: bool
+    lines: t.Sequence[str]
+
+
+def build_request(run: Run) -> dict[str, t.Any]:
+    """Return the option ``request`` of the module client_path for the task's host."""
+    proxy, peers, profile = plan_proxy(run), plan_peers(run), run.profiles.get(run.host)
+    is_unpeerable = peers is not None and "peer" not in read_hosts(run).get(run.host, {})
+    return {
+        "parts": [part for part in list_parts(run) if not (part == "peers" and is_unpeerable)],
+        "client_unit": run.settings.get("evnode_execution_service").removesuffix(".service"),
+        "reserved_ports": list(reserved_ports(run)),
+        "endpoints": [endpoint for endpoint in _endpoints(run) if endpoint["name"] != run.host],
+        "is_finalized": bool(profile and profile["final"]) and run.chain["state"] != "single",
+        "running": proxy.running,
+        "proxy": proxy.spec,
+        "peers": peers,
+    }
+
+
+def _peer_ports(run: Run) -> dict[str, int]:
+    peers = plan_peers(run)
+    return {name: urlsplit(enode).port or 0 for name, enode in peers["enodes"].items()} if peers else {}
+
+
+def _endpoints(run: Run) -> Iterator[Endpoint]:
+    spec, peer_ports = plan_proxy(run).spec, _peer_ports(run)
+    proxy_ports = [*spec["ports"], spec["watch_port"]] if spec else []
+    for name in read_hosts(run):
+        for port in filter(None, [*proxy_ports, peer_ports.get(name) or peer_ports.get(run.sequencer)]):
+            yield {"name": name, "address": run.addresses[name], "port": port}
+
+
+def check_client_path(run: Run, future_clients: Collection[str]) -> Iterator[Finding]:
+    """Yield the results of preflight."""
+    proxy = plan_proxy(run)
+    yield from proxy.findings
+    yield from check_peers(run, future_clients)
+    proxy_ports = [*proxy.spec["ports"], proxy.spec["watch_port"]] if proxy.spec else []
+    for name, probes in run.results.parts("clients_probed", "ports").items():
+        for probe in probes:
+            target, port = probe["peer"], probe["port"]
+            is_listening = target in proxy.running and port in proxy_ports[:-1]
+            if probe["state"] == "open" or (probe["state"] == "refused" and not is_listening):
+                continue
+            user, severity = ("client proxy", BLOCK) if port in proxy_ports else ("execution client", WARN)
+            found = f"The {user} cannot reach TCP port {port} on {target} ({probe['reason']})"
+            yield PORT_FILTERED(name, f"a connection to port {port}", found, severity=severity)
+
+
+def require_client_path(run: Run) -> ClientPathCheck:
+    """Raise HaError if the proxy must not be set up. Return the warnings that no preflight has shown."""
+    proxy = plan_proxy(run)
+    findings = merge_equal([*proxy.findings, *check_peers(run, run.chain["joining"])])
+    if is_blocked(findings):
+        raise HaError(f"The client proxy was not changed.\n{format_table(findings)}")
+    is_news = bool(findings) and not run.variable("preflight_result")
+    return {"has_proxy": proxy.spec is not None, "lines": format_table(findings).splitlines()[:-1] if is_news else []}
+
+
+def describe_routing(run: Run, future_clients: Collection[str]) -> str:
+    """Return how transactions will reach the leader, for the plan."""
+    spec, sentences = plan_proxy(run).spec, []
+    if spec:
+        lacking = [name for name, host in read_hosts(run).items() if not host["proxy"]["has_haproxy"]]
+        sentences += [
+            f"A proxy on every member sends clients of TCP port {', '.join(map(str, spec['ports']))} to the leader, "
+            "and holds their requests while it is drained or replaced. Open connections are reset once. Programs on "
+            f"a member, such as nginx, bypass it unless they use 127.0.0.1:{spec['watch_port'] + 1}.",
+            *([f"The package haproxy is installed on {', '.join(lacking)}."] if lacking else []),
+        ]
+    if plan_peers(run) and not any(check_peers(run, future_clients)):
+        sentences.append("The execution clients become peers, so each of them passes transactions on to the leader.")
+    return " ".join(sentences) or f"{FOLLOW_THE_LEADER} See {MANUAL}"

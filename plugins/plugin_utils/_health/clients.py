@@ -1,0 +1,126 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Report whether transactions reach the leader: through the proxies, and between the execution clients."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Iterator, Mapping
+
+from ...module_utils._types.clients import PeerStatus, ProxyStatus
+from ...module_utils._types.mode import Mode
+from ...module_utils._types.status import Status
+from .._clients.hosts import MANUAL
+from .._clients.path import FOLLOW_THE_LEADER
+from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
+from .._run.run import Run
+
+_PROXY, _PEERS = "client-proxy", "execution-peers"
+
+
+def proxies_of(statuses: Mapping[str, Status]) -> dict[str, ProxyStatus]:
+    return {name: proxy for name, each in statuses.items() if "clients" in each and (proxy := each["clients"]["proxy"])}
+
+
+def peers_of(statuses: Mapping[str, Status]) -> dict[str, PeerStatus]:
+    return {name: peers for name, each in statuses.items() if "clients" in each and (peers := each["clients"]["peers"])}
+
+
+def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
+    """A node or execution client that is down has a finding of its own, so the path to it is not reported."""
+    running = [
+        name for name, each in statuses.items() if each["height"] is not None and "execution" not in each["reasons"]
+    ]
+    members = [name for name in running if statuses[name]["mode"] == Mode.RAFT and "clients" in statuses[name]]
+    proxies, peers = proxies_of(statuses), peers_of(statuses)
+    for name, status in statuses.items():
+        if why := status["reasons"].get("clients"):
+            message = f"Its client proxy and peers could not be checked: {why}."
+            yield Finding("client-path-unknown", DEGRADED, name, message, f"Run {run.commands['status']}")
+    yield from _check_proxies(run, proxies, members)
+    yield from _check_routes({name: each for name, each in proxies.items() if not each["error"]}, running, producer)
+    unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
+    yield from unpeered
+    chain, is_peered = run.find_chain(), not unpeered and all(name in peers for name in members)
+    is_due = (chain and chain["state"] == "single") or run.settings.get("evnode_client_proxy")
+    if members and is_due and not proxies and not is_peered:
+        remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
+        yield Finding("clients-not-routed", NOTICE, ALL, FOLLOW_THE_LEADER, remedy)
+
+
+def _check_proxies(run: Run, proxies: Mapping[str, ProxyStatus], members: t.Sequence[str]) -> Iterator[Finding]:
+    remedy = f"Run {run.commands['clients']}"
+    for name, proxy in proxies.items():
+        if proxy["error"]:
+            yield Finding(_PROXY, DEGRADED, name, f"Its client proxy is not working: {proxy['error']}.", remedy)
+        elif unknown := [member for member in members if member not in proxy["unreached"]]:
+            yield Finding(_PROXY, DEGRADED, name, f"Its client proxy does not know {', '.join(unknown)}.", remedy)
+    for name in members if proxies else ():
+        if name not in proxies:
+            message = f"{name} has no client proxy, unlike other members. Its clients do not reach the leader."
+            yield Finding(_PROXY, DEGRADED, name, message, remedy)
+
+
+def _check_routes(
+    proxies: Mapping[str, ProxyStatus], running: t.Sequence[str], producer: str | None
+) -> Iterator[Finding]:
+    for target in running:
+        unreached = {name: ports for name, proxy in proxies.items() if (ports := proxy["unreached"].get(target))}
+        if unreached:
+            numbers = sorted({port for ports in unreached.values() for port in ports})
+            effect = (
+                "It produces the blocks, so their clients fail" if target == producer else "Clients fail if it leads"
+            )
+            message = (
+                f"The client proxy of {', '.join(unreached)} cannot reach its TCP port "
+                f"{', '.join(map(str, numbers))}. {effect}."
+            )
+            needs_watch = any(proxy["watch_port"] in numbers for proxy in proxies.values())
+            service = "watch service (evnode-watch-*.service)" if needs_watch else "node or execution client"
+            remedy = f"Check that its {service} listens there, and the firewalls between the members."
+            yield Finding(_PROXY, DEGRADED, target, message, remedy)
+    for name, proxy in proxies.items():
+        if producer and proxy["unreached"].get(producer) == [] and list(proxy["leaders"]) != [producer]:
+            targets = " and ".join(proxy["leaders"]) or "no member"
+            message = f"Its client proxy sends requests to {targets}, but {producer} produces the blocks."
+            remedy = f"Unless the leader has just changed, check /leader on port {proxy['watch_port']} of each member."
+            yield Finding(_PROXY, DEGRADED, name, message, remedy)
+
+
+def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]:
+    """Report each missing connection once, at the client that lacks the most."""
+    missing = {
+        name: [other for other in peers if other != name and not _are_connected(peers, name, other)] for name in peers
+    }
+    reported: set[str] = set()
+    for name in sorted(missing, key=lambda name: (-len(missing[name]), not peers[name]["advice"])):
+        others = [other for other in missing[name] if other not in reported]
+        if not others:
+            continue
+        reported.add(name)
+        remedy = "A client redials within a minute. Otherwise check the firewalls between the clients' P2P ports"
+        if any(peers[each]["needs_restart"] for each in (name, *others)):
+            remedy = f"Run {run.commands['restart']}"
+        elif advice := peers[name]["advice"]:
+            remedy = f"On {name}, {advice}, and restart that client. Then run {run.commands['restart']}"
+        message = (
+            f"Its execution client is not a peer of {', '.join(others)}, so transactions may not reach the leader."
+        )
+        yield Finding(_PEERS, DEGRADED, name, message, remedy)
+
+
+def _are_connected(peers: Mapping[str, PeerStatus], one: str, other: str) -> bool:
+    return other in peers[one]["connected"] or one in peers[other]["connected"]
+
+
+def describe_client_path(statuses: Mapping[str, Status]) -> list[str]:
+    """Return the lines below the status table."""
+    working = {name: proxy for name, proxy in proxies_of(statuses).items() if proxy["leaders"] and not proxy["error"]}
+    ports = ", ".join(map(str, sorted({port for proxy in working.values() for port in proxy["ports"]})))
+    enodes = {name: enode for peers in peers_of(statuses).values() for name, enode in peers["enodes"].items()}
+    return [
+        *([f"Client proxy: TCP port {ports} on {', '.join(working)}"] if working else []),
+        *([f"Peers for the execution clients of other full nodes: {','.join(enodes.values())}"] if enodes else []),
+    ]

@@ -1,0 +1,77 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""An execution client gets the members as peers, and admits no more strangers than before."""
+
+from __future__ import annotations
+
+import os
+import random
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import peer_flags
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.execution_unit import ExecutionUnit
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.enode import derive_id
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import append_arguments_from
+
+MEMBERS, ENODES = ["10.0.0.1", "fd00::2"], ["enode://a@10.0.0.1:1", "enode://b@[fd00::2]:1"]
+
+
+def client(kind, flags, data_dir="/data", *, is_managed=True):
+    return ExecutionUnit("client", kind, flags, str(data_dir), "/", Account(os.geteuid(), os.getegid()), 0, is_managed)
+
+
+@pytest.mark.parametrize(
+    ("flags", "added"),
+    [
+        ({}, []),
+        ({"maxpeers": "0", "port": "0"}, ["--port=30303", "--maxpeers=6", "--netrestrict=10.0.0.1/32,fd00::2/128"]),
+        ({"maxpeers": "0", "netrestrict": "10.0.0.0/8"}, ["--maxpeers=6", "--netrestrict=10.0.0.1/32,fd00::2/128"]),
+        ({"netrestrict": "10.0.0.0/8"}, ["--netrestrict=10.0.0.0/8,fd00::2/128"]),
+    ],
+)
+def test_a_managed_geth_gets_the_flags_that_the_operator_is_asked_for(flags, added):
+    built = peer_flags.build_flags(client("geth", flags), ENODES, MEMBERS, is_trusted_only=False)
+    assert built == ["--config=/data/evnode-peers.toml", *added]
+    assert peer_flags.find_advice(client("geth", flags), MEMBERS) is None
+    for unchanged in (client("geth", flags, is_managed=False), client("geth", {**flags, "config": "own.toml"})):
+        assert peer_flags.find_advice(unchanged, MEMBERS) == (
+            f"set {' '.join(added)} in client.service" if added else None
+        )
+
+
+@pytest.mark.parametrize(
+    ("flags", "settings", "added"),
+    [({}, "", ["--trusted-only"]), ({"trusted-only": ""}, "", []), ({}, "[peers]\ntrusted_nodes_only = true\n", [])],
+)
+def test_reth_is_as_closed_as_the_sequencers_and_gets_no_flag_twice(tmp_path, flags, settings, added):
+    (tmp_path / "reth.toml").write_text(settings)
+    built = peer_flags.build_flags(client("reth", flags, tmp_path), ENODES, MEMBERS, is_trusted_only=True)
+    assert built == [f"--trusted-peers={','.join(ENODES)}", *added]
+
+
+def test_the_engine_api_is_never_a_client_port():
+    assert client("geth", {"authrpc.port": "8546"}).rpc_ports == {8545}
+
+
+def test_the_id_is_the_public_key():
+    curves = pytest.importorskip("cryptography.hazmat.primitives.asymmetric.ec")
+    for seed in range(5):
+        key = random.Random(seed).getrandbits(255)
+        public = curves.derive_private_key(key, curves.SECP256K1()).public_key().public_numbers()
+        assert derive_id(f"{key:064x}\n") == f"{public.x:064x}{public.y:064x}"
+
+
+@pytest.mark.parametrize("key", ["", "0" * 64, "f" * 64, "secret"])
+def test_an_invalid_key_is_not_quoted(key):
+    with pytest.raises(HaError, match=r"^its node key is missing, or is not 32 bytes in hex$"):
+        derive_id(key)
+
+
+def test_an_edited_unit_gets_the_variable_once():
+    text = append_arguments_from("[Service]\nExecStart=/bin/geth \\\n  --http\nUser=geth\n", "FLAGS")
+    assert append_arguments_from(text, "FLAGS") == "[Service]\nExecStart=/bin/geth \\\n  --http $FLAGS\nUser=geth\n"

@@ -1,0 +1,60 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""When /leader answers 200."""
+
+from __future__ import annotations
+
+import time
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
+    CLEARED_TERM,
+    publish_height,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import leader
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
+
+
+@pytest.fixture
+def node(monkeypatch, tmp_path):
+    node = SimpleNamespace(term=3, block_ns=0, state=dict, raft_node=lambda: {"is_leader": True})
+    node.block = lambda _height: {"time_ns": node.block_ns}
+    for name in ("NodeClient", "query_member"):
+        monkeypatch.setattr(leader, name, lambda *_address, **_timeout: node)
+    monkeypatch.setattr(leader, "guard_directory", lambda _unit: str(tmp_path))
+    return node
+
+
+def route(tmp_path, mode, **fields):
+    if mode:
+        (tmp_path / "current").symlink_to(mode)
+    return leader.LeaderRoute(WatchConfig("", 0, "", "", switch=str(tmp_path / "current"), **fields))
+
+
+def test_a_new_leader_waits_for_its_guard_or_its_first_block(node, tmp_path):
+    accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}).accepts_clients
+    assert not accepts()
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    assert accepts(), "an idle lazy chain has no block"
+    node.term = 5
+    assert not accepts()
+    node.block_ns = time.time_ns() + 1
+    assert accepts()
+
+
+@pytest.mark.parametrize(
+    ("mode", "is_sequencer_host", "expected"),
+    [("", True, True), ("", False, False), ("single", False, True), ("follower", True, False)],
+)
+def test_a_node_without_raft_is_not_asked_for_its_role(node, tmp_path, mode, is_sequencer_host, expected):
+    del node.raft_node
+    assert route(tmp_path, mode, is_sequencer_host=is_sequencer_host).accepts_clients() is expected
+
+
+def test_a_follower_that_has_lost_its_mode_link_is_no_single_sequencer(node, tmp_path):
+    node.raft_node = lambda: {"is_leader": False}
+    assert not route(tmp_path, "", raft_logs={"cluster": 1}).accepts_clients()

@@ -1,0 +1,97 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The choice of ports and peers, and what status reports about them."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.clients import ClientHost
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.hosts import list_parts
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.path import (
+    check_client_path,
+    describe_routing,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.peers import plan_peers
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.proxy import plan_proxy
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.clients import client_reasons
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
+from tests.unit.plugins.typed_facts import complete, complete_variables
+
+NAMES = ["a", "b", "c"]
+OPEN, LOCAL = {"port": 8545}, {"port": 8545, "problem": "it listens on loopback only"}
+
+
+def make_run(hosts=(), state="single", **variables):
+    profile = {"ports": {"rpc": 7331, "p2p": 7676}, "execution": {"engine_url": "http://127.0.0.1:8551"}}
+    chain = {"state": state, "sequencer": profile, "cluster": {"port": 5001, "handover_port": 5002}}
+    hostvars = {name: {"evnode_address": f"127.0.0.{number}", **variables} for number, name in enumerate(NAMES, 1)}
+    for name, host in zip(NAMES, hosts, strict=False):
+        hostvars[name]["clients_read"] = {"host": complete(ClientHost, {"enodes": {}, **host})}
+    groups = {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1]}
+    return Run({**complete_variables({"discovery_chain": chain}), "groups": groups, "hostvars": hostvars})
+
+
+def with_proxy(*hosts, **variables):
+    hosts = [{"proxy": host} for host in hosts]
+    return make_run(hosts, evnode_client_proxy=True, evnode_execution_peering=False, **variables)
+
+
+def results(run):
+    return sorted({(finding.id, finding.severity) for finding in check_client_path(run, ())})
+
+
+@pytest.mark.parametrize("port", [5001, 5002, 7331, 7676, 8551, 9310, 22])
+def test_other_ports_are_refused(port):
+    assert results(with_proxy({"ports": [OPEN]}, evnode_proxy_ports=[8545, port])) == [("proxy-port-refused", "block")]
+
+
+def test_without_a_port_the_run_warns_but_never_drops_a_working_proxy():
+    run = with_proxy({"ports": [OPEN]}, {"ports": [LOCAL]})
+    assert plan_proxy(run).spec is None and results(run) == [("proxy-no-port", "warn")]
+    assert "Clients must follow the leader" in describe_routing(run, ())
+    working = {"ports": [OPEN], "intercepted": [8545]}
+    assert results(with_proxy(working, {"ports": [LOCAL]})) == [("proxy-port-refused", "block")]
+    assert plan_proxy(with_proxy({**working, "ports": None})).spec["ports"] == [8545]
+
+
+def test_an_unfit_host_and_a_filtered_port_block():
+    probed = {"ports": [{"peer": "a", "port": 8545, "state": "refused", "reason": "refused"}]}
+    run = with_proxy({"ports": [OPEN], "problem": "nft is not installed"}, clients_probed=probed)
+    assert results(run) == [("client-port-filtered", "block"), ("proxy-host-unfit", "block")]
+
+
+def test_an_existing_cluster_opts_in_to_peering():
+    assert list_parts(make_run()) == ["peers"]
+    assert list_parts(make_run(state="cluster")) == []
+    assert list_parts(make_run(state="cluster", evnode_execution_peering=True)) == ["peers"]
+    turned_off = make_run(state="cluster", evnode_execution_peering=False, discovery_self={"client_path": ["peers"]})
+    assert list_parts(turned_off) == ["peers"] and plan_peers(turned_off) is None
+
+
+def test_an_unreadable_member_keeps_its_enode_and_a_removed_one_does_not():
+    run = make_run(
+        [{"peer": {"enode": "new"}, "enodes": {"a": "old", "b": "kept", "gone": "x"}}, {"peer_error": "no unit"}]
+    )
+    assert plan_peers(run)["enodes"] == {"a": "new", "b": "kept"}
+    assert results(run) == [("execution-not-peered", "warn")]
+
+
+def reasons(clients, stopped=""):
+    statuses = {
+        name: complete(Status, {"mode": "raft", "height": None if name == stopped else 9, "clients": each})
+        for name, each in zip(NAMES, clients, strict=True)
+    }
+    return [(each.id, each.member) for each in client_reasons(make_run(state="cluster"), statuses, "a")]
+
+
+def test_one_cause_gives_one_finding():
+    blocked = {"proxy": {"leaders": ["a"], "unreached": {"a": [], "b": [], "c": [8545]}}}
+    assert reasons([blocked] * 3) == [("client-proxy", "c")]
+    assert reasons([blocked] * 3, stopped="c") == []
+    assert reasons([blocked, {}, blocked], stopped="c") == [("client-proxy", "b")]
+    assert reasons([{"peers": {"connected": names}} for names in (["c"], [], [])]) == [("execution-peers", "b")]
+    assert reasons([{"peers": {"connected": names}} for names in (["c"], ["a", "c"], [])]) == []
