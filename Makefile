@@ -115,10 +115,12 @@ chain: standin ## boot five lab hosts and start a single sequencer on the first
 
 .PHONY: demo
 demo: export LAB_HOSTS := 3
+demo: export LAB_PACKAGES := haproxy
 demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab stays up
 	$(MAKE) --jobs=2 standin image
 	$(LAB) down
 	$(LAB) chain-up
+	cp -r inventory.example/group_vars $(dir $(INVENTORY))
 	$(BIN)/ansible-playbook migrate.yml -i $(INVENTORY)
 	$(BIN)/ansible-playbook migrate.yml -i $(INVENTORY) --tags status
 	echo
@@ -258,7 +260,7 @@ model: $(VENV)/.ready ## model-check the cutover and the rollback with five memb
 	$(PYTHON) -m lab.model
 
 # These need the test packages, not only those of a lab.
-conformance scenarios bench chaos trips stalls changes leaders power preflight-matrix: $(VENV)/.ready
+conformance scenarios bench bench-clients chaos trips stalls changes leaders power preflight-matrix: $(VENV)/.ready
 
 .PHONY: conformance
 conformance: standin ## test the behaviour of the stand-in node, or of EVNODE_BINARY
@@ -315,6 +317,12 @@ stalls leaders power: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
 .PHONY: bench
 bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(call own-lab,bench) $(BIN)/python -m lab.bench $(call count,--runs) --against "$(AGAINST)"
+	$(MAKE) bench-clients
+
+.PHONY: bench-clients
+bench-clients: export LAB_HOSTS := $(if $(LAB_EXECUTION),4,3)
+bench-clients: standin ## only the second part of bench: what clients of the proxy see; N=5 [LAB_EXECUTION="geth on node-1"]
+	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench_clients $(call count,--runs)
 
 .PHONY: chaos
 chaos: standin ## inject faults into runs; N=77 SEED=0 LABS=2 [EVNODE_BINARY=… DA_COMMAND=…]

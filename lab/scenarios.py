@@ -25,7 +25,7 @@ from lab.settings import CHECKOUT, Settings, from_environment, parallel_labs
 from lab.shell import exit_on_sigterm
 
 # These need the client that `make geth` builds.
-_EVM = ("adopt", "evm", "images")
+_EVM = ("adopt", "evm", "images", "peering")
 # Left out unless they are named or --extended is given, to keep `make test-all` at about an hour on two cores.
 _EXTENDED = (
     "addresses",
@@ -45,8 +45,8 @@ _EXTENDED = (
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
     "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "power", "older_debian",
-    "copy", "servers", "migrate", "gates", "default", "addresses", "alternative", "account", "adopted", "refusals",
-    "history", "script", "backup",
+    "proxy", "copy", "servers", "migrate", "peering", "gates", "default", "addresses", "alternative", "account",
+    "adopted", "refusals", "history", "script", "backup",
 )  # fmt: skip
 
 

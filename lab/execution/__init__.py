@@ -35,7 +35,7 @@ After=network-online.target
 
 [Service]
 User={USER}
-ExecStart={BINARY} --datadir {HOME} --networkid 7331 --nodiscover --maxpeers 0 --port 0 --ipcdisable \\
+ExecStart={BINARY} --datadir {HOME} --networkid 7331 --nodiscover --nat none --ipcdisable \\
     --syncmode full --gcmode archive --verbosity 3 \\
     --http --http.addr 0.0.0.0 --http.port {ETH_PORT} --http.api eth,net,web3,txpool,debug,testing \\
     --authrpc.addr 0.0.0.0 --authrpc.port {ENGINE_PORT} --authrpc.jwtsecret {HOME}/jwt.hex
@@ -150,6 +150,15 @@ def _install(host: Host, client: Path, secret: str) -> None:
     machine.execute(host, ["tee", f"/etc/systemd/system/{UNIT}.service"], stdin=_UNIT_FILE)
     machine.execute(host, ["systemctl", "daemon-reload"])
     machine.execute(host, ["systemctl", "enable", "--now", "--quiet", f"{UNIT}.service"])
+
+
+def install_with_peers(lab: Settings, host: Host, enodes: list[str]) -> None:
+    """Install the client of a full node, with the members' clients as its static peers."""
+    _install(host, lab.checkout / "build" / "geth" / "geth", (lab.state / "jwt.hex").read_text(encoding="utf-8"))
+    machine.execute(host, ["tee", "/etc/peers.toml"], stdin=f"[Node.P2P]\nStaticNodes = {json.dumps(enodes)}\n")
+    unit = _UNIT_FILE.replace("--datadir", "--config /etc/peers.toml --datadir")
+    machine.execute(host, ["tee", f"/etc/systemd/system/{UNIT}.service"], stdin=unit)
+    machine.execute(host, ["sh", "-ec", f"systemctl daemon-reload; systemctl restart {UNIT}"])
 
 
 def _install_proxy(host: Host) -> None:

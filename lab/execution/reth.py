@@ -47,12 +47,16 @@ def run(options: dict[str, str]) -> int:
     data, secret = options["datadir"], options["authrpc.jwtsecret"]
     if not os.path.exists(f"{data}/geth/chaindata"):
         subprocess.run([_GETH, "--datadir", data, "init", options["chain"]], check=True)
-    # Geth has no flag that disables its P2P listener.
-    settings = f"{data}/geth.toml"
+    key, settings = f"{data}/discovery-secret", f"{data}/geth.toml"
+    if not os.path.exists(key):
+        with open(key, "w", encoding="ascii") as file:
+            file.write(os.urandom(32).hex())
+    peers = [enode for enode in options.get("trusted-peers", "").split(",") if enode]
     with open(settings, "w", encoding="ascii") as file:
-        file.write('[Node.P2P]\nListenAddr = ""\n')
+        file.write(f"[Node.P2P]\nStaticNodes = {peers}\nTrustedNodes = {peers}\n")
     command = [
-        *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--maxpeers=0"),
+        *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--nat=none"),
+        *(f"--nodekey={key}", f"--port={options.get('port', '30303')}"),
         *("--ipcdisable", "--syncmode=full", "--gcmode=archive"),
         *("--http", f"--http.port={_ETH_PORT}", "--http.api=eth,net,web3,txpool,debug,testing"),
         *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),
@@ -66,7 +70,6 @@ def run(options: dict[str, str]) -> int:
             *proxy.serve(_ETH_PORT, _ENGINE_PORT, *ports, addresses=addresses),
             listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
             listen(metrics, int(metrics_port)),
-            listen("0.0.0.0", int(options.get("port", "30303"))),
         ]
         code = geth.wait()
         del open_ports

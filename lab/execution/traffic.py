@@ -8,7 +8,7 @@ from __future__ import annotations
 import threading
 import time
 from types import TracebackType
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from eth_account import Account
 
@@ -40,6 +40,24 @@ class InclusionReport(NamedTuple):
     slowest_s: float
 
 
+def sign_transfer(nonce: int) -> Any:
+    """Return a signed transfer from the funded account."""
+    (key,) = execution.accounts().values()
+    return Account.sign_transaction(
+        {
+            "to": _RECEIVER,
+            "value": 1,
+            "gas": _GAS,
+            "maxFeePerGas": _FEE_WEI,
+            "maxPriorityFeePerGas": 1,
+            "nonce": nonce,
+            "chainId": CHAIN_ID,
+            "type": 2,
+        },
+        key,
+    )
+
+
 class Sender:
     """Sends `rate` transactions per second from the funded account to a host's client, until its `with` block exits.
 
@@ -50,7 +68,7 @@ class Sender:
         self.host, self.rate, self.at = host, rate, at
         self.sent: list[SentTransaction] = []
         self.refused: list[str] = []
-        ((self.address, self._key),) = execution.accounts().items()
+        (self.address,) = execution.accounts()
         self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._run, daemon=True)
 
@@ -67,19 +85,7 @@ class Sender:
     def _run(self) -> None:
         nonce = int(execution.call_rpc(self.host, "eth_getTransactionCount", self.address, "pending"), 16)
         while not self._stopped.wait(1 / self.rate):
-            signed = Account.sign_transaction(
-                {
-                    "to": _RECEIVER,
-                    "value": 1,
-                    "gas": _GAS,
-                    "maxFeePerGas": _FEE_WEI,
-                    "maxPriorityFeePerGas": 1,
-                    "nonce": nonce,
-                    "chainId": CHAIN_ID,
-                    "type": 2,
-                },
-                self._key,
-            )
+            signed = sign_transfer(nonce)
             raw = signed.raw_transaction.to_0x_hex()
             try:
                 execution.call_rpc(self.host, "eth_sendRawTransaction", raw, at=self.at)

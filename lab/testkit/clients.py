@@ -1,0 +1,179 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A client with keep-alive and without retries, and the count of its transactions in the chain.
+
+Requests start on schedule, whether or not earlier ones have been answered, so a proxy has many to hold.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import itertools
+import json
+import select
+import threading
+import time
+import typing as t
+import uuid
+from collections import Counter, deque
+from concurrent.futures import ThreadPoolExecutor
+
+from lab import chain, execution, fleet, machine, network
+from lab.execution.traffic import sign_transfer
+from lab.settings import Host, Settings
+from lab.testkit import history
+
+_TIMEOUT_S = 70.0
+_SETTLE_S = 20.0
+
+
+class Sent(t.NamedTuple):
+    """``at``: when the request began. ``opened_at``: when its connection was opened. ``error`` is None if accepted."""
+
+    transaction: bytes
+    at: float
+    seconds: float
+    opened_at: float
+    error: str | None
+
+
+class Count(t.NamedTuple):
+    sent: int
+    errors: list[Sent]
+    lost: list[Sent]
+    twice: list[Sent]
+    longest_s: float
+
+    def __str__(self) -> str:
+        kinds = f" {dict(Counter(each.error for each in self.errors))}" if self.errors else ""
+        return (
+            f"{self.sent} sent, {len(self.errors)} errors{kinds}, {len(self.lost)} lost, {len(self.twice)} included "
+            f"twice, longest wait {self.longest_s:.1f} s"
+        )
+
+
+def client_port(lab: Settings) -> int:
+    return execution.ETH_PORT if execution.is_enabled() else lab.layout.ports["app"]
+
+
+class Client:
+    """Sends transactions to a host from outside the cluster, until its `with` block exits."""
+
+    def __init__(self, lab: Settings, host: Host, rate: float = 20.0, address: str = "") -> None:
+        self._lab, self._host, self._rate, self._address = lab, host, rate, address or host.address
+        self._first_height = history.height(lab, host) or 1
+        self._idle: deque[tuple[http.client.HTTPConnection, float]] = deque()
+        self._unused: deque[bytes] = deque()
+        """EVM transactions that failed. The next request takes one, or its nonce would block all later ones."""
+        self._stopped, self._thread = threading.Event(), threading.Thread(target=self._run, daemon=True)
+        self.sent: list[Sent] = []
+
+    def __enter__(self) -> Client:
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        self._stopped.set()
+        self._thread.join(2 * _TIMEOUT_S)
+        for connection, _opened_at in self._idle:
+            connection.close()
+
+    def _transactions(self) -> t.Iterator[bytes]:
+        if execution.is_enabled():
+            (sender,) = execution.accounts()
+            nonce = int(execution.call_rpc(self._host, "eth_getTransactionCount", sender, "pending"), 16)
+            return (bytes(sign_transfer(number).raw_transaction) for number in itertools.count(nonce))
+        # One key, because the state root of ev-node's test application contains every key.
+        return (f"k={uuid.uuid4().hex}".encode() for _number in itertools.count())
+
+    def _run(self) -> None:
+        due, transactions = time.monotonic(), self._transactions()
+        with ThreadPoolExecutor(int(self._rate * _TIMEOUT_S)) as pool:
+            while not self._stopped.wait(max(0.0, due - time.monotonic())):
+                due += 1 / self._rate
+                pool.submit(self._send, self._unused.popleft() if self._unused else next(transactions))
+
+    def _connection(self) -> tuple[http.client.HTTPConnection, float]:
+        while True:
+            try:
+                connection, opened_at = self._idle.pop()
+            except IndexError:
+                return http.client.HTTPConnection(self._address, client_port(self._lab), _TIMEOUT_S), time.time()
+            poller = select.poll()
+            poller.register(connection.sock, select.POLLIN)
+            if not poller.poll(0):
+                return connection, opened_at
+            connection.close()  # the server has closed it, which any client library notices
+
+    def _send(self, transaction: bytes) -> None:
+        began, (connection, opened_at) = time.time(), self._connection()
+        try:
+            error = _submit(connection, transaction)
+        except (OSError, http.client.HTTPException) as failure:
+            connection.close()
+            error = type(failure).__name__
+        if connection.sock:
+            self._idle.append((connection, opened_at))
+        if error and execution.is_enabled():
+            self._unused.append(transaction)
+        self.sent.append(Sent(transaction, began, time.time() - began, opened_at, error))
+
+    def count(self, host: Host | None = None) -> Count:
+        """Look up every transaction in a host's chain, and wait a while for those that are missing."""
+        host, seen, height = host or self._host, Counter[bytes](), self._first_height
+        accepted, deadline = [each for each in self.sent if not each.error], time.monotonic() + _SETTLE_S
+        while True:
+            tip = chain.wait_for_blocks(self._lab, host, above=height)
+            seen.update(each for number in range(height + 1, tip + 1) for each in self._read_block(host, number))
+            height, lost = tip, [each for each in accepted if not seen[each.transaction]]
+            if not lost or time.monotonic() > deadline:
+                errors = [each for each in self.sent if each.error]
+                twice = [each for each in self.sent if seen[each.transaction] > 1]
+                return Count(len(self.sent), errors, lost, twice, max(each.seconds for each in self.sent))
+
+    def _read_block(self, host: Host, height: int) -> t.Iterable[bytes]:
+        if execution.is_enabled():  # what the client has executed: it skips a transaction with a wrong nonce
+            block = bytes.fromhex(execution.call_rpc(host, "debug_getRawBlock", hex(height))[2:])
+            return {each.transaction for each in self.sent if each.transaction in block}
+        with contextlib.closing(chain.node(self._lab, host)) as node:
+            return node.block(height).transactions
+
+
+def _submit(connection: http.client.HTTPConnection, transaction: bytes) -> str | None:
+    if not execution.is_enabled():
+        connection.request("POST", "/tx", transaction)
+    else:
+        call = {"jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": [f"0x{transaction.hex()}"]}
+        connection.request("POST", "/", json.dumps(call).encode(), {"Content-Type": "application/json"})
+    response = connection.getresponse()
+    body = response.read()
+    if response.status not in (200, 202):
+        return f"status {response.status}"
+    error = json.loads(body).get("error") if execution.is_enabled() else None
+    # The first request with this transaction arrived, and only its response was lost.
+    return (
+        str(error["message"]) if error and not error["message"].startswith(("already known", "nonce too low")) else None
+    )
+
+
+def without_first_reset(count: Count, lab: Settings) -> Count:
+    """Leave out the errors on connections from before the proxy was enabled: each is reset once."""
+    timer = f"etc/systemd/system/timers.target.wants/evnode-intercept-{lab.layout.unit}.timer"
+    enabled_at = (machine.root(lab.hosts[0]) / timer).lstat().st_mtime
+    kept = [each for each in count.errors if each.opened_at > enabled_at or each.error != "ConnectionResetError"]
+    return count._replace(errors=kept)
+
+
+@contextlib.contextmanager
+def cut_power(lab: Settings, host: Host) -> t.Iterator[None]:
+    """Turn a host off for this context. It is disconnected too, because its network namespace would still answer."""
+    network.partition(lab, host, [])
+    machine.power_cut(host)
+    try:
+        yield
+    finally:
+        network.heal(lab, host)
+        fleet.power_on(lab, [host])

@@ -1,0 +1,5 @@
+---
+# An EVM chain whose execution clients become peers.
+verifier:
+  name: testinfra
+  directory: .

@@ -1,0 +1,132 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A client keeps the old sequencer's address through every planned change, and another member's through a failure."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+import yaml
+
+from lab import machine
+from lab.shell import wait_for
+from lab.testkit import history, power
+from lab.testkit.clients import Client, cut_power, without_first_reset
+
+HOSTS = 3
+PACKAGES = "haproxy"
+SETTINGS = {"evnode_client_proxy": True}
+
+
+def sh(host, script):
+    return machine.execute(host, ["sh", "-euc", script]).stdout
+
+
+def has_rules(host):
+    return "evnode_proxy_" in sh(host, "nft list tables")
+
+
+def client_reasons(controller):
+    path = controller.directory / "status.json"
+    outcome = controller.run("status", "--tags", "status", "-e", f"evnode_status_file={path}")
+    assert outcome.code == 0, outcome.errors()
+    reasons = yaml.safe_load(path.read_text(encoding="utf-8"))["reasons"]
+    return [(reason["member"], reason["message"]) for reason in reasons if reason["id"].startswith("client")]
+
+
+@pytest.fixture
+def run_unnoticed(lab, controller, note):
+    def run(name, *arguments):
+        with Client(lab, lab.hosts[0]) as client:
+            outcome = controller.run(name, *arguments)
+        assert outcome.code == 0, outcome.errors()
+        count = without_first_reset(client.count(), lab)
+        note(f"{name}: {count}")
+        assert (count.errors, count.lost, count.twice) == ([], [], [])
+        return outcome
+
+    return run
+
+
+def test_no_rule_is_loaded_unless_every_proxy_reaches_every_member(lab, controller):
+    prepared = controller.run("prepare", "--tags", "prepare")
+    assert prepared.code == 0, prepared.errors()
+    assert "A proxy on every member sends clients of TCP port 9090" in prepared.text
+    rule = f"ip saddr {lab.hosts[2].address} tcp dport 9310 drop"
+    sh(lab.hosts[1], f"nft 'table inet own {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}'")
+    outcome = controller.run("blocked", "--tags", "clients")
+    sh(lab.hosts[1], "nft delete table inet own")
+    assert outcome.code != 0 and "on node-3 cannot reach TCP port 9310 of node-2" in outcome.text, outcome.tail()
+    assert not any(map(has_rules, lab.hosts))
+
+
+def test_migration(lab, controller, run_unnoticed):
+    outcome = run_unnoticed("migrate", "--tags", "cutover,finalize")
+    assert "The proxy held requests for" in outcome.text
+    again = controller.run("again")
+    assert (again.code, again.count("changed")) == (0, 0), again.tail()
+    assert "Acquire the run lock on the member" not in again.text
+    assert sh(lab.hosts[0], "systemctl is-active haproxy") == "active\n"
+
+
+def test_restart_of_the_leader(lab, run_unnoticed):
+    run_unnoticed("restart", "--tags", "restart", "-e", f"evnode_restart={power.wait_for_leader(lab).name}")
+
+
+def test_power_loss_of_the_leader(lab, controller, note):
+    leader = power.wait_for_leader(lab)
+    others = [host for host in lab.hosts if host != leader]
+    with Client(lab, others[0]) as client:
+        with cut_power(lab, leader):
+            failed_at = time.time()
+            power.wait_for_leader(lab, others)
+        power.wait_for_leader(lab)
+    count = client.count()
+    note(f"power loss: {count}")
+    assert [each for each in (*count.errors, *count.lost) if each.at > failed_at] == []
+    assert client_reasons(controller) == []
+
+
+def test_a_broken_path_is_reported_and_repaired(lab, controller):
+    leader = power.wait_for_leader(lab)
+    first, second = (host for host in lab.hosts if host != leader)
+    sh(first, "nft flush ruleset")
+    wait_for("the rules", lambda: None if has_rules(first) else "not loaded", timeout=60)
+    sh(second, f"systemctl stop evnode-proxy-{lab.layout.unit}")
+    sh(leader, f"systemctl stop evnode-watch-{lab.layout.unit}")
+    (stopped, why), (silent, why_silent) = client_reasons(controller)
+    assert (stopped, silent) == (second.name, leader.name)
+    assert "its clients are refused" in why and "port 9310" in why_silent
+    outcome = controller.run("repair", "--tags", "clients")
+    assert outcome.code == 0 and "client proxy of" not in outcome.text and "is not working" not in outcome.text, (
+        outcome.tail()
+    )
+
+
+def test_new_watch_port(lab, run_unnoticed):
+    """This restarts every watch service twice, and reloads every proxy."""
+    run_unnoticed("port", "--tags", "clients", "-e", "evnode_watch_port=9320")
+    assert ":9310 " not in sh(lab.hosts[0], "ss -ltn")
+
+
+@pytest.mark.extended
+def test_drill(controller):
+    outcome = controller.run("drill", "--tags", "drill", "-e", "evnode_drill_budget=60")
+    assert outcome.code == 0 and outcome.text.count("Check that clients reach the new leader") == 4, outcome.errors()
+
+
+def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):
+    # The proxy keeps its watch service, even if the inventory asks for neither any more.
+    run_unnoticed("rollback", "--tags", "rollback", "-e", "evnode_client_proxy=false")
+    with Client(lab, lab.hosts[1]) as client:
+        history.wait_for_height(lab, history.height(lab, lab.hosts[0]) + 2)
+    count = client.count()
+    assert (count.errors, count.lost) == ([], [])
+    outcome = controller.run("off", "--tags", "clients", "-e", "evnode_client_proxy=false")
+    assert outcome.code == 0, outcome.errors()
+    assert not any(map(has_rules, lab.hosts))
+    for host in lab.hosts:
+        assert sh(host, "find /etc -name 'evnode-proxy*' -o -name 'evnode-intercept*' -o -name 'evnode-watch*'") == ""
