@@ -1,4 +1,4 @@
-# AWX or Automation Controller objects for infra.aap_configuration: plan, approve, then migrate with exactly that plan.
+# AWX or Automation Controller objects (see README.md): plan, approve, then migrate with exactly that plan.
 # Set your own repository URL, inventory, credential, image and organization.
 ---
 controller_execution_environments:

@@ -44,9 +44,9 @@ _EXTENDED = (
 )
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
-    "hosts", "ports", "running", "chaos", "evm", "setups", "adopt", "images", "released", "power", "older_debian",
-    "proxy", "copy", "servers", "migrate", "peering", "gates", "default", "addresses", "alternative", "account",
-    "adopted", "refusals", "history", "script", "backup",
+    "hosts", "ports", "running", "settings", "chaos", "evm", "setups", "adopt", "images", "released", "power",
+    "older_debian", "proxy", "copy", "servers", "migrate", "peering", "gates", "default", "addresses", "alternative",
+    "account", "adopted", "refusals", "history", "script", "backup",
 )  # fmt: skip
 
 

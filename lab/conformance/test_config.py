@@ -216,3 +216,10 @@ def test_block_time_of_the_file_is_kept(bench: Bench) -> None:
     gaps = [(later - earlier) / 1e9 for earlier, later in itertools.pairwise(times)]
     assert all(gap > 0.15 for gap in gaps), gaps
     assert 0.25 < sum(gaps) / len(gaps) < 0.6, gaps
+
+
+def test_net_info_validates_the_file(bench: Bench) -> None:
+    node = bench.sequencer()
+    for mode, is_rejected in (("All", True), ("disabled", False)):
+        node.write_config(rpc={"address": ""}, pruning={"pruning_mode": mode})
+        assert ("failed to validate node config" in str(node.run("net-info", "--home", str(node.home)))) is is_rejected

@@ -116,7 +116,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         print(report(rule.__doc__, once, 0.0), flush=True)
         as_expected = as_expected and once.complete is (rule is first_block.by_its_log)
     for reading in (leases.by_its_file, leases.ignored):
-        for start in (leases.after_the_cutover, leases.with_slow_settings):
+        for start in (leases.after_the_cutover, leases.with_slow_settings, leases.before_slow_settings):
             timed = search(start(), partial(leases.successors, reading), leases.violated, leases.end)
             print(report(f"{reading.__doc__} {start.__doc__}", timed, 0.0), flush=True)
             as_expected = as_expected and timed.complete is (reading is leases.by_its_file)

@@ -12,6 +12,8 @@ restart. The timings are those that the collection writes.
 from __future__ import annotations
 
 import functools
+import itertools
+import math
 from collections.abc import Callable, Iterator
 from typing import NamedTuple, cast
 
@@ -34,7 +36,8 @@ MEMBERS = _member_files.members_from(
     ]
 )
 SLOW = (("raft.heartbeat_timeout", "3s"), ("raft.election_timeout", "3s"), ("raft.leader_lease_timeout", "1s"))
-"""Overrides that an operator later removes."""
+"""Overrides that an operator adds or removes."""
+Overrides = tuple[tuple[str, str], ...]
 
 
 class Timing(NamedTuple):
@@ -58,6 +61,7 @@ class Write(NamedTuple):
     member: int
     after_restart: bool = False
     keep_time: bool = False
+    previous: bool = False
 
 
 class Restart(NamedTuple):
@@ -81,6 +85,11 @@ class State(NamedTuple):
     leader: int = 0
     leases: tuple[float, ...] = ()
     work: Work = ()
+    heartbeat: float = math.inf
+    """The shortest one that the current run has read."""
+    overrides: Overrides = ()
+    previous: Overrides = ()
+    """Those that a revert writes."""
 
     def put(self, member: int, node: Node) -> State:
         return self._replace(nodes=(*self.nodes[:member], node, *self.nodes[member + 1 :]))
@@ -103,9 +112,9 @@ def ignored(_node: Node) -> float:
 
 @functools.cache
 def written(
-    member: int, stage: str, leases: tuple[float, ...] = (), overrides: tuple[tuple[str, str], ...] = ()
+    member: int, stage: str, leases: tuple[float, ...] = (), overrides: Overrides = (), heartbeat_ms: float = math.inf
 ) -> tuple[Timing, bool]:
-    """Return the timings that the collection writes, and whether it reports them as lengthened for a lease."""
+    """Return the timings that the collection writes, and whether it reports them as interim ones."""
     request = _member_files.Request(
         profile=cast(Profile, {"unit": "node", "home": "/srv/node", "db_path": "/srv/node/data"}),
         base=b"da: {address: http://da, namespace: lab}\n",
@@ -117,13 +126,14 @@ def written(
         round_trip_ms=1.0,
         stage=stage,
         leases_ms={member.name: lease for member, lease in zip(MEMBERS, leases, strict=False)},
+        heartbeat_ms=heartbeat_ms,
         overrides=dict(overrides),
     )
     raft = _node_yaml.flatten(_node_yaml.load(_member_files.build(request, ["raft"])["raft"].yaml))
     heartbeat, lease = (
         _timings.duration_ms(str(raft[f"raft.{name}"])) for name in (_timings.HEARTBEAT, _timings.LEASE)
     )
-    return Timing(heartbeat, lease), _member_files.has_long_timeouts(request)
+    return Timing(heartbeat, lease), _member_files.has_interim_timeouts(request)
 
 
 def after_the_cutover() -> State:
@@ -135,7 +145,13 @@ def after_the_cutover() -> State:
 def with_slow_settings() -> State:
     """Return the state of a cluster whose operator has just removed long timeouts from the inventory."""
     timing = written(0, "final", (), SLOW)[0]
-    return State((Node(timing, timing),) * len(MEMBERS))
+    return State((Node(timing, timing),) * len(MEMBERS), previous=SLOW)
+
+
+def before_slow_settings() -> State:
+    """Return the state of a cluster whose operator has just added long timeouts to the inventory."""
+    timing = written(0, "final")[0]
+    return State((Node(timing, timing),) * len(MEMBERS), overrides=SLOW)
 
 
 def successors(reading: Reading, state: State) -> Iterator[Step]:
@@ -146,20 +162,30 @@ def successors(reading: Reading, state: State) -> Iterator[Step]:
             yield f"m{member} ends and starts again, m{leader} leads", _restart(state, member)._replace(leader=leader)
     if state.work:
         yield _next_run_step(state)
-        yield "the run ends early", state._replace(work=(), leases=())
+        yield "the run ends early", state._replace(work=(), leases=(), heartbeat=math.inf)
         return
-    leases = tuple(reading(node) for node in state.nodes)
+    heartbeat = min(_timings.shortest_heartbeat_ms(*node.file, is_older=node.is_older) for node in state.nodes)
+    state = state._replace(leases=(max(map(reading, state.nodes)),), heartbeat=heartbeat)
     followers = [member for member in members if member != state.leader]
     plain: Work = (*map(Write, followers), *map(Restart, followers), Write(state.leader))
-    yield "a run without tags begins", state._replace(work=plain, leases=leases)
-    restarts = (Restart(member, leader_too=True) for member in (*followers, state.leader))
-    yield "--tags restart begins", state._replace(work=(*map(Write, members), *restarts, Shorten()), leases=leases)
+    yield "a run without tags begins", state._replace(work=plain)
+    rolling: Work = ()
+    for member in (*followers, state.leader):
+        rolling += (Write(member), Restart(member, leader_too=True))
+    yield "--tags restart begins", state._replace(work=(*rolling, Shorten()))
+    # A revert reads the members again, so it is like a new run after one that has ended early. Its restarts, like the
+    # leadership transfer of a rolling restart, are among those that can happen at any time.
+    for changed in itertools.chain.from_iterable(itertools.combinations(members, count + 1) for count in members):
+        yield "a revert begins", state._replace(work=tuple(Write(member, previous=True) for member in changed))
 
 
 def _next_run_step(state: State) -> Step:
     step, state = state.work[0], state._replace(work=state.work[1:])
     if isinstance(step, Write):
-        timing, _long = written(step.member, "final", () if step.after_restart else state.leases)
+        leases, heartbeat = ((), math.inf) if step.after_restart else (state.leases, state.heartbeat)
+        timing, _interim = written(
+            step.member, "final", leases, state.previous if step.previous else state.overrides, heartbeat
+        )
         node = state.nodes[step.member]
         is_older = node.is_older or (timing != node.file and not step.keep_time)
         return f"the file of m{step.member} is written", state.put(step.member, Node(node.running, timing, is_older))
@@ -169,7 +195,7 @@ def _next_run_step(state: State) -> Step:
             return f"m{step.member} needs no restart", state
         leader = (step.member + 1) % len(state.nodes) if leads else state.leader
         return f"m{step.member} is restarted", _restart(state, step.member)._replace(leader=leader)
-    if not written(0, "final", state.leases)[1]:
+    if not written(0, "final", state.leases, state.overrides, state.heartbeat)[1]:
         return "time-outs are short already", state
     followers = [member for member in range(len(state.nodes)) if member != state.leader]
     work: Work = (

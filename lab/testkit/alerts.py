@@ -48,6 +48,7 @@ def configure(lab: Settings, directory: Path) -> Path:
     shipped = lab.checkout / "monitoring"
     rules = (shipped / "alerts.yml").read_text(encoding="utf-8")
     rules = re.sub(r"for: \w+", "for: 2s", rules).replace("> 600", "> 10").replace("[2m]", "[15s]")
+    rules = rules.replace("interval: 5s", "interval: 1s").replace("offset 20s", "offset 10s")
     (directory / "alerts.yml").write_text(rules, encoding="utf-8")
     text = (shipped / "prometheus.yml").read_text(encoding="utf-8").replace("interval: 5s", "interval: 1s")
     for host in lab.hosts:

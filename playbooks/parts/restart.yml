@@ -25,12 +25,8 @@
       vars:
         stage_role: restart
         stage_left: >-
-          Members that were not restarted yet still run with their previous binary and settings. Fix the error above and
-          run the same command again.
-    - name: Release the run lock
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.lock
-        tasks_from: release.yml
+          Members that were not restarted keep their previous binary and settings. Fix the error above and run the same
+          command again.
 
 - name: Verify block continuity
   ansible.builtin.import_playbook: verify.yml

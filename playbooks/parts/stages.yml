@@ -251,7 +251,7 @@
         - name: Start the members one at a time
           ansible.builtin.include_role:
             name: evnode.sequencer_ha.raft_bootstrap
-            tasks_from: join.yml
+            tasks_from: start.yml
           when: inventory_hostname in discovery_chain.starting
         - name: Keep the run lock for the next stage
           ansible.builtin.meta: end_host

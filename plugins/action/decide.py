@@ -12,8 +12,8 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.decisions import DECISIONS, decide
 from ..plugin_utils._action.remote import secrets_hidden
-from ..plugin_utils._health.summary import write_status_file
-from ..plugin_utils._output.typed_command import typed_command
+from ..plugin_utils._health.summary import write_file, write_status_file
+from ..plugin_utils._output.typed_command import localize, typed_command
 from ..plugin_utils._output.visible import visible_data
 from ..plugin_utils._run.run import TAG_COMMANDS, Run
 from ..plugin_utils._run.vault import mask_result
@@ -46,15 +46,21 @@ class ActionModule(ActionBase):
             try:
                 decision: dict[str, t.Any] = decide(options["about"], run)
             except HaError as exc:
-                result.update(failed=True, msg=run.settings.hide(exc.message))
+                result.update(failed=True, msg=localize(run.settings.hide(exc.message)))
                 return result
         kind = t.get_type_hints(DECISIONS[options["about"]], include_extras=True).get("return")
         decision = mask_result(decision, kind, run.settings.hide)
-        if path := decision.pop("status_file", ""):
-            try:
+        decision.update({key: localize(decision[key]) for key in ("table", "sentence") if decision.get(key)})
+        if decision.get("lines"):
+            decision["lines"] = list(map(localize, decision["lines"]))
+        monitoring = decision.pop("monitoring", {})
+        try:
+            if path := decision.pop("status_file", ""):
                 write_status_file(path, decision["health"])
-            except HaError as exc:
-                decision["failure"] = f"{decision['failure']} {exc.message}".lstrip()
+            for path, text in monitoring.items():
+                write_file(path, text, "evnode_monitoring_dir")
+        except HaError as exc:
+            decision["failure"] = f"{decision['failure']} {exc.message}".lstrip()
         if decision.get("warning"):
             self._display.warning(f"Deprecated settings: {decision['warning']}")
         if decision.get("single_run_settings"):

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import base64
 import os
 import typing as t
 
@@ -39,6 +40,8 @@ class ActionModule(ActionBase):
         if self._task.args.get("release_lock"):
             options["controller"] = identity(os.getppid())
         result.update(execute(self, module_args={**options, **self._task.args}, task_vars=task_vars))
+        if result.get("failed") and result.get("msg"):
+            result["msg"] = run.settings.hide(result["msg"])  # it may quote the node
         return result
 
 
@@ -55,6 +58,8 @@ def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
     }
     if state in ("installed", "inspected"):
         options.update(_from_original(run, run.host))
+    if state == "config_checked":
+        options["files"] = base64.b64encode(sources.yaml_to_validate(run, run.host)).decode()
     if state == "inspected":
         final = Options(cluster, peer_ids(run), cluster_rtt_ms(run), "final", ["follower", "raft"])
         on_disk = sources.readings_of(run)[run.host]
@@ -76,5 +81,5 @@ def _from_original(run: Run, name: str) -> dict[str, t.Any]:
     except HaError:
         return options  # the check of the configuration has reported it
     options["environment"] = list(rewrite_for_host(original.environment, original.address, run.addresses[name]))
-    options["profile"] = {**run.chain["sequencer"], "environment": mask_environment(original.environment)}
+    options["profile"] = {**member_options(run)["profile"], "environment": mask_environment(original.environment)}
     return options

@@ -32,6 +32,8 @@ _SPEC: dict[str, dict[str, t.Any]] = {
     "stage": {"type": "str", "required": True, "choices": ["first", "final"]},
     "modes": {"type": "list", "elements": "str", "required": True, "choices": list(_member_files.MODES)},
     "after_restart": {"type": "bool", "default": False},
+    "previous": {"type": "bool", "default": False},
+    "da_start_height": {"type": "int", "default": 0},
     "keep_time": {"type": "bool", "default": False},
 }
 
@@ -75,6 +77,7 @@ class ActionModule(ActionBase):
             files=answer["files"],
             modes=options.modes,
             long_timeouts=built.long_timeouts,
+            followed=built.followed,
             restart_reason=built.restart_reason,
         )
         if before and changed:

@@ -13,6 +13,7 @@ author: The evnode.sequencer_ha authors (@evnode)
 description:
   - Prints a line for each stage of the collection's playbooks, with its duration and the hosts that it changed. The
     findings of the stage follow below it, and the last lines show the result of the run.
+  - A rolling restart prints its changes first, and then a line for each member.
   - On a terminal the last line shows the current task.
   - With C(-v) every task is shown, as by the callback P(ansible.builtin.default#callback).
 extends_documentation_fragment:
@@ -37,7 +38,7 @@ from ansible.utils.display import Display
 
 from ..plugin_utils._output import live as _live
 from ..plugin_utils._output.stages import Stages, TaskResult
-from ..plugin_utils._output.typed_command import typed_command
+from ..plugin_utils._output.typed_command import localize, typed_command
 from ..plugin_utils._output.visible import visible, visible_data
 
 if t.TYPE_CHECKING:
@@ -83,7 +84,7 @@ class CallbackModule(CallbackBase):
         atexit.register(self._print_interrupted)
 
     def _print(self, text: str, color: str | None = None, indent: str = "") -> None:
-        for line in visible(text).splitlines():
+        for line in visible(localize(text)).splitlines():
             lines = [indent + line]
             if 0 < self._columns < len(indent + line):
                 further = indent + " " * (len(line) - len(line.lstrip()) + 2)
@@ -109,11 +110,15 @@ class CallbackModule(CallbackBase):
             f"{mark} {time.strftime('%H:%M:%S')} {_span(stage.ended - stage.began):>6}  {stage.name}{tag}{changed}",
             color,
         )
-        for message in stage.messages:
-            self._print(message, indent=" " * 10)
+        self._print_messages(stage)
         for message in stage.failures:
             if message not in (self._stages.health_summary, *self._stages.health.splitlines()[-1:]):
                 self._print(message, C.COLOR_ERROR, indent=" " * 10)
+
+    def _print_messages(self, stage: Stage) -> None:
+        for message in stage.messages[stage.printed :]:
+            self._print(message, indent=" " * 10)
+        stage.printed = len(stage.messages)
 
     def v2_playbook_on_play_start(self, play: t.Any) -> None:
         self._show(self._stages.play(play.get_name().strip(), play.tags))
@@ -126,6 +131,11 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_ok(self, result: t.Any) -> None:
         self._stages.ok(result)
         outcome = TaskResult.of(result)
+        if outcome.task.vars.get("stage_progress"):
+            stage = self._stages.all[-1]
+            if not stage.printed:
+                self._print(f"… {time.strftime('%H:%M:%S')} {'':>6}  {stage.name}")
+            self._print_messages(stage)
         if outcome.task.action.startswith("evnode.sequencer_ha."):
             warnings = [text for text in outcome.data.get("warnings") or [] if _PYTHON_SEARCHED not in str(text)]
             with _display_as_text(self._display):

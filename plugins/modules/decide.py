@@ -46,6 +46,9 @@ options:
         V(config_applied) lists the restarts afterwards, and V(rollback_config) the settings that a rollback changes.
       - V(backup) chooses the follower to back up, and checks that the quorum can spare it.
       - V(rollback) checks whether a rollback is possible.
+      - V(rollback_lead) checks whether leadership moves to the sequencer's host before a rollback.
+      - V(revert) lists the members to revert after a failed restart, and V(reverted) fails with the outcome.
+      - V(maintenance) checks that the quorum can spare a member.
       - V(outage) determines which stopped members may start while another host is down.
       - V(health) computes the health of the chain, and builds the status table.
     type: str
@@ -69,6 +72,10 @@ options:
       - lead
       - spare_member
       - peers_in_sync
+      - maintenance
+      - revert
+      - reverted
+      - rollback_lead
       - outage
       - plan
       - preflight

@@ -33,6 +33,7 @@ options:
         original unit is not modified, and a restart runs exactly the same command as before.
       - V(configured) writes O(files). Without them, or if they were built from another configuration than the one on
         disk, it only returns that configuration, with its secrets.
+      - V(config_checked) changes nothing. It fails if the node's binary rejects the settings in the inventory.
       - V(inspected) changes nothing. It returns what a run without tags would have to do on this member, the checksums
         of its secrets, and the result of V(firewall_read).
       - V(following) runs the node as a full node.
@@ -51,6 +52,8 @@ options:
         itself, even if the controller is lost.
       - V(leadership_transferred) transfers leadership to O(successor) if this member is the leader. This causes a
         downtime of two block times.
+      - V(leading) changes nothing. It fails unless this member produces blocks as the leader.
+      - V(da_caught_up) changes nothing. It waits for the DA-included height, and fails if that does not advance.
       - V(firewall_read) changes nothing. It returns the source addresses that this member uses to connect to the
         others, and the addresses that may connect to its Raft port.
       - V(firewall_probing) makes this member connect repeatedly to the Raft ports of the other members, for up to ten
@@ -71,6 +74,7 @@ options:
       - prepared
       - installed
       - configured
+      - config_checked
       - inspected
       - following
       - sealed
@@ -82,6 +86,8 @@ options:
       - services_installed
       - fault_injected
       - leadership_transferred
+      - leading
+      - da_caught_up
       - firewall_read
       - firewall_probing
       - firewall_installed
@@ -146,7 +152,7 @@ options:
     description:
       - TCP ports for client traffic. Before a leader is restarted or transfers leadership, they are closed until the
         transactions it has accepted are included in a block.
-      - If the list is empty and O(state=leadership_transferred), the ports of the node's own process are used.
+      - If the list is empty, the ports of the node's own process are used.
     type: list
     elements: int
     default: []
@@ -171,7 +177,7 @@ options:
     type: str
     choices: [stopped, killed, frozen, cut off]
   successor:
-    description: Name of the member in O(cluster) to transfer leadership to if O(state=leadership_transferred).
+    description: Name of the member in O(cluster) to transfer leadership to, before a leader stops.
     type: str
   addresses:
     description:
@@ -181,7 +187,7 @@ options:
     type: dict
     default: {}
   files:
-    description: The files for O(state=configured) and O(state=inspected), as the action plugins encode them.
+    description: The files to write, compare or validate, as the action plugins encode them.
     type: str
   run_key:
     description: The key for the checksums of O(state=inspected). Set by the action plugin.

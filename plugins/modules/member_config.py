@@ -57,6 +57,18 @@ options:
         heartbeat timeout shorter than a leader lease that a running node may still use.
     type: bool
     default: false
+  previous:
+    description:
+      - Whether to use the settings that the member had when this run began, instead of those in the inventory. The Raft
+        timeouts still follow from the running nodes.
+    type: bool
+    default: false
+    version_added: 1.1.0
+  da_start_height:
+    description: If not V(0), the value of C(da.start_height), whatever the inventory has.
+    type: int
+    default: 0
+    version_added: 1.1.0
   keep_time:
     description:
       - Whether to preserve the modification time of the files. Use this if the change does not require a restart of the
@@ -98,13 +110,17 @@ modes:
   returned: success
   type: list
   elements: str
+followed:
+  description: The written settings on which later tasks and the member's services depend, such as the block time.
+  returned: success
+  type: dict
 restart_reason:
   description: Why the member's node needs a restart after this task, or an empty string.
   returned: success
   type: str
 long_timeouts:
   description:
-    - Whether the followers' timeouts are longer than the RTT requires, because of the leader lease of a running node.
+    - Whether the timeouts differ from the final ones, because of the lease or the heartbeat of a running node.
   returned: success
   type: bool
 """

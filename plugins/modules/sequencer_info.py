@@ -199,6 +199,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._facts.client_path import list_installed
 from ..module_utils._facts.config import may_run_binary, try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
+from ..module_utils._member.maintenance import read_maintenance
+from ..module_utils._member.mode import list_member_units
 from ..module_utils._system.errors import HaError, python_problem
 from ..module_utils._system.paths import CONFIG_DIR
 from ..module_utils._system.trusted_path import require_trusted
@@ -243,8 +245,11 @@ def main() -> None:
         raw = read(parameters["unit"], config_dir, overrides)
         runs_help = parameters["setting_types"] and may_run_binary(raw)
         config = try_read(parameters["unit"], setting_types=runs_help) if parameters["config"] else {}
-        client_path = list_installed(parameters["unit"]) if parameters["config"] else []
-        module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), client_path=client_path, **config)
+        if parameters["config"]:
+            config["client_path"] = list_installed(parameters["unit"])
+            config["maintenance"] = read_maintenance(parameters["unit"])
+            config["member_units"] = list_member_units(config_dir)
+        module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
     except HaError as exc:
         module.fail_json(msg=exc.message)
 

@@ -11,7 +11,7 @@ import typing as t
 
 from .._member.da_config import read_da_settings
 from .._node import da_client
-from .._node.da_progress import read_progress, submitted_height
+from .._node.da_progress import included_height, read_progress, submitted_height
 from .._node.rpc import NodeClient, RpcError
 from .._system.as_account import NOBODY, as_account
 from .._system.errors import HaError
@@ -19,13 +19,21 @@ from .._system.service_account import unit_account
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
 _NODE_TIMEOUT_S = 10.0
+_NORMAL_LAG_S = 120.0  # the lowest limit of the health check
+MEASURE_S = 8.0  # longer than a Celestia block
 _POLL_INTERVAL_S = 0.5
 _PROBE_TIMEOUT_S = 40.0  # the probe has a shorter one, but the account can suspend its process
 
 
-def read_da_status(rpc_address: str, member_unit: str | None) -> dict[str, t.Any]:
+def read_da_status(rpc_address: str, member_unit: str | None, *, measures: bool = False) -> dict[str, t.Any]:
     """Return the node's DA progress and, for the unit of a cluster member, its ``access`` to its DA node."""
     status = read_progress(NodeClient(rpc_address, total=_NODE_TIMEOUT_S))
+    lag_s = status["include_lag_s"]
+    if measures and (lag_s is None or lag_s > _NORMAL_LAG_S):
+        node = NodeClient(rpc_address)
+        status["is_advancing"] = wait_until(
+            lambda: included_height(node) > status["included"], bool, timeout=MEASURE_S, interval=_POLL_INTERVAL_S
+        ).ok
     if member_unit:
         status["access"] = probe_member(member_unit)
     return status
@@ -75,3 +83,17 @@ def wait_for_submission(rpc_address: str, timeout: float, clock: Clock = SYSTEM_
         return bool(seen["submitted"] >= seen["height"])
 
     return {"done": wait_until(poll, bool, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock).ok, **seen}
+
+
+def wait_for_inclusion(rpc_address: str, timeout: float, clock: Clock = SYSTEM_CLOCK) -> tuple[int, int]:
+    """Wait until the node has seen included what is submitted now. Return by how much it has advanced, and its lag."""
+    node = NodeClient(rpc_address, timeout=_NODE_TIMEOUT_S)
+    first, goal = included_height(node), submitted_height(node)
+    last = wait_until(
+        lambda: included_height(node),
+        lambda height: height >= goal,
+        timeout=timeout,
+        interval=_POLL_INTERVAL_S,
+        clock=clock,
+    ).last
+    return last - first, max(goal - last, 0)

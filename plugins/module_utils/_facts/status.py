@@ -9,6 +9,9 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
+import math
+import os
+import shutil
 import time
 import types
 import typing as t
@@ -17,23 +20,28 @@ from collections.abc import Callable, Mapping, Sequence
 from .._member import crash_loop, seal
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
 from .._member.history import extend, history_path, read_history
-from .._member.mode import ABSENT, detect
+from .._member.leader_events import read_leader_events
+from .._member.maintenance import read_maintenance
+from .._member.mode import ABSENT, cluster_number, detect, list_member_units
+from .._member.successor import MAX_LAG
 from .._node import version
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.flags import execution_url
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
+from .._system.files import read_link
 from .._system.host_port import join_address
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets_of
 from .._system.systemd import active_state, show
+from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
-from .._types.status import Status
-from . import discovery, protections, strays, unrecoverable
+from .._types.status import DiskSpace, Status
+from . import discovery, node_error, protections, strays, unrecoverable
 from .client_path import read_client_path
 from .da import read_da_status
 from .discovery import start_arguments
@@ -52,6 +60,8 @@ _COMPARE_TIMEOUT_S = 5.0
 # Timeout for finding a node's addresses. It has five, and all of them respond immediately.
 _FIND_TIMEOUT_S = 10.0
 _MAX_BLOCK_AGE_S = 5.0
+_REPLAY_CHECK_S = 2.0
+_EXIT_LOG_S, _CRASH_LOOP_LOG_S, _MAX_LOG_S = 10, 120, 3600
 # A Raft leader retries a member that was down only every 10 s.
 _RECONNECT_TIMEOUT_S = 15.0
 _EXPECTED_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
@@ -193,6 +203,17 @@ def collect(
         _read_host(reading, query, runner, is_silent=is_silent)
     if is_full:
         reading.read("execution", lambda: _read_execution(query, heights, total, runner))
+    client = status["execution"]
+    if (
+        query.health
+        and client
+        and status["unit_active"]
+        and client["height"] + MAX_LAG < (status["height"] or math.inf)
+    ):
+        sleep(_REPLAY_CHECK_S)
+        reading.read(
+            "is_replaying", lambda: (_read_execution(query, (), total, runner) or client)["height"] > client["height"]
+        )
     if raft_address is not None:
         reading.read("raft_index", lambda: query_member(raft_address).last_index)
     if query.health and is_full:
@@ -200,7 +221,12 @@ def collect(
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if query.da and is_full and status["height"] is not None:
         reading.read(
-            "da", lambda: read_da_status(str(query.rpc_address), unit if status["mode"] == Mode.RAFT else None)
+            "da",
+            lambda: read_da_status(
+                str(query.rpc_address),
+                unit if status["mode"] == Mode.RAFT else None,
+                measures=query.health or query.details or query.compare > 0,
+            ),
         )
     return status
 
@@ -246,6 +272,7 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
     reading.read_many(["mode", "unit_active", "unit_since_s"], lambda: _read_unit(unit, run))
     if status["mode"] == Mode.RAFT:
         reading.read_many(["crashes", "stored_height"], lambda: _read_member(unit, status, run))
+        reading.read("maintenance", lambda: read_maintenance(unit))
         # Reading the whole log takes long, and tells nothing while blocks arrive.
         if query.health and not _has_recent_block(status):
             reading.read("logged_height", lambda: seal.highest_block(STATE_DIR, unit))
@@ -253,15 +280,37 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
             reading.read("missing_protections", lambda: protections.find_missing(unit, run=run))
         if query.details:
             reading.read("services", lambda: read_service_versions(unit, run))
+            reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
     # A node in a crash loop responds for a moment after each start.
-    if (is_silent or status["crashes"]) and (reason := unrecoverable.reason_from_unit(unit, run=run)):
-        reading.reasons["start"] = reason
+    is_failing = is_silent or bool(status["crashes"])
+    if status["mode"] != ABSENT and (is_failing or (query.health and not _has_recent_block(status))):
+        reading.read("last_error", lambda: _read_last_error(reading, unit, run, is_failing=is_failing))
     reading.read("strays", lambda: strays.find(unit, run=run))
     if query.health:
         reading.read("raw", lambda: discovery.read(unit, CONFIG_DIR, query.overrides))
+        reading.read("member_units", lambda: list_member_units(CONFIG_DIR))
+        reading.read("disk", lambda: _read_disk(unit, (status.get("raw") or {}).get("home")))
     # Run the binary only if it has responded as a node.
     if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
         reading.read("version", lambda: _read_version(status["raw"]))
+
+
+def _read_last_error(reading: _Reading, unit: str, run: Runner, *, is_failing: bool) -> str | None:
+    """Errors from before the current start or stop count only in a crash loop: they may have been repaired since."""
+    status = reading.status
+    since_s = _CRASH_LOOP_LOG_S if status["crashes"] else (status["unit_since_s"] or 0) + _EXIT_LOG_S
+    lines = node_error.read_error_lines(unit, min(since_s, _MAX_LOG_S), run=run)
+    if is_failing and (reason := unrecoverable.reason_from_log(lines)):
+        reading.reasons["start"] = reason
+    return node_error.quote_error(lines, node_error.read_secrets(unit))
+
+
+def _read_disk(unit: str, home: str | None) -> DiskSpace | None:
+    """Return the fullest of the file systems with the node's home and its block store."""
+    paths = filter(None, [home, read_link(join(CONFIG_DIR, unit, "single", "store"))])
+    usages = {path: shutil.disk_usage(path) for path in paths if os.path.isdir(path)}
+    path = min(usages, key=lambda path: usages[path].free, default=None)
+    return {"path": path, "free": usages[path].free, "total": usages[path].total} if path else None
 
 
 def _wait_for_height(query: StatusQuery, height: int, run: Runner) -> None:

@@ -6,23 +6,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
-from .._system import systemd
-from .._system.process import Runner
-from .._system.process import run as _run
-
+_DAMAGE = re.compile("create (log|stable) store: (invalid database|checksum error)|checksum mismatch|bad magic")
+"""Errors of the databases with the Raft log and the blocks."""
 _APP_HASH_MISMATCH = "invalid last app hash"
 """ev-node logs this on every start if the application's state differs from what the next block expects."""
 
 
-def reason_from_unit(unit: str, *, run: Runner = _run) -> str | None:
-    """Return why the unresponsive node of a unit can never start again, or None if its log shows no such reason."""
-    return reason_from_log(systemd.unit_log(unit, lines=100, run=run))
-
-
 def reason_from_log(lines: Sequence[str]) -> str | None:
-    """Like ``reason_from_unit``, for the last lines of a log."""
+    """Return why a node can never start again, or None if its last errors show no such reason."""
+    if damage := _DAMAGE.search(lines[-1] if lines else ""):
+        return f"its data is damaged ({damage[0]!r} in its log)"
     if not any(_APP_HASH_MISMATCH in line for line in lines):
         return None
     return (

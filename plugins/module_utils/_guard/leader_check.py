@@ -18,6 +18,7 @@ import math
 import typing as t
 
 from .._member.guard_state import CLEARED_TERM, HAS_LED, UNGUARDED_HEIGHT, publish_height
+from .._member.leader_events import ELECTION
 from .._node.raft_probe import RaftPortClosedError, has_leader, has_no_leader, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
@@ -153,7 +154,7 @@ class LeaderCheck:
             reason = f"This member is the leader at height {term.height}, but its Raft log already has block {logged}."
         if step is Step.KILL:
             return self._kill(reason, term.height + 1 if term.height else logged or 0)
-        logger.warning("%s%s", reason, self._transfer_leadership())
+        logger.warning("%s %s%s", ELECTION, reason, self._transfer_leadership())
         return False
 
     def _clear_term(self) -> bool:
@@ -234,7 +235,9 @@ class LeaderCheck:
         """Kill the node before it signs ``height``. Return False if that has to be tried again."""
         term = self._term
         if self._process.kill(term.pid):
-            logger.warning("%s The node was killed.%s", reason, self._transfer_leadership(_FOLLOWER_START_S))
+            logger.warning(
+                "%s %s The node was killed.%s", ELECTION, reason, self._transfer_leadership(_FOLLOWER_START_S)
+            )
             return True
         term.pid = 0
         # An election deposes it too.
@@ -276,7 +279,7 @@ class LeaderCheck:
             except HaError as exc:
                 reason = f"{reason} The guard cannot save its state: {exc.message}."
             else:
-                logger.warning("%s%s", reason, self._transfer_leadership())
+                logger.warning("%s %s%s", ELECTION, reason, self._transfer_leadership())
                 return False
         self._alert_unguarded(f"{reason} It remains the leader.", height)
         return self._clear_term()

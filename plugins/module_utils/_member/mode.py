@@ -189,3 +189,9 @@ def require_restart(config_dir: str, unit: str, loaded_since: float, *, run: Run
     if facts.get("ActiveState") == "active" and loaded_since < time.time() - uptime:
         with contextlib.suppress(FileNotFoundError):
             os.utime(os.path.join(config_dir, unit, "raft", "evnode.yaml"))
+
+
+def list_member_units(config_dir: TrustedPath) -> list[str]:
+    """Return the units of all chains for which this host is a cluster member."""
+    units = os.listdir(config_dir) if os.path.isdir(config_dir) else []
+    return sorted(unit for unit in units if read_link(link_path(config_dir, unit)) == "raft")

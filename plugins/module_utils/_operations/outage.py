@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from .._handover.settings import under_way
 from .._member import mode as _mode
 from .._member.incomplete_copy import checkpoint_service, marker_path
+from .._member.maintenance import drop_in_path
 from .._member.raft_record import highest_indexes
 from .._member.seal import record_path
 from .._node.raft_store import LOG, last_index
@@ -66,6 +67,8 @@ def _last_raft_index(unit: str, state_dir: TrustedPath) -> int:
 def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, run: Runner) -> Iterator[str]:
     if os.path.exists(fence_path(unit, run_dir)):
         yield "a handover fence"
+    if os.path.exists(drop_in_path(unit)):
+        yield "a maintenance stop, which --tags resume -e evnode_maintenance=NAME ends"
     if under_way(state):
         yield "an unfinished handover"
     if os.path.exists(marker_path(state)):

@@ -8,9 +8,10 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from .._facts import unrecoverable
+from .._facts import node_error, unrecoverable
 from .._member import binary_upgrade, fence, pause
 from .._member.client_peers import read_peers
+from .._member.crash_loop import MIN_CRASHES
 from .._member.drain import drain_clients, plan_drain
 from .._member.member import Client
 from .._member.mode import current, restart_reason
@@ -23,6 +24,7 @@ from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from . import guard_check
+from .election import TransferError, elect_successor
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -161,6 +163,9 @@ def restart_if_needed(
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
         if reason and is_leader:
             stack.enter_context(drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock))
+            if member.successor:
+                with contextlib.suppress(TransferError):  # the node then chooses its successor as it stops
+                    elect_successor(member, node, clock)
         with _with_new_binary(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
             height, seconds = restart(active) if reason else catch_up()
             if upgrade:
@@ -247,18 +252,31 @@ def wait_until_caught_up(
     def is_done(progress: tuple[int, int, str]) -> bool:
         return bool(first) and progress[1] >= max(target_index, 1) and progress[0] > first[0]
 
-    result = wait_until(probe, is_done, timeout=member.timeout, interval=0.1, clock=clock)
-    if not result.ok:
-        raise RestartError(
-            f"{member.name} did not catch up with the other members within {member.timeout:g} s: {result.last[2]}; "
-            f"{_diagnose(member, run)}"
-        )
+    restarts, next_count = systemd.restart_count(member.service, run=run), clock.monotonic()
+
+    def keeps_crashing() -> bool:
+        nonlocal next_count
+        if clock.monotonic() < next_count:
+            return False
+        next_count = clock.monotonic() + 1
+        # A node with an execution client also exits while that client is starting.
+        crashes = systemd.restart_count(member.service, run=run) - restarts
+        return not first and not member.profile.get("execution") and crashes >= MIN_CRASHES
+
+    result = wait_until(
+        probe, lambda progress: is_done(progress) or keeps_crashing(), timeout=member.timeout, interval=0.1, clock=clock
+    )
+    if not is_done(result.last):
+        late = f"did not catch up with the other members within {member.timeout:g} s: {result.last[2]}"
+        failure = "exits after each start" if result.ok else late
+        raise RestartError(f"{member.name} {failure}; {diagnose(member, result.elapsed + 2, run)}")
     return result.last[0], result.elapsed
 
 
-def _diagnose(member: Member, run: Runner) -> str:
+def diagnose(member: Member, seconds: float, run: Runner) -> str:
     """Return why a member did not come back according to its node's log, with the remedy if one is known."""
-    lines = systemd.unit_log(member.service, lines=100, run=run)
+    lines = node_error.read_error_lines(member.unit, seconds, run=run)
     if reason := unrecoverable.reason_from_log(lines):
         return f"{reason}. Rebuild the member with --tags rebuild -e evnode_rebuild={member.name}"
-    return f"last log lines: {systemd.error_summary(lines)}"
+    error = node_error.quote_error(lines, node_error.read_secrets(member.unit))
+    return f"the node's last error: {error}" if error else f"the node has logged no error ({member.service})"

@@ -119,6 +119,14 @@ def write_config(member: Member, check: bool) -> StateResult:
     return StateResult([f"write {file['path']}" for file in files if file["changed"]], returned={"files": files})
 
 
+def validate_config(member: Member, _check: bool) -> StateResult:
+    """Fail if the node's binary rejects the evnode.yaml in ``files``."""
+    from .validate_config import validate
+
+    validate(member, base64.b64decode(member.files or ""))
+    return StateResult([])
+
+
 def inspect_member(member: Member, _check: bool) -> StateResult:
     """Return the work that is ``pending`` for a run without tags, and what has to be compared between members."""
     from .inspection import find_due_restart, find_leftovers, read_checksums
@@ -307,6 +315,27 @@ def give_up_leadership(member: Member, check: bool) -> StateResult:
     )
 
 
+def check_leading(member: Member, _check: bool) -> StateResult:
+    """Fail unless this member produces blocks as the leader."""
+    from .transfer_leadership import require_leading
+
+    require_leading(member)
+    return StateResult([])
+
+
+def wait_for_da(member: Member, _check: bool) -> StateResult:
+    """Fail unless the DA-included height catches up or advances."""
+    from .._facts.da import wait_for_inclusion
+
+    advanced, lag = wait_for_inclusion(member.profile["rpc_address"], member.timeout)
+    if lag and not advanced:
+        raise HaError(
+            f"The DA-included height of {member.name} is still frozen, {lag} blocks behind. Its DA node may no longer "
+            "serve that height. See docs/operate/data-availability.md#frozen-included-height"
+        )
+    return StateResult([], warnings=[f"{member.name} has {lag} more blocks to find on the DA layer."] if lag else [])
+
+
 def read_firewall(member: Member, check: bool) -> StateResult:
     """Return this member's source addresses, and the addresses that its Raft firewall accepts."""
     from . import raft_firewall
@@ -412,6 +441,7 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "prepared": prepare_host,
     "installed": install_unit,
     "configured": write_config,
+    "config_checked": validate_config,
     "inspected": inspect_member,
     "following": run_as_follower,
     "sealed": seal_membership,
@@ -423,6 +453,8 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "services_installed": install_services,
     "fault_injected": inject_fault,
     "leadership_transferred": give_up_leadership,
+    "leading": check_leading,
+    "da_caught_up": wait_for_da,
     "firewall_read": read_firewall,
     "firewall_probing": start_test_connections,
     "firewall_installed": close_raft_port,

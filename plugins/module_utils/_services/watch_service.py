@@ -87,7 +87,8 @@ def _describe_cluster(member: Member) -> dict[str, t.Any] | None:
     With forced inclusion, a new leader first reads the DA layer, and each further leader would start over.
     """
     node = member.profile
-    if ((node.get("effective") or {}).get("da.forced_inclusion_namespace") or {}).get("value"):
+    of_sequencer = ((node.get("effective") or {}).get("da.forced_inclusion_namespace") or {}).get("value")
+    if node.get("has_forced_inclusion", of_sequencer):
         return None
     members = member.cluster["members"]
     position = members.index(member.me)

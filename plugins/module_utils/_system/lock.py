@@ -99,10 +99,10 @@ def connection_of(pid: int, proc: TrustedPath = PROC) -> str:
 def is_local_controller(controller: str, proc: TrustedPath = PROC) -> bool:
     """Return whether the controller process with this identifier runs on this host, possibly in a container."""
     fields = controller.split()
-    if len(fields) != 4 or fields[1] != boot_id(proc):
+    if len(fields) < 4 or fields[1] != boot_id(proc):
         return False
     for pid in filter(str.isdigit, os.listdir(proc)):
-        has_start_time = stat_fields(f"{proc}/{pid}/stat")[19:20] == fields[3:]
+        has_start_time = stat_fields(f"{proc}/{pid}/stat")[19:20] == fields[3:4]
         # The last number is the PID in the innermost container.
         if has_start_time and status(pid, proc).get("NSpid", "").split()[-1:] == fields[2:3]:
             return True
@@ -112,7 +112,7 @@ def is_local_controller(controller: str, proc: TrustedPath = PROC) -> bool:
 def is_connected(connection: str, proc: TrustedPath = PROC) -> bool:
     """Return whether this SSH connection is still established."""
     fields = connection.split()
-    if len(fields) != 4 or not fields[1].isdigit():
+    if len(fields) < 4 or not fields[1].isdigit():
         return False
     # The client's port identifies the connection well enough. Its address can be written in three forms.
     port = int(fields[1])

@@ -53,9 +53,10 @@ class DaProgress(t.TypedDict):
 
 
 class DaStatus(DaProgress, total=False):
-    """Only cluster members have ``access``."""
+    """Only cluster members have ``access``. ``is_advancing`` is measured only if the included height lags."""
 
     access: DaAccess
+    is_advancing: bool
 
 
 class DaReading(t.TypedDict, total=False):

@@ -54,6 +54,27 @@ class ProtectionProblem(t.TypedDict):
     remedy: str
 
 
+class Maintenance(t.TypedDict):
+    """``is_on``: for this host. ``members``: those in maintenance, as far as this host knows."""
+
+    is_on: bool
+    members: t.Sequence[str]
+
+
+class LeaderEvent(t.TypedDict):
+    """This member has won a Raft ``term``, or has started or requested an election for a ``cause``."""
+
+    at: float
+    term: int | None
+    cause: str | None
+
+
+class DiskSpace(t.TypedDict):
+    path: str
+    free: int
+    total: int
+
+
 class _StatusRequired(t.TypedDict):
     read_at: float
     chain_id: str | None
@@ -98,6 +119,12 @@ class Status(_StatusRequired, total=False):
 
     profile: Profile | None
     clients: ClientPathStatus
+    maintenance: Maintenance
+    last_error: str | None
+    is_replaying: bool
+    disk: DiskSpace | None
+    member_units: t.Sequence[str]
+    leader_events: t.Sequence[LeaderEvent]
 
 
 class LastBlock(t.TypedDict, total=False):

@@ -24,6 +24,7 @@ from .._system.trusted_path import TrustedPath, from_unit
 from . import fast_failover, gone_peers, stalled_leader
 from .config import WatchConfig
 from .http_server import HttpServer
+from .leader import TERM_POLL_INTERVAL_S, TermLog
 
 _RPC_TIMEOUT_S = 1.0
 _RECORD_INTERVAL_S = 10.0
@@ -85,6 +86,8 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
                 is_lazy=config.is_lazy,
             )
             tasks.append(poll_forever("failover check", failover.poll, fast_failover.POLL_INTERVAL_S))
+    if config.raft_logs:
+        tasks.append(poll_forever("term log", TermLog(config, config.raft_logs["cluster"]).poll, TERM_POLL_INTERVAL_S))
     if config.raft_logs and state_directory:
         record = RaftRecord(state_directory, RaftLogs(**config.raft_logs))
         tasks.append(poll_forever("Raft index record", _log_new_errors(record.update), _RECORD_INTERVAL_S))

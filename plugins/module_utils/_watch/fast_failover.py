@@ -19,6 +19,7 @@ import logging
 import math
 import typing as t
 
+from .._member.leader_events import ELECTION
 from .._node.raft_probe import has_leader, has_no_leader, query_member, retrigger_election, trigger_election
 from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
@@ -144,7 +145,8 @@ class FailoverMonitor:
         if query_member(self._own_address).term == self._term:
             trigger_election(self._own_address, has_log=True)
             logger.warning(
-                "The leader %s does not respond and no block was produced, so this member started an election.",
+                "%s The leader %s does not respond and no block was produced, so this member started an election.",
+                ELECTION,
                 self._gone,
             )
         self._wait_for_leader()

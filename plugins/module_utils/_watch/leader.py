@@ -2,15 +2,17 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decide whether clients should send their transactions to this member."""
+"""Find out whether this member leads, and whether clients should send their transactions to it."""
 
 from __future__ import annotations
 
 import contextlib
+import logging
 import os
 import time
 
 from .._member.guard_state import CLEARED_TERM, guard_directory, read_height
+from .._member.leader_events import ELECTED
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
@@ -19,6 +21,9 @@ from .._types.mode import Mode
 from .config import WatchConfig
 
 _TIMEOUT_S = 0.5
+TERM_POLL_INTERVAL_S = 1.0
+
+logger = logging.getLogger(__name__)
 
 
 def read_role(config: WatchConfig) -> Mode | None:
@@ -68,3 +73,18 @@ class LeaderRoute:
             or NodeClient(config.rpc_address, timeout=_TIMEOUT_S).block(0)["time_ns"] > self._seen_at_ns
         )
         return self._is_cleared
+
+
+class TermLog:
+    """Logs each term that this member leads, for the history in ``status``."""
+
+    def __init__(self, config: WatchConfig, cluster: int) -> None:
+        self._config, self._cluster, self._term = config, cluster, 0
+
+    def poll(self) -> None:
+        with contextlib.suppress(HaError):
+            # The term first: a role that was read before it could be that of an earlier term.
+            term = query_member(self._config.raft_address).term
+            if term != self._term and read_role(self._config) is Mode.RAFT:
+                self._term = term
+                logger.info("%s This member is the leader.", ELECTED % (self._cluster, term))

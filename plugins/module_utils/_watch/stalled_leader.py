@@ -16,6 +16,7 @@ import logging
 import math
 import typing as t
 
+from .._member.leader_events import ELECTION
 from .._member.successor import MAX_LAG, Successors
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member, trigger_election
@@ -129,7 +130,7 @@ class StalledLeaderMonitor:
         except HaError as exc:
             logger.error("%s Leadership transfer to %s failed: %s", reason, successor, exc.message)
         else:
-            logger.warning("%s %s was asked to take over leadership.", reason, successor)
+            logger.warning("%s %s %s was asked to take over leadership.", ELECTION, reason, successor)
 
     def _is_on_time(self) -> bool:
         """Return whether the node considers its newest block recent enough. A lazy chain produces few blocks."""

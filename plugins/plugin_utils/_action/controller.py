@@ -13,19 +13,31 @@ from ...module_utils._system.procfs import stat_fields
 
 
 def identity(pid: int, proc: Path = Path("/proc")) -> str:
-    """Return a unique name for a process: host, boot id, process id and start time."""
-    return f"{socket.gethostname()} {_boot_id(proc)} {pid} {_start_time(pid, proc)}"
+    """Return a unique name for a process: host, boot id, process id, start time and PID namespace."""
+    return f"{socket.gethostname()} {_boot_id(proc)} {pid} {_start_time(pid, proc)} {_pid_namespace(proc)}"
 
 
 def gone(name: str, proc: Path = Path("/proc")) -> bool:
     """Return whether the named process ran on this controller since its last boot, and has ended.
 
-    False for a process of another controller, whose state is unknown.
+    False for a process of another controller, whose state is unknown. That includes another container with the
+    host's name, whose processes are not visible here.
     """
     fields = name.split()
-    if len(fields) != 4 or fields[:2] != [socket.gethostname(), _boot_id(proc)] or not fields[2].isdigit():
+    if (
+        fields[4:] != [_pid_namespace(proc)]
+        or fields[:2] != [socket.gethostname(), _boot_id(proc)]
+        or not fields[2].isdigit()
+    ):
         return False
     return _start_time(int(fields[2]), proc) != fields[3]
+
+
+def _pid_namespace(proc: Path) -> str:
+    try:
+        return str((proc / "self/ns/pid").readlink())
+    except OSError:
+        return "unknown"
 
 
 def _boot_id(proc: Path) -> str:

@@ -18,7 +18,9 @@ from .._operations.backup import backup_member
 from .._operations.drill import after_fault, before_drill, measure_drill, require_clients_routed
 from .._operations.gates import (
     check_leadership_transfer,
+    check_maintenance_stop,
     check_replacement,
+    plan_transfer_before_rollback,
     require_peers_in_sync,
     require_spare_member,
 )
@@ -28,6 +30,7 @@ from .._operations.outage import recover_from_outage
 from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
 from .._operations.restart import require_access, restart_order, restart_report, restart_scope
+from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_steps, rollback_warnings
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
@@ -54,6 +57,10 @@ DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
     "lead": check_leadership_transfer,
     "spare_member": require_spare_member,
     "peers_in_sync": require_peers_in_sync,
+    "maintenance": check_maintenance_stop,
+    "revert": plan_revert,
+    "reverted": report_revert,
+    "rollback_lead": plan_transfer_before_rollback,
     "outage": recover_from_outage,
     "plan": plan_run,
     "preflight": preflight,

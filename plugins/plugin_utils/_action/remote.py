@@ -14,6 +14,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
 from ...module_utils._system.errors import HaError
+from .._config.dependencies import member_settings
 from .._run.chain import Cluster
 from .._run.run import Run
 
@@ -144,7 +145,7 @@ def member_options(run: Run, cluster: Cluster | None = None) -> dict[str, t.Any]
     # They are read from the running process, and the sequencer's may have been stopped.
     ports = {"client_ports": own["client_ports"]} if own.get("client_ports") else {}
     return {
-        "profile": {**chain["sequencer"], **ports},
+        "profile": {**chain["sequencer"], **ports, **member_settings(run)},
         "cluster": cluster or chain["cluster"],
         "name": run.host,
         "run": chain["run"],

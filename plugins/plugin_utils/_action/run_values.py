@@ -10,10 +10,13 @@ import typing as t
 
 from ...module_utils._types.mode import Mode
 from .._clients.hosts import list_parts
+from .._config.dependencies import block_timeout_s
 from .._config.timings import max_rtt_ms
 from .._operations import rotation
+from .._operations.revert import rollout_error
 from .._preflight import probed_ports
 from .._run.chain import MemberFacts
+from .._run.maintenance import in_maintenance
 from .._run.request import ACTIONS
 from .._run.run import Run
 
@@ -84,6 +87,9 @@ def height_before_restart(run: Run) -> int:
 
 VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "action": requested_action,
+    "block_timeout_s": block_timeout_s,
+    "in_maintenance": in_maintenance,
+    "rollout_error": rollout_error,
     "client_parts": list_parts,
     "watch_port": lambda run: run.settings.get("evnode_watch_port"),
     "has_config_inputs": has_config_inputs,

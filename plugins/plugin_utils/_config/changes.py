@@ -16,9 +16,11 @@ from .._findings.finding import BLOCK, as_sentence, merge_equal
 from .._run.run import Run
 from . import sources
 from .compare import ConfigState, config_state, rollback_changes
+from .dependencies import find_refused_changes
 from .desired import Applied, carried_overrides
+from .file_set import has_outdated_timings
 from .original import Original
-from .overrides import check_inputs
+from .overrides import check_inputs, without_applied_variables
 from .snapshot import Snapshot
 
 
@@ -46,6 +48,29 @@ def planned_choices(run: Run) -> dict[str, object]:
     return choices
 
 
+def new_environments(run: Run) -> dict[str, dict[str, object]]:
+    records = filter(None, map(Applied.of, sources.cluster_readings(run).values()))
+    applied = {name: value for record in records for name, value in record.inputs.environment.items()}
+    environments = by_member(run, "evnode_environment")
+    return {name: without_applied_variables(values, applied) for name, values in environments.items()}
+
+
+def _tolerated_values(run: Run) -> list[str]:
+    """Warn of values that would be refused, if the cluster did not have them already."""
+    checked, original = new_environments(run), _find_original(run)
+    lines = {
+        f"WARNING: The variable {variable} in evnode_environment hides a section of evnode.yaml. Rename it."
+        for name, values in by_member(run, "evnode_environment").items()
+        for variable in values.keys() - checked[name].keys()
+    }
+    key, overrides = "da.data_namespace", run.settings.get("evnode_config_overrides")
+    if original and key in overrides:
+        first = Snapshot(original.yaml, original.arguments, {}).values()
+        if str(overrides[key]) != (first.get(key) or first.get("da.namespace")):
+            lines.add(f"WARNING: {key} differs from the first sequencer's. Check that all full nodes have it too.")
+    return sorted(lines)
+
+
 def override_errors(run: Run) -> list[str]:
     """Return a message with its remedy for each invalid override or variable in the inventory."""
     original, settings = _find_original(run), None
@@ -58,7 +83,7 @@ def override_errors(run: Run) -> list[str]:
     profile = run.find_sequencer_profile()
     results = check_inputs(
         by_member(run, "evnode_config_overrides"),
-        by_member(run, "evnode_environment"),
+        new_environments(run),
         types,
         settings,
         profile["namespaces"]["header"] if profile else None,
@@ -69,7 +94,7 @@ def override_errors(run: Run) -> list[str]:
         for result in merge_equal(results)
         if result.severity == BLOCK
     ]
-    return list(run.settings.hide(messages))
+    return list(run.settings.hide(messages or list(dict.fromkeys(find_refused_changes(run)))))
 
 
 def config_states(
@@ -101,7 +126,7 @@ def check_config(run: Run) -> ConfigCheck:
     if errors and run.values["strict"]:
         raise HaError("\n".join([*errors, "The configuration was not changed."]))
     states = config_states(run, is_invalid=bool(errors))
-    lines = _format_warnings(errors)
+    lines = _format_warnings(errors) or _tolerated_values(run)
     try:
         lines += _derivation_note(run, sources.original_of(run))
     except HaError as exc:
@@ -125,6 +150,7 @@ def check_config(run: Run) -> ConfigCheck:
         )
     if states and not lines:
         lines = [f"The configuration of {', '.join(states)} matches the inventory."]
+    lines += _timeout_note(run, states, restarts) if not errors else []
     lines += _earlier_version_note(run)
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
@@ -132,9 +158,9 @@ def check_config(run: Run) -> ConfigCheck:
 def report_restarts(run: Run) -> dict[str, list[str]]:
     """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
     before: Mapping[str, ConfigState] = run.variable("node_config_checked").get("states") or {}
-    after = config_states(run)
+    after, rolled_out = config_states(run), run.results.parts("restart_joined", "restart_reason")
     reasons = {
-        name: str((result or {}).get("restart_reason") or "")
+        name: str((result or {}).get("restart_reason") or rolled_out[name] or "")
         for name, result in run.results.by_member("node_config_written").items()
     }
     restarted = {
@@ -142,8 +168,12 @@ def report_restarts(run: Run) -> dict[str, list[str]]:
         for name, state in after.items()
         if reasons[name] and name in before and before[name]["process"] != state["process"]
     }
-    lines = _section("Restarted:", restarted) + _section("Restart pending:", _pending_restarts(after))
-    if _pending_restarts(after):
+    pending = {
+        **_pending_restarts(after),
+        **{name: [*each["changes"]] for name, each in after.items() if each["changes"]},
+    }
+    lines = _section("Restarted:", restarted) + _section("Restart pending:", pending)
+    if pending:
         lines.append(f"To complete the change with a rolling restart, run: {run.commands['restart']}")
     return {"lines": lines}
 
@@ -214,6 +244,21 @@ def _earlier_version_note(run: Run) -> list[str]:
         f"{path}.store to your backup jobs. See docs/operate/backup.md#existing-backup-jobs."
     )
     return [note, warning] if names else []
+
+
+def _timeout_note(run: Run, states: Mapping[str, ConfigState], restarts: Sequence[str]) -> list[str]:
+    """Announce the restarts that no change in the inventory causes."""
+    if run.chain["state"] != "cluster":
+        return []
+    outdated = [name for name in states if name not in restarts and has_outdated_timings(run, name)]
+    pending = [name for name, state in states.items() if name not in (*restarts, *outdated) and _is_minor(state)]
+    lines = [f"The Raft timeouts of {', '.join(outdated)} are updated, which takes a restart."] if outdated else []
+    if pending:
+        lines.append(
+            f"{', '.join(pending)} runs with earlier Raft timeouts or peers. A rolling restart applies the current "
+            "ones, and may then restart the followers with shorter timeouts."
+        )
+    return lines
 
 
 def _is_minor(state: ConfigState) -> bool:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import json
+import math
 import typing as t
 
 from ...module_utils._member.store import yaml_copy_path
@@ -30,11 +31,22 @@ from .._run.run import Run
 from . import member_files as _member_files
 from . import raft_state, sources
 from .compare import pending_keys, restart_reason, with_pending
+from .dependencies import FollowedSettings, followed_settings
 from .desired import Applied, Inputs, single_arguments, single_yaml
-from .member_files import Request, build, has_long_timeouts
+from .member_files import Request, build, has_interim_timeouts
 from .original import Original, has_own_unit
 from .snapshot import Snapshot, differing_keys
-from .timings import ELECTION, FIRST_LEASE_MS, KeptTimings, duration_ms, stable_rtt_ms
+from .timings import (
+    ELECTION,
+    FIRST_LEASE_MS,
+    LEASE,
+    KeptTimings,
+    beside_running_nodes,
+    duration_ms,
+    shortest_heartbeat_ms,
+    stable_rtt_ms,
+    timings,
+)
 
 
 class Options(t.NamedTuple):
@@ -48,6 +60,8 @@ class Options(t.NamedTuple):
     after_restart: bool = False
     keep_time: bool = False
     check_mode: bool = False
+    previous: bool = False
+    da_start_height: int = 0
 
 
 class FileSet(t.NamedTuple):
@@ -59,6 +73,7 @@ class FileSet(t.NamedTuple):
     restart_reason: str
     original: Original
     inputs: Inputs
+    followed: FollowedSettings
 
 
 def pack_request(request: WriteRequest) -> str:
@@ -70,7 +85,9 @@ def build_file_set(run: Run, options: Options, on_disk: OnDisk | None) -> FileSe
     """Return the files of the task's host. ``on_disk``: what it has now, None for the first start of a cluster."""
     profile, name = run.sequencer_profile, run.host
     original = sources.original_of(run, {name: on_disk} if on_disk else None)
-    inputs = sources.inputs_of(run, name, original)
+    inputs = sources.inputs_of(run, name, original, is_invalid=options.previous)
+    if options.da_start_height:
+        inputs = inputs._replace(overrides={**inputs.overrides, "da.start_height": options.da_start_height})
     modes = _modes(options.modes, on_disk)
     snapshots = _operators_single(run, name, original, inputs, on_disk) if Mode.SINGLE in modes else None
     generated = [mode for mode in modes if mode != Mode.SINGLE or snapshots is None]
@@ -78,7 +95,7 @@ def build_file_set(run: Run, options: Options, on_disk: OnDisk | None) -> FileSe
     state_files = []
     if generated:
         request = _request(run, name, original, inputs, options)
-        long_timeouts = has_long_timeouts(request)
+        long_timeouts = has_interim_timeouts(request)
         for mode, built in build(request, generated).items():
             snapshots[mode] = Snapshot(built.yaml, built.arguments, inputs.environment)
             delays[mode] = built.restart_delay_s
@@ -107,7 +124,8 @@ def build_file_set(run: Run, options: Options, on_disk: OnDisk | None) -> FileSe
         files_to_write.append(_record(profile, APPLIED_CONFIG, applied.to_json()))
         files_to_write.append(_yaml_copy(profile, texts["raft"]["yaml"]))
     reason = restart_reason(on_disk, pending) if on_disk else ""
-    return FileSet(files_to_write, mode_files, long_timeouts, reason, original, inputs)
+    followed = followed_settings(snapshots["raft"]) if "raft" in snapshots else {}
+    return FileSet(files_to_write, mode_files, long_timeouts, reason, original, inputs, followed)
 
 
 def _request(run: Run, name: str, original: Original, inputs: Inputs, options: Options) -> Request:
@@ -126,6 +144,7 @@ def _request(run: Run, name: str, original: Original, inputs: Inputs, options: O
         round_trip_ms=round_trip_ms,
         stage=options.stage,
         leases_ms={} if options.after_restart else _leases_ms(run),
+        heartbeat_ms=math.inf if options.after_restart else _heartbeat_ms(run),
         kept_timings=_kept_timings(run, name),
         extra_peers=inputs.extra_peers,
         overrides=inputs.overrides,
@@ -160,6 +179,25 @@ def _leases_ms(run: Run) -> dict[str, float]:
         # No member was given an election timeout that is shorter than the lease of a running node.
         leases[name] = max(duration_ms(profile["raft_timings"][ELECTION]) for profile in profiles.values() if profile)
     return leases
+
+
+def _heartbeat_ms(run: Run) -> float:
+    """Return the shortest heartbeat timeout with which the node of any member may run."""
+    bounds = [
+        shortest_heartbeat_ms(profile["heartbeat_ms"], duration_ms(lease), is_older=bool(profile["restart"]))
+        for profile in run.profiles.values()
+        if profile.get("heartbeat_ms") and (lease := profile["raft_timings"].get(LEASE))
+    ]
+    return math.inf if run.chain["state"] in ("single", "regroup") else min(bounds, default=math.inf)
+
+
+def has_outdated_timings(run: Run, name: str) -> bool:
+    """Return whether a member gets other Raft timeouts, at the recorded RTT."""
+    profile = run.profiles.get(name)
+    if not profile or not profile["heartbeat_ms"] or run.chain["down"]:
+        return False
+    wanted = timings(profile["round_trip_ms"], run.settings.get("evnode_config_overrides", name))
+    return beside_running_nodes(wanted, max(_leases_ms(run).values()), _heartbeat_ms(run)) != profile["raft_timings"]
 
 
 def _kept_timings(run: Run, name: str) -> KeptTimings | None:

@@ -13,6 +13,7 @@ import base64
 import dataclasses
 import ipaddress
 import json
+import math
 import posixpath
 import re
 import typing as t
@@ -87,6 +88,8 @@ class Request:
     stage: str = "first"
     leases_ms: Mapping[str, float] = dataclasses.field(default_factory=dict)
     """The longest leader lease with which the node of each member may run: it was started with an earlier file."""
+    heartbeat_ms: float = math.inf
+    """The shortest heartbeat timeout with which any node may run."""
     kept_timings: _timings.KeptTimings | None = None
     extra_peers: Sequence[str] = ()
     overrides: Mapping[str, object] = dataclasses.field(default_factory=dict)
@@ -112,6 +115,12 @@ def has_long_timeouts(request: Request) -> bool:
         return request.kept_timings.has_restart_delay
     heartbeat = _timings.timings(request.round_trip_ms, request.overrides)[_timings.HEARTBEAT]
     return request.stage == "final" and max(request.leases_ms.values(), default=0) > _timings.duration_ms(heartbeat)
+
+
+def has_interim_timeouts(request: Request) -> bool:
+    """Return whether the timeouts change once more, after all nodes have restarted."""
+    lease = _timings.duration_ms(_timings.timings(request.round_trip_ms, request.overrides)[_timings.LEASE])
+    return has_long_timeouts(request) or lease > request.heartbeat_ms
 
 
 def read_arguments(encoded: str) -> list[str]:
@@ -374,7 +383,9 @@ class _Builder:
         elif request.kept_timings:
             timings = dict(request.kept_timings.durations)
         else:
-            timings = _timings.beside_lease(timings, max(request.leases_ms.values(), default=0))
+            timings = _timings.beside_running_nodes(
+                timings, max(request.leases_ms.values(), default=0), request.heartbeat_ms
+            )
         other_members = [member for member in self.members if member is not self.me]
         other_addresses = [multiaddr(member, self.listen) for member in other_members]
         return {

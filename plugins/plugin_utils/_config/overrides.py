@@ -25,6 +25,7 @@ _LISTENER = re.compile(r"/(ip4|ip6)/[^/]+/(tcp|udp)/[0-9]+")
 _PER_HOST = re.compile(
     r"da\.(address|auth_token|signing_addresses|start_height|submit_options)|(log|instrumentation)\..+"
 )
+_SECTIONS = frozenset({"DA", "INSTRUMENTATION", "LOG", "NODE", "P2P", "PRUNING", "RAFT", "RPC", "SIGNER"})
 _RESERVED_VARIABLES = frozenset({ARGUMENTS_VARIABLE, "DB_PATH", "LIBP2P_TCP_REUSEPORT"})
 
 
@@ -112,6 +113,8 @@ def _check_variables(environment: Mapping[str, object]) -> Iterator[Finding]:
             name = str(name).partition("=")[0]
         elif name in _RESERVED_VARIABLES:
             finding, remedy = "is managed by the collection", "remove it"
+        elif name in _SECTIONS:
+            finding, remedy = f"hides the section {name.lower()} of evnode.yaml from the node", "rename it"
         elif not isinstance(value, (str, int, float)) or not str(value).isprintable():
             finding, remedy = "needs a value of one line", "set it to a string or a number"
         else:
@@ -157,6 +160,8 @@ def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str]
                 return f"{shown}, which the node reads as nanoseconds", f"add a unit: {value:g}s"
             if str(value) != str(value).strip() or _effective.seconds(value, key) < 0:
                 return shown, "use a non-negative duration without spaces, such as 500ms or 2s"
+            if key == "node.block_time" and not _effective.seconds(value, key):
+                return shown, "use a positive duration, such as 500ms or 2s"
         elif kind == "bool":
             _effective.boolean(value, key)
         elif kind in ("int", "uint") and (isinstance(value, bool) or int(str(value)) < (0 if kind == "uint" else -1)):
@@ -197,3 +202,8 @@ def check_listen_address(original: Mapping[str, object], override_values: Mappin
         "multiaddress with an IP address and a port"
     )
     return [issue("all", "a P2P multiaddress with an IP address and a port", listen, remedy, message=message)]
+
+
+def without_applied_variables(environment: Mapping[str, object], applied: Mapping[str, str]) -> dict[str, object]:
+    """Leave out the variables that are refused only if they are new."""
+    return {name: value for name, value in environment.items() if name not in _SECTIONS or name not in applied}

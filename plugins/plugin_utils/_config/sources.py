@@ -145,6 +145,13 @@ def desired_settings(run: Run, name: str) -> dict[str, object]:
     return desired(original, inputs_of(run, name, original), run.addresses[name]).settings()
 
 
+def yaml_to_validate(run: Run, name: str) -> bytes:
+    """Return a member's new settings, without the DA token and without an RPC address to connect to."""
+    inputs = inventory_inputs(run, name)
+    overrides = {**inputs.overrides, "rpc.address": "", "da.auth_token": ""}
+    return desired(original_of(run), inputs._replace(overrides=overrides), run.addresses[name]).yaml
+
+
 def after_rollback(run: Run, *, is_invalid: bool = False) -> Snapshot:
     """Return the operator's configuration with which a rollback starts the single sequencer."""
     name, original = run.sequencer, original_of(run)

@@ -178,3 +178,18 @@ def max_rtt_ms(measurements: Iterable[RttMeasurement], default: float = 0.0) -> 
     """Return the largest RTT that ``rtt_info`` measured, or ``default`` if no peer answered."""
     samples = (measurement["max_ms"] for measurement in measurements)
     return max((float(sample) for sample in samples if sample is not None), default=default)
+
+
+def shortest_heartbeat_ms(heartbeat_ms: float, lease_ms: float, *, is_older: bool) -> float:
+    """Return the shortest heartbeat timeout with which a node may run, from the heartbeat and the lease in its file.
+
+    If it ``is_older`` than its file, the lease is the bound: the collection writes none that is longer than the
+    heartbeat of any running node. It chooses no heartbeat below its minimum either.
+    """
+    return max(lease_ms, min(heartbeat_ms, _MIN_TIMINGS_MS[HEARTBEAT])) if is_older else heartbeat_ms
+
+
+def beside_running_nodes(durations: Mapping[str, str], lease_ms: float, heartbeat_ms: float) -> dict[str, str]:
+    """Return the timings that are safe beside the longest lease and the shortest heartbeat of the running nodes."""
+    longer = beside_lease(durations, lease_ms)
+    return {**longer, LEASE: go_duration(min(duration_ms(longer[LEASE]), heartbeat_ms))}

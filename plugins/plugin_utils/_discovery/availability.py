@@ -16,11 +16,13 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._health.in_sync import REPLACE_HINT
+from .._run.chain import ChainFacts
+from .._run.maintenance import in_maintenance, refusal
 from .._run.members import Host, quorum
 from .._run.run import Run
 
-_CLUSTER_ACTIONS = frozenset({"drill", "lead", "rebuild", "restart", "rotate"})
-_WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "restart"})
+_CLUSTER_ACTIONS = frozenset({"drill", "lead", "maintenance", "rebuild", "restart", "rotate"})
+_WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "maintenance", "restart"})
 
 
 def tolerated_members(
@@ -114,3 +116,21 @@ def _cluster_size(hosts: Mapping[str, Host]) -> int:
     """Return the number of members in the newest cluster that any host runs in, 0 if there is none."""
     sizes = [(host.cluster, len(host.membership)) for host in hosts.values() if host.mode == Mode.RAFT]
     return max(sizes, default=(0, 0))[1]
+
+
+def check_maintenance(run: Run, stages: AbstractSet[str], chain: ChainFacts) -> None:
+    """Count the members in maintenance as down, or raise HaError if the action needs them."""
+    names = in_maintenance(run)
+    if not names or run.chain or chain["state"] == "single":
+        return
+    chain["starting"] = [name for name in chain["starting"] if name not in names]
+    chain["outage"] = chain["outage"] or bool(chain["starting"]) or chain["lacks_quorum"]
+    if stages <= _WORK_WITH_MEMBERS_DOWN - {"maintenance"}:
+        chain["down"] = sorted({*chain["down"], *names})
+        size, available = len(run.names), len(run.names) - len(chain["down"])
+        if available <= quorum(size):
+            raise refusal(run, describe_quorum(size, available))
+    is_rollback = "rollback" in stages and not run.settings.get("evnode_rollback_trust")
+    is_rebuilt = "rebuild" in stages and run.settings.get("evnode_rebuild") in names
+    if is_rollback or is_rebuilt or stages & {"drill", "rotate"}:
+        raise refusal(run, "This run needs that member.")

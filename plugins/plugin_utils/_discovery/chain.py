@@ -24,6 +24,7 @@ from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
 from .._run import members as _members
 from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, Cluster, Endpoint, OutdatedSequencer
+from .._run.connection_errors import is_sudo_error
 from .._run.members import Host, hosts_from
 from .._run.request import PREPARE, STAGES
 from .._run.results import unreadable
@@ -52,6 +53,7 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     stages = _stages(run)
     state, outdated = _find_state(hosts, sequencer, stages)
     unread = unreadable(run.results.discovered, "sequencer")
+    _refuse_wrong_access(run, stages, hosts, unread)
     down = _availability.tolerated_members(run, stages, hosts, unread)
     if not down:
         _refuse_unread_members(run, stages, unread, hosts)
@@ -74,6 +76,7 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
         for name in run.names
     }
     chain["starting"] = _members_to_start(chain["state"], [name for name in run.names if name not in down], profiles)
+    _availability.check_maintenance(run, stages, chain)
     _add_recorded_peer_ids(run, stages, chain, has_cluster=state in ("committed", "cluster"))
     if chain["state"] in ("single", "regroup"):
         chain["joining"] = [name for name in run.joiners if name not in chain["raft_members"]]
@@ -281,12 +284,31 @@ def _refuse_finalizing_other_members(run: Run, stages: AbstractSet[str], chain: 
         )
 
 
+def _refuse_wrong_access(
+    run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], unread: Mapping[str, str]
+) -> None:
+    """Refuse two mistakes that would look like lost hosts. Preflight has checks of its own for them."""
+    if run.chain or stages & {"preflight", "status"}:
+        return
+    locked = {name: reason for name, reason in unread.items() if is_sudo_error(reason)}
+    if locked and not run.settings.get("evnode_rollback_trust"):
+        raise HaError(
+            f"Ansible cannot become root on {', '.join(locked)}: {min(locked.values())}. Nothing was changed."
+        )
+    units = sorted({unit for units in run.results.parts("host", "member_units").values() for unit in units})
+    if units and all(host.mode == Mode.ABSENT for name, host in hosts.items() if name not in unread):
+        raise HaError(
+            f"No host has the unit {run.settings.get('evnode_service')}, but they are members of a cluster with the "
+            f"unit {' or '.join(units)}. Correct evnode_service. Nothing was changed."
+        )
+
+
 def _refuse_unread_members(
     run: Run, stages: AbstractSet[str], unread: Mapping[str, str], hosts: Mapping[str, Host]
 ) -> None:
     # Preflight has a result for each such member, and status and rollback work without it. If the chain is read again
     # within a run, the run continues with the members that could be read.
-    if run.chain or stages & {"preflight", "status", "rollback"}:
+    if run.chain or stages & {"preflight", "status", "rollback", "resume"}:
         return
     if unread:
         reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
@@ -301,7 +323,7 @@ def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: str) -> N
     """Refuse an action that needs a cluster if there is none. The message must not suggest a migration as the fix."""
     if state != "single" or run.chain:
         return
-    actions = stages & {"backup", "lead", "restart", "drill", "rebuild"}
+    actions = stages & {"backup", "lead", "restart", "drill", "rebuild", "maintenance"}
     if not actions and stages <= {"verify", "finalize"} and not run.variable("ansible_check_mode"):
         actions = stages
     if actions:

@@ -21,7 +21,7 @@ from .._run.running_nodes import profiles_of
 RESTART_PENDING = "restart-pending"
 
 
-def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
     """Yield the reasons of the Raft members. Other runs than ``status`` have listed drift and changes themselves."""
     members = {name: status for name, status in statuses.items() if status["mode"] == Mode.RAFT}
     if not members:
@@ -35,14 +35,17 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | No
     is_partly_applied = any(not state["changes"] for state in states.values())
     for name, state in states.items():
         changes = "; ".join(state["changes"])
-        if changes and is_partly_applied:
+        if changes and is_partly_applied and name == producer:  # as after every run without tags
+            yield Finding(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {changes}.", restart)
+        elif changes and is_partly_applied:
             message = f"{name} lacks changes from the inventory, while other members are up to date: {changes}."
             yield Finding("config-outdated", DEGRADED, name, message, restart)
         elif changes and is_status:
             message = f"Changes from the inventory are not applied yet: {changes}."
             yield Finding("config-not-applied", NOTICE, name, message, restart)
     for name, status in members.items():
-        yield from _pending_restart(name, status, states.get(name), restart)
+        if not (name == producer and is_partly_applied and name in states and states[name]["changes"]):
+            yield from _pending_restart(name, status, states.get(name), restart)
     if not is_status:
         return
     for name, state in states.items():

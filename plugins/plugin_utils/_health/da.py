@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Mapping
+import math
+from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
@@ -23,6 +24,7 @@ from .da_access import DA_ACCESS, MANUAL, access_problem
 MIN_SUBMIT_TIMEOUT_S = 60.0
 # For a node that lacks the blocks whose times would give the lag.
 _MAX_LAG_BLOCKS = 600
+_NORMAL_LAG_S = 15.0
 _APPLY = "in this member's evnode_config_overrides, then run --tags restart"
 
 DA_NOT_PUBLISHING = declare_rule(
@@ -43,7 +45,7 @@ DA_INCLUDED_BEHIND = declare_rule(
     WARN,
     why="A member prunes and finalizes blocks only up to its DA-included height, which ev-node can stop advancing.",
     evidence="the time span of the submitted blocks that the member has not seen included. The limit is twice that "
-    "of `da-not-publishing`.",
+    "of `da-not-publishing`. A height that rises within 8 s is catching up, and is not reported.",
     remedy=f"see {MANUAL}#frozen-included-height",
 )
 DA_UNREAD = declare_rule(
@@ -103,7 +105,7 @@ def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_
         yield DA_NOT_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}", message=message)
     elif is_producer:
         yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
-    if is_inclusion_behind(da, settings):
+    if is_frozen(da, settings):
         yield _included_behind(name, status, da)
 
 
@@ -120,6 +122,22 @@ def is_inclusion_behind(progress: DaProgress, settings: Mapping[str, object]) ->
     return _exceeds(progress["include_lag_s"], progress["submitted"] - progress["included"], timeout_s)
 
 
+def is_frozen(status: DaStatus, settings: Mapping[str, object]) -> bool:
+    return is_inclusion_behind(status, settings) and not status.get("is_advancing")
+
+
+def inclusion_lag_s(status: Status | None) -> float:
+    """Return how far a member's DA-included height lags. A few seconds are normal, and count as none."""
+    da = status["da"] if status else None
+    lag_s = math.inf if not da or da["include_lag_s"] is None else da["include_lag_s"]
+    return lag_s if lag_s > _NORMAL_LAG_S else 0.0
+
+
+def rank_successors(names: Sequence[str], statuses: Mapping[str, Status]) -> list[str]:
+    """Return the members by their inclusion lag. A leader does not read the DA layer, so it never catches up."""
+    return sorted(names, key=lambda name: inclusion_lag_s(statuses.get(name)))
+
+
 def _exceeds(lag_s: float | None, blocks: int, timeout_s: float) -> bool:
     return blocks > _MAX_LAG_BLOCKS if lag_s is None else lag_s > timeout_s
 
@@ -133,16 +151,12 @@ def describe_inclusion_lag(progress: DaProgress) -> str:
 
 
 def _included_behind(name: str, status: Status, da: DaStatus) -> Finding:
-    message = f"This member's {describe_inclusion_lag(da)}. It neither prunes nor finalizes the blocks after it"
+    message = f"This member's {describe_inclusion_lag(da)}, and frozen. It neither prunes nor finalizes later blocks"
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:
         remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
     else:
-        # Only a follower reads the DA layer, and the leader restarts as one.
-        start = da["included_da_height"]
-        # Without a start height, the node may resume after the DA height that it has missed.
-        repair = f"set da.start_height: {start} {_APPLY}" if start else f"run --tags restart -e evnode_restart={name}"
-        remedy = f"if that height is not advancing, {repair}. {see}"
+        remedy = f"run --tags restart -e evnode_repair_da=true. {see}"
     expected = f"a DA-included height near {da['submitted']}"
     return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)
 
@@ -184,6 +198,8 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             if result.severity == WARN:
                 yield Finding(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
         da = status["da"]
+        if status["raft"] and da and da.get("is_advancing") and is_inclusion_behind(da, settings):
+            yield Finding("da-catching-up", NOTICE, name, f"Its {describe_inclusion_lag(da)}, and rising.", "")
         if status["raft"] and da and da["included"] and not is_inclusion_behind(da, settings):
             caught_up.append(name)
     if pinned := [name for name in caught_up if _overrides(run, name).get("da.start_height")]:

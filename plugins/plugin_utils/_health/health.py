@@ -23,13 +23,14 @@ from . import table as status_table
 from .clients import client_reasons
 from .config import RESTART_PENDING, config_reasons
 from .da import health_reasons
-from .in_sync import MEMBER_SILENT, STOPPED
+from .in_sync import DISK_FULL, MEMBER_SILENT, STOPPED
 from .member import member_problem, other_hosts
-from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, Hosts, Production, production
+from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
+_LOW_BYTES = 2 << 30
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
 
@@ -66,9 +67,26 @@ def backup_jobs(run: Run, statuses: Mapping[str, Status], _producer: str | None)
         yield Finding("backup-jobs", NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")
 
 
+def unknown_settings(run: Run, _statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    for name in run.settings.unknown:
+        message = f"{name} is in the inventory, but is not a setting of this collection, so it is ignored."
+        yield Finding("unknown-setting", NOTICE, ALL, message, "Correct its name, or remove it.")
+
+
+def low_disks(_run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    """Members grow at the same rate, so equal disks fill up together. A node that has failed has its own finding."""
+    for name, status in statuses.items():
+        disk = status.get("disk")
+        if disk and status["height"] and not status["crashes"] and disk["free"] < min(_LOW_BYTES, disk["total"] / 20):
+            message = f"The disk with {disk['path']} has only {disk['free'] >> 20} MiB free."
+            yield Finding(DISK_FULL, DEGRADED, name, message, "Free space or enlarge that disk, before the node fails.")
+
+
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     backup_jobs,
+    unknown_settings,
+    low_disks,
     protection_reasons,
     health_reasons,
     config_reasons,
@@ -118,6 +136,8 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
         *other_hosts(hosts, blocks.members, blocks.producer, migrate),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
+    if find_other_units(hosts.statuses):
+        findings = [finding for finding in findings if finding.id in (WRONG_UNIT, "unknown-setting")]
     findings.sort(key=lambda finding: list(_LABELS).index(finding.severity))
     reasons = [finding.as_reason() for finding in findings]
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
@@ -126,7 +146,9 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
     if blocks.is_running and blocks.members:
         spare = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
-        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are in sync, and {spare}.")
+        is_unknown = any(finding.id == "no-sudo" for finding in findings)
+        ending = "known to be in sync" if is_unknown else f"in sync, and {spare}"
+        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are {ending}.")
     rows = status_table.member_rows({name: hosts.statuses.get(name) or hosts.unread[name] for name in run.names})
     for row in rows:
         own = [entry for entry in reasons if entry["member"] == row["member"]]
@@ -155,7 +177,7 @@ def _describe_production(blocks: Production, newest: Status | None, *, was_down:
     causes = {entry.id for entry in blocks.findings}
     if SPLIT_BRAIN in causes:
         return "More than one node produces blocks (split brain)."
-    if UNKNOWN in causes:
+    if causes & {UNKNOWN, WRONG_UNIT}:
         return "It is unknown whether blocks are being produced."
     height, age_s = (newest["height"], block_age_s(newest)) if newest else (None, None)
     block = f"height {height}" + ("" if age_s is None else f", {max(age_s, 0):.0f} s old")

@@ -9,19 +9,30 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 from collections.abc import Collection, Mapping
 
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import BLOCK, DEGRADED, OK, Finding, declare_rule
+from .._run.maintenance import resume_command
 from .._run.running_nodes import MAX_LAG, block_age_s, block_times, height_of
 
 # A block that was produced this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
 REPLACE_HINT = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 CHECK_JOURNAL = "Check the node's journal on that host."
-STOPPED = "member-stopped"
+STOPPED, MAINTENANCE, DISK_FULL = "member-stopped", "maintenance", "disk-full"
+_FULL_BYTES = 64 << 20
+# By the texts in which ev-node, Go and the kernel report each cause.
+_REMEDIES = (
+    ("address already in use", "Stop the other process on that port, which 'ss -ltnp' shows."),
+    ("passphrase|decrypt|signer", "Restore that file from another member, readable by the node's account."),
+    ("permission denied|no such file|Failed at step", "Restore that path, and the access of the node's account to it."),
+    ("out of memory|OOM killer", "Give the host or the unit more memory."),
+    ("config|flag|malformed|invalid argument", "Correct that setting in the inventory, and apply it: {restart}."),
+)
 NOT_RESPONDING = "does not respond as a Raft member"
 
 MEMBER_SILENT = declare_rule(
@@ -148,27 +159,59 @@ def _unit_problem(name: str, status: Status, commands: Mapping[str, str]) -> Fin
         return _finding(NOT_JOINED.id, name, "has no node", message, REPLACE_HINT)
     if status["mode"] not in (Mode.RAFT, None) or status["raft"] is False:
         return not_joined(name, commands)
+    if "maintenance" in status and status["maintenance"]["is_on"] and not status["unit_active"]:
+        return maintenance_finding(name, commands)
+    is_down = status["crashes"] or status["unit_active"] is False or status["height"] is None
+    if is_down and (disk := status.get("disk")) and disk["free"] < min(_FULL_BYTES, disk["total"] / 100):
+        message = f"{name} is down, and the disk with {disk['path']} is full.{quote_last_error(status)}"
+        remedy = (
+            f"Free space or enlarge that disk. If the node does not start by itself then, run {commands['migrate']}"
+        )
+        return _finding(DISK_FULL, name, "its disk is full", message, remedy)
     if cause := status["reasons"].get("start"):
         remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
         return _finding("cannot-start", name, "cannot start", f"{name} cannot start: {cause.rstrip('.')}.", remedy)
     if status["crashes"]:
         message = f"{name} is in a crash loop: its node has crashed {status['crashes']} times in a row."
-        remedy = f"{CHECK_JOURNAL} If its data is damaged, run {rebuild} (see docs/troubleshoot/outage.md#crash-loop)"
-        return _finding(CRASH_LOOP.id, name, "in a crash loop", message, remedy)
+        remedy = f"{_remedy_for_error(status, commands)} If its data is damaged, run {rebuild}"
+        see = "(see docs/troubleshoot/outage.md#crash-loop)"
+        return _finding(CRASH_LOOP.id, name, "in a crash loop", message + quote_last_error(status), f"{remedy} {see}")
     if status["unit_active"] is False:
-        remedy = f"{CHECK_JOURNAL} To start it, run {commands['migrate']}"
-        return _finding(STOPPED, name, NOT_RESPONDING, f"{name} is stopped.", remedy)
+        remedy = f"{_remedy_for_error(status, commands)} To start it, run {commands['migrate']}"
+        return _finding(STOPPED, name, NOT_RESPONDING, f"{name} is stopped.{quote_last_error(status)}", remedy)
     return None
+
+
+def maintenance_finding(name: str, commands: Mapping[str, str]) -> Finding:
+    remedy = f"To end it, run {resume_command(commands, name)}"
+    return _finding(MAINTENANCE, name, "in maintenance", f"{name} is stopped for maintenance.", remedy)
+
+
+def quote_last_error(status: Status) -> str:
+    return f' Its last error: "{status["last_error"]}".' if status.get("last_error") else ""
+
+
+def _remedy_for_error(status: Status, commands: Mapping[str, str]) -> str:
+    if "execution" in status["reasons"]:
+        return "Its execution client does not respond: start that first."
+    error = status.get("last_error") or ""
+    remedy = next((remedy for pattern, remedy in _REMEDIES if re.search(pattern, error)), CHECK_JOURNAL)
+    return remedy.format(restart=commands["restart"])
 
 
 def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:
     height, index, errors = status["height"], status["raft_index"], status["reasons"]
     check_port = f"Check that the other members reach its Raft port. {CHECK_JOURNAL}"
+    client, stored = status["execution"], status["stored_height"] or tip.height
+    if client and stored - client["height"] > MAX_LAG and status.get("is_replaying"):
+        message = f"{name} is replaying blocks to its execution client, which is at {client['height']} of {stored}."
+        return _finding("execution-replaying", name, "replaying blocks", message, "Wait, and do not restart it.")
     if height is None and index is not None:
         message = f"{name} is running, but has not found a leader yet."
         return _finding(MEMBER_SILENT.id, name, NOT_RESPONDING, message, check_port)
     if height is None or status["raft"] is None:
         message = f"{name} does not respond: {errors.get('height') or errors.get('raft', 'no answer')}."
+        message += quote_last_error(status)
         return _finding(MEMBER_SILENT.id, name, NOT_RESPONDING, message, CHECK_JOURNAL)
     if index is None:
         cause = f": {errors['raft_index']}" if "raft_index" in errors else ""

@@ -10,14 +10,25 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, NOTICE, Finding
+from .._run.connection_errors import is_sudo_error
 from .._run.results import UnreadableHost
 from .._run.running_nodes import profiles_of
-from .in_sync import CHECK_JOURNAL, REPLACE_HINT, client_problem, not_joined, tip_before, why_not_in_sync
+from .in_sync import (
+    CHECK_JOURNAL,
+    REPLACE_HINT,
+    client_problem,
+    maintenance_finding,
+    not_joined,
+    tip_before,
+    why_not_in_sync,
+)
 from .production import Hosts
 
 
 def member_problem(hosts: Hosts, name: str, commands: Mapping[str, str]) -> Finding | None:
     """Return the main reason why a Raft member does not count towards the fault tolerance; None if it is in sync."""
+    if name in hosts.unread and name in hosts.in_maintenance:
+        return maintenance_finding(name, commands)
     if name in hosts.unread:
         return _unread(name, hosts.unread[name], DEGRADED, f"Check the host and the network. {REPLACE_HINT}")
     if name not in hosts.statuses:
@@ -54,6 +65,8 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
 
 def _unread(name: str, host: UnreadableHost, severity: str, remedy: str) -> Finding:
     why = host.error.rstrip(". ")
+    if is_sudo_error(why):
+        return Finding("no-sudo", severity, name, f"Ansible cannot become root, so its state is unknown: {why}.", "")
     return Finding("unreachable", severity, name, f"{name} could not be queried: {why}.", remedy)
 
 

@@ -12,13 +12,17 @@ from collections.abc import Iterator, Mapping, Sequence
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, NOTICE, Finding
+from .._run.connection_errors import is_sudo_error
+from .._run.maintenance import list_in_maintenance
 from .._run.members import quorum
 from .._run.results import UnreadableHost
-from .._run.running_nodes import block_age_s, has_recent_block, is_aggregator, profiles_of
+from .._run.running_nodes import MAX_CLOCK_OFFSET_S, block_age_s, has_recent_block, is_aggregator, profiles_of
 from . import stranded_blocks
+from .in_sync import quote_last_error
 from .strays import describe_process, describe_strays, possible_producers
 
 SPLIT_BRAIN, UNKNOWN, STRANDED = "split-brain", "production-unknown", "blocks-stranded"
+WRONG_UNIT = "wrong-unit"
 _OUTAGE = "docs/troubleshoot/outage.md"
 
 
@@ -35,6 +39,11 @@ class Hosts(t.NamedTuple):
     sequencer: str
     raft_members: Sequence[str]
 
+    @property
+    def in_maintenance(self) -> list[str]:
+        readings = {name: status["maintenance"] for name, status in self.statuses.items() if "maintenance" in status}
+        return list_in_maintenance(self.raft_members, readings)
+
 
 class Production(t.NamedTuple):
     """``producer``: the host that is producing blocks, None if there is none or only its blocks were seen.
@@ -50,6 +59,9 @@ class Production(t.NamedTuple):
 
 def production(hosts: Hosts, migrate: str) -> Production:
     """Judge block production by the blocks themselves. ``migrate``: the command that starts stopped members."""
+    if units := find_other_units(hosts.statuses):
+        message = f"No host has the unit in evnode_service, but they are members of a cluster with the unit {units}."
+        return Production(False, None, [], [Finding(WRONG_UNIT, DOWN, ALL, message, f"Set evnode_service: {units}")])
     without_unit = sequencer_without_unit(hosts.statuses)
     alone = sorted({*_single_sequencers(hosts), *filter(None, [without_unit])})
     members = [] if alone else hosts.raft_members
@@ -73,6 +85,16 @@ def production(hosts: Hosts, migrate: str) -> Production:
         remedy = "Check that the inventory lists every member, and that all of them are reachable."
         return Production(True, None, members, [Finding("producer-unknown", DEGRADED, ALL, message, remedy), *findings])
     return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, migrate), *findings])
+
+
+def find_other_units(statuses: Mapping[str, Status]) -> str | None:
+    """Return the units of the hosts' clusters if evnode_service names none, and no sequencer runs outside systemd."""
+    for status in statuses.values():
+        if status["mode"] != Mode.ABSENT or any(stray["runs_as"] != "unit" for stray in possible_producers(status)):
+            return None
+    return (
+        " or ".join(sorted({unit for status in statuses.values() for unit in status.get("member_units", ())})) or None
+    )
 
 
 def sequencer_without_unit(statuses: Mapping[str, Status]) -> str | None:
@@ -170,7 +192,9 @@ def _has_recent_block(hosts: Hosts, name: str) -> bool:
     # A node outside of its unit, or with a pending restart, may be in lazy mode whatever the files say. It reports that
     # it is ready as long as it keeps its own schedule.
     is_uncertain = not any(intervals) or (name in profiles and profiles[name]["restart"]) or not status["unit_active"]
-    return has_recent_block(status, max(intervals, default=1.0)) or bool(is_uncertain and status["ready"])
+    return has_recent_block(status, max(intervals, default=1.0)) or bool(
+        is_uncertain and status["ready"] and (block_age_s(status) or 0) >= -MAX_CLOCK_OFFSET_S
+    )
 
 
 def _is_producing(hosts: Hosts, name: str) -> bool:
@@ -183,6 +207,10 @@ def _is_producing(hosts: Hosts, name: str) -> bool:
 
 def _stalled(name: str, status: Status) -> Finding:
     role = "the leader" if status["leader"] else "the single sequencer"
+    if (ahead_s := -(block_age_s(status) or 0)) > MAX_CLOCK_OFFSET_S:
+        message = f"Block {status['height']} has a time {ahead_s:.0f} s in the future, and {role} waits for it."
+        remedy = f"Check NTP on all members. Block production resumes by itself in {ahead_s:.0f} s."
+        return Finding("block-in-future", DOWN, name, message, remedy)
     if status["height"] is None:
         finding = f"its node does not respond: {status['reasons'].get('height', 'no answer')}"
     else:
@@ -190,7 +218,7 @@ def _stalled(name: str, status: Status) -> Finding:
         age = "" if age_s is None else f", which is {age_s:.0f} s old"
         finding = f"it has produced no block after {status['height']}{age}"
     remedy = f"Check the node's journal. See {_OUTAGE}#leader-produces-no-blocks"
-    return Finding("no-block", DOWN, name, f"{name} is {role}, but {finding}.", remedy)
+    return Finding("no-block", DOWN, name, f"{name} is {role}, but {finding}.{quote_last_error(status)}", remedy)
 
 
 def _stranded(hosts: Hosts, members: Sequence[str]) -> Finding | None:
@@ -239,8 +267,9 @@ def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
     size, running = len(hosts.raft_members), len(_running_members(hosts))
     has_node = any(status["unit_active"] for status in hosts.statuses.values())
     if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
+        is_locked_out = all(is_sudo_error(host.error) for host in hosts.unread.values())
         message = "No running node could be queried, so it is unknown whether blocks are being produced."
-        return Finding(UNKNOWN, DOWN, ALL, message, "Make the hosts reachable.")
+        return Finding(UNKNOWN, DOWN, ALL, message, "" if is_locked_out else "Make the hosts reachable.")
     if not size:
         if hosts.sequencer in hosts.unread:
             remedy = f"Bring {hosts.sequencer} back, and check its node."
@@ -252,7 +281,9 @@ def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
         remedy = f"Check that the members reach each other on the Raft port. See {_OUTAGE}#no-leader"
         return Finding("no-leader", DOWN, ALL, message, remedy)
     message = f"Only {running} of {size} members {'is' if running == 1 else 'are'} known to run, and a quorum is "
-    if any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
+    if hosts.in_maintenance and set(hosts.statuses) <= {*_running_members(hosts), *hosts.in_maintenance}:
+        remedy = f"End the maintenance of {' or '.join(hosts.in_maintenance)}, or bring the other hosts back."
+    elif any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
         remedy = f"To start the stopped members and restore files that another tool has changed, run {migrate}"
     else:
         remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 import typing as t
+from collections.abc import Mapping
 from pathlib import Path
 
 from ...module_utils._system.errors import HaError
@@ -20,6 +21,8 @@ from .._run.vault import Verbatim
 from . import table as status_table
 from .clients import describe_client_path
 from .health import Health, format_reasons, health, read_hosts
+from .leader_history import describe_leader_changes
+from .monitoring import monitoring_files
 from .production import SPLIT_BRAIN, Hosts
 from .protections import MissingProtection, missing_protections
 
@@ -42,6 +45,7 @@ class RunSummary(_ClosingRequired, total=False):
     missing_protections: t.Sequence[MissingProtection]
     status_table: t.Sequence[str]
     status_file: Verbatim[str]
+    monitoring: Verbatim[Mapping[str, str]]
     stats: Statistics
 
 
@@ -73,9 +77,12 @@ def summarize_run(run: Run) -> RunSummary:
         "failure": _failure(run, state),
         "stats": {**_statistics(run, state, summary), "evnode_missing_protections": missing},
     }
+    if not _is_read_only(run) and (files := monitoring_files(run, hosts.statuses)):
+        result["monitoring"] = files
     if is_status:
         result["status_table"] = [
             *status_table.table(state["members"]),
+            *describe_leader_changes(hosts.statuses, state["producer"]),
             *_peers_line(peers),
             *describe_client_path(hosts.statuses),
         ]
@@ -170,21 +177,25 @@ def _statistics(run: Run, state: Health, summary: str) -> Statistics:
 
 
 def write_status_file(path: str, health: Health) -> None:
-    """Replace the file in one step, so that a reader never sees a part of it. Raises HaError."""
+    write_file(path, json.dumps(health, indent=1) + "\n", "evnode_status_file")
+
+
+def write_file(path: str, text: str, setting: str) -> None:
+    """Replace a file in one step, so that a reader never sees a part of it. Raises HaError."""
     target = Path(os.path.expanduser(path)).resolve()
     if target.exists() and not target.is_file():
-        raise HaError(f"evnode_status_file is {path}, which is not a regular file. Set it to the path of a file.")
+        raise HaError(f"{setting} leads to {path}, which is not a regular file. Set it to another path.")
     temporary = target.with_name(f".{target.name}.{os.getpid()}")
     try:
         with temporary.open("x", encoding="utf-8") as file:
             try:
-                file.write(json.dumps(health, indent=1) + "\n")
+                file.write(text)
                 file.flush()
                 temporary.replace(target)
             finally:
                 temporary.unlink(missing_ok=True)
     except OSError as exc:
         raise HaError(
-            f"The status could not be written to {target}: {exc.strerror}. Set evnode_status_file to a path in a "
-            "writable directory on the controller."
+            f"{target} could not be written: {exc.strerror}. Set {setting} to a path in a writable directory on the "
+            "controller."
         ) from exc

@@ -9,13 +9,14 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
+from ...module_utils._system.host_port import host_of
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._run.addresses import is_address
 from .._run.chain import StatusRow
 from .._run.results import UnreadableHost, only_readable
-from .._run.running_nodes import block_age_s, height_of, is_aggregator
-from .production import sequencer_without_unit
+from .._run.running_nodes import block_age_s, height_of, is_aggregator, profiles_of
+from .production import find_other_units, sequencer_without_unit
 
 _COLUMNS = (
     "member", "role", "height", "behind", "block_age", "raft_index", "client", "unit", "since", "version", "restart",
@@ -40,7 +41,7 @@ def member_rows(results: Mapping[str, Status | UnreadableHost]) -> list[StatusRo
     statuses = only_readable(results)
     tip = max(map(height_of, statuses.values()), default=0)
     rows = {name: _row(name, statuses[name], tip) if name in statuses else _empty_row(name) for name in results}
-    if without_unit := sequencer_without_unit(statuses):
+    if not find_other_units(statuses) and (without_unit := sequencer_without_unit(statuses)):
         rows[without_unit]["role"] = _ROLES["single"]
     return list(rows.values())
 
@@ -80,7 +81,7 @@ def _row(name: str, status: Status, tip: int) -> StatusRow:
         "raft_index": status["raft_index"],
         "client": status["execution"]["height"] if status["execution"] else None,
         "unit": _UNIT[status["unit_active"]],
-        "since": None if status["unit_since_s"] is None else _format_duration(status["unit_since_s"]),
+        "since": None if status["unit_since_s"] is None else format_duration(status["unit_since_s"]),
         "version": status["version"],
         "da_access": da["access"]["result"] if da and "access" in da else None,
         # A full node does not learn what the leader has submitted: only Raft replicates that.
@@ -98,12 +99,14 @@ def rounded_age_s(status: Status) -> float | None:
 def _role(status: Status) -> str | None:
     if status["leader"] is not None:
         return "leader" if status["leader"] else "follower"
+    if "maintenance" in status and status["maintenance"]["is_on"]:
+        return "maintenance"
     if status["mode"] == Mode.UNMANAGED and is_aggregator(status.get("profile")) is False:
         return _ROLES[Mode.FOLLOWER if status["height"] is not None else Mode.ABSENT]
     return _ROLES.get(status["mode"] or "")
 
 
-def _format_duration(seconds: float) -> str:
+def format_duration(seconds: float) -> str:
     """Return a duration in its largest fitting unit."""
     for size, name in ((86400, "days"), (3600, "h"), (60, "min")):
         if seconds >= 2 * size:
@@ -116,18 +119,21 @@ def table(rows: Sequence[StatusRow]) -> list[str]:
     values: list[dict[str, object]] = [
         {
             **row,
-            "block_age": None if row["block_age_s"] is None else _format_duration(row["block_age_s"]),
+            "block_age": None if row["block_age_s"] is None else format_duration(row["block_age_s"]),
             "restart": "pending" if row["restart_pending"] else None,
             **{f"{kind}_service": version for kind, version in row["services"].items()},
         }
         for row in rows
     ]
     has_da = any(row.get("da_submitted") is not None for row in values)
-    has_services = any(row["services"] for row in rows)
+    versions = {", ".join(map(" ".join, row["services"].items())) for row in rows} - {""}
+    services = (
+        ["", *_format(values, _SERVICE_COLUMNS)] if len(versions) > 1 else [f"Services: {each}" for each in versions]
+    )
     return [
         *_format(values, _COLUMNS),
         *(["", *_format(values, _DA_COLUMNS)] if has_da else []),
-        *(["", *_format(values, _SERVICE_COLUMNS)] if has_services else []),
+        *services,
     ]
 
 
@@ -142,7 +148,7 @@ def _format(values: Sequence[Mapping[str, object]], columns: Sequence[str]) -> l
 def full_node_peers(statuses: Mapping[str, Status], addresses: Mapping[str, str]) -> str:
     """Return the value of ``p2p.peers`` for the chain's other full nodes, empty if no node can serve them.
 
-    It lists the cluster members that respond, or the single sequencer.
+    It lists the single sequencer, or all members. Those that do not respond are taken from the others' peers.
     """
     producers = {
         name: status
@@ -159,4 +165,12 @@ def full_node_peers(statuses: Mapping[str, Status], addresses: Mapping[str, str]
         address = addresses[name]
         kind = "dns" if not is_address(address) else "ip6" if ":" in address else "ip4"
         peers.append(f"/{kind}/{address}{transport[1]}/p2p/{peer_id}")
+    for profile in profiles_of(statuses).values() if any(status["raft"] for status in producers.values()) else ():
+        for host in map(host_of, profile["membership"].values()):
+            # Members are listed before any full node on the same host.
+            recorded = next((peer for peer in profile["p2p_peers"] if peer.split("/")[2:3] == [host]), None)
+            if recorded and not any(
+                peer.endswith(recorded.rpartition("/")[2]) or f"/{host}/" in peer for peer in peers
+            ):
+                peers.append(recorded)
     return ",".join(peers)

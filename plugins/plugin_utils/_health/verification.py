@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._types.status import LastBlock, Receipt, Status
 from .._findings.finding import CheckTable, Finding, format_table, is_blocked, sort_by_severity
 from .._run.chain import Statistics, StatusRow
+from .._run.maintenance import in_maintenance
 from .._run.members import quorum
 from .._run.results import only_readable
 from .._run.run import Run
@@ -34,8 +35,9 @@ class VerifyResult(CheckTable):
 
 
 def without_members_down(run: Run, results: Sequence[Finding]) -> list[Finding]:
-    """Leave out that members do not respond if a rolling restart has worked without them, and has reported that."""
-    down = (run.results.get("restart_scope", run.sequencer) or {}).get("down") or []
+    """Leave out that members do not respond if a rolling restart has worked without them, or in maintenance."""
+    down = {name for names in run.results.parts("restart_scope", "down").values() for name in names}
+    down |= set(in_maintenance(run))
     return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]
 
 

@@ -10,7 +10,9 @@ import typing as t
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
+from .._health.da import inclusion_lag_s, rank_successors
 from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
+from .._run.maintenance import in_maintenance
 from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import find_leaders, find_raft_nodes
@@ -74,7 +76,7 @@ def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
 
     The old leader's node exits, so a quorum of the other members must be in sync.
     """
-    successor, quorum = run.settings.successor, run.chain["cluster"]["quorum"]
+    successor, quorum = run.values.get("successor") or run.settings.successor, run.chain["cluster"]["quorum"]
     (in_sync, lagging), leader = split_by_sync(run), find_leader(run)
     peers_in_sync = [name for name in in_sync if name != leader]
     if successor != leader and (successor in lagging or len(peers_in_sync) < quorum):
@@ -130,7 +132,7 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
             f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
             f"{describe_lag(lagging)}. {REPLACE_HINT}"
         )
-    return {"in_sync": in_sync}
+    return {"in_sync": in_sync, "successor": rank_successors(in_sync, run.results.statuses("reference"))[0]}
 
 
 def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
@@ -153,3 +155,34 @@ def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
 
 def describe_lag(lagging: Mapping[str, str]) -> str:
     return ", ".join(f"{name} ({lag})" for name, lag in lagging.items())
+
+
+def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
+    """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help.
+
+    A single sequencer never reads the DA layer, so it would wait forever for what another leader has submitted last.
+    """
+    lag_s = inclusion_lag_s(run.results.statuses("reference").get(run.sequencer))
+    _in_sync, lagging = split_by_sync(run)
+    leaders = find_leaders(run.results.statuses("current"))
+    if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
+        return {}
+    return {"leader": leaders[0], "successor": run.sequencer}
+
+
+def check_maintenance_stop(run: Run) -> Verbatim[SyncCheck]:
+    """Return the ``successor`` if the member leads. Raises HaError if its stop would cost the quorum."""
+    member, quorum = run.settings.get("evnode_maintenance"), run.chain["cluster"]["quorum"]
+    if member in run.chain["unread"]:
+        raise HaError(f"{member} {run.chain['unread'][member]}. Make it reachable first. Nothing was changed.")
+    if member in in_maintenance(run):
+        return {}
+    in_sync, lagging = split_by_sync(run)
+    others = [name for name in in_sync if name != member]
+    if len(others) < quorum:
+        lagging.pop(member, None)
+        raise HaError(
+            f"Stopping {member} would leave no quorum: {quorum} other members must be in sync. Not in sync: "
+            f"{describe_lag(lagging)}. Nothing was changed. Fix these members, and run again."
+        )
+    return {"successor": rank_successors(others, run.results.statuses("reference"))[0]}

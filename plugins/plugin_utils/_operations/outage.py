@@ -100,7 +100,7 @@ def _why_stopped(report: Report, reports: Sequence[Report]) -> str:
     if report.mode != Mode.RAFT:
         return f"is in mode {report.mode}"
     if report.obstacles:
-        return f"has {' and '.join(report.obstacles)}"
+        return f"has {' and '.join(report.obstacles)}".replace("=NAME", f"={report.name}")
     return next(_outdated_reasons(report, reports), "")
 
 

@@ -14,10 +14,11 @@ from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
 from .._discovery.availability import describe_quorum
 from .._findings.finding import BLOCK, format_table
-from .._health.da import da_readings
+from .._health.da import da_readings, is_frozen, node_settings, rank_successors
 from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
 from .._plan.downtime import leader_restart_downtime
+from .._run.maintenance import in_maintenance
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
@@ -29,16 +30,26 @@ _REBOOT = "evnode_reboot is set"
 class RestartScope(t.TypedDict):
     """``selected``: members that the run may restart. ``requested``: those that it restarts even without a change.
 
-    ``down``: members that are unreadable or stopped, and that the run works without.
+    ``down``: members that are unreadable or stopped, and that the run works without. ``frozen``: members whose
+    DA-included height it repairs, with the DA height from which each has to read.
     """
 
     selected: t.Sequence[str]
     requested: t.Sequence[str]
     down: t.Sequence[str]
+    frozen: t.Mapping[str, int]
 
 
 class RestartOrder(t.TypedDict):
+    """``changed_members`` get new settings. ``canary``: the one that leads with them before the leader gets them.
+
+    ``written_first``: members whose files need not wait for their turn.
+    """
+
     order: Verbatim[t.Sequence[str]]
+    changed_members: Verbatim[t.Sequence[str]]
+    canary: Verbatim[str | None]
+    written_first: Verbatim[t.Sequence[str]]
     steps: t.Sequence[str]
 
 
@@ -53,6 +64,14 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
     """
     chain, raft_nodes = run.chain, find_raft_nodes(run.results.statuses("before"))
     unreadable = list(chain["down"])
+    if run.variable("restart_only_followers"):
+        leaders = find_leaders(run.results.statuses("before"))
+        return {
+            "selected": [name for name in run.names if name not in leaders],
+            "down": [],
+            "requested": [],
+            "frozen": {},
+        }
     setting = run.settings.get("evnode_restart")
     named = [] if _ALL in setting else setting
     stopped = [name for name in run.names if name not in unreadable and name not in raft_nodes]
@@ -72,7 +91,19 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
             f"Members are down: {', '.join(down)}. {describe_quorum(len(run.names), available)} Nothing was "
             f"changed. {REPLACE_HINT}. {start}"
         )
-    return {"selected": selected, "down": down, "requested": selected if setting else []}
+    frozen = _find_frozen(run, selected, is_named=bool(setting)) if run.settings.get("evnode_repair_da") else None
+    selected = selected if frozen is None else list(frozen)
+    return {"selected": selected, "down": down, "requested": selected if setting else [], "frozen": frozen or {}}
+
+
+def _find_frozen(run: Run, names: Sequence[str], *, is_named: bool) -> dict[str, int]:
+    """Return the DA height of each frozen member's last included block. A restart alone may resume after it."""
+    statuses, settings = run.results.statuses("before"), node_settings(run, run.find_sequencer_profile())
+    readings = {name: da for name in names if name in statuses and (da := statuses[name]["da"])}
+    first = min(filter(None, (each["da"]["first_da_height"] for each in statuses.values() if each["da"])), default=0)
+    return {
+        name: da["included_da_height"] or first for name, da in readings.items() if is_named or is_frozen(da, settings)
+    }
 
 
 def restart_order(run: Run) -> RestartOrder:
@@ -82,7 +113,7 @@ def restart_order(run: Run) -> RestartOrder:
     """
     scope, statuses = run.variable("restart_scope"), run.results.statuses("before")
     examined = {name: result or {} for name, result in run.results.by_member("examined").items()}
-    reboots = run.settings.get("evnode_reboot")
+    reboots = run.settings.get("evnode_reboot") and not run.variable("restart_only_followers")
     reasons = {
         name: reason
         for name in scope["selected"]
@@ -92,14 +123,50 @@ def restart_order(run: Run) -> RestartOrder:
         raise HaError(f"{'. '.join(errors)}. No member was restarted.")
     # These need no restart, but an interrupted upgrade has to be completed, or the unit enabled.
     incomplete = [name for name in scope["selected"] if examined[name].get("is_incomplete")]
+    running, leaders, ranking = find_raft_nodes(statuses), find_leaders(statuses), rank_successors(run.names, statuses)
+    failing = [name for name, status in statuses.items() if status["crashes"] or status["unit_active"] is False]
     # Stopped members come first, because the others are restarted only while these are in sync.
     order = sorted(
         (name for name in scope["selected"] if name in reasons or name in incomplete),
-        key=lambda name: (name in find_raft_nodes(statuses), name in find_leaders(statuses)),
+        key=lambda name: (name in running, name not in failing, name in leaders, ranking.index(name)),
     )
     restarts = [name for name in order if name in reasons]
     steps = [*_planned_steps(run, restarts, reasons), *_remaining_work(run, scope)]
-    return {"order": order, "steps": steps}
+    states = (run.variable("node_config_checked") or {}).get("states") or {}
+    changed = [name for name in order if name in states and states[name]["changes"]]
+    previews = {name: result for name, result in run.results.by_member("restart_preview").items() if result}
+    harmless = [
+        name
+        for name, preview in previews.items()
+        if not preview.get("restart_reason") and any(file["changed"] for file in preview.get("files", ()))
+    ]
+    # Without a quorum, no member can prove anything alone.
+    together = [name for name in changed if name in failing] if len(running) < run.chain["cluster"]["quorum"] else []
+    return {
+        "order": order,
+        "steps": steps,
+        "changed_members": changed,
+        "canary": _choose_canary(run, order, changed, running, leaders),
+        "written_first": [*harmless, *together],
+    }
+
+
+def _choose_canary(
+    run: Run, order: Sequence[str], changed: Sequence[str], running: Sequence[str], leaders: Sequence[str]
+) -> str | None:
+    """Return the member that takes over from a leader that is about to get new settings.
+
+    The first one, so that a quorum keeps proven files. With a new binary the last one, so that no old node follows it.
+    """
+    followers = [name for name in order if name not in leaders]
+    if not set(leaders) & set(changed):
+        return None
+    if not followers:  # an earlier run has given them the settings
+        return next(
+            iter(rank_successors([name for name in running if name not in leaders], run.results.statuses("before"))),
+            None,
+        )
+    return followers[-1] if run.settings.get("evnode_program") or set(followers) - set(running) else followers[0]
 
 
 def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -> Iterator[str]:
@@ -127,7 +194,7 @@ def restart_report(run: Run) -> RestartReport:
     lines = [f"Restarted {name}: {reason}." for name, reason in restarts("joined", order).items()]
     if run.settings.get("evnode_reboot"):
         lines += [f"Rebooted {name}." for name in order]
-    lines += [f"Restarted {name}: its Raft timeouts were shortened." for name in restarts("shortened", run.names)]
+    lines += [f"Restarted {name}: it got its final Raft timeouts." for name in restarts("shortened", run.names)]
     if lines:
         selected = scope["selected"]
         who = "All members" if len(selected) == len(run.names) else ", ".join(selected)
@@ -148,6 +215,8 @@ def _describe_update(run: Run) -> str:
 
 
 def _nothing_to_apply(run: Run) -> str:
+    if run.settings.get("evnode_repair_da"):
+        return "Nothing to repair: no DA-included height is frozen. To force it, add -e evnode_restart=NAME."
     members = "running member" if run.variable("restart_scope")["down"] else "member"
     return f"Nothing to apply: no {members} needs a restart. To restart them anyway, add -e evnode_restart=all."
 
@@ -156,7 +225,9 @@ def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
     """Yield a line for each member that this run leaves out of date."""
     command = run.commands["restart"]
     for name, result in run.results.by_member("examined").items():
-        if name in (run.chain["down"]):
+        if name in in_maintenance(run):
+            yield f"{name} is in maintenance and was not updated. When it is back, run {command}"
+        elif name in run.chain["down"]:
             binary = " with the same evnode_program" if run.settings.get("evnode_program") else ""
             yield (
                 f"{name} could not be queried and was not updated. The Raft timeouts stay as they are until all "

@@ -287,7 +287,13 @@ def check_rollback(run: Run) -> RollbackCheck:
 def rollback_steps(run: Run) -> list[str]:
     """Return the steps of ``--tags rollback``, with the expected downtime."""
     others = ", ".join(name for name in run.names if name != run.sequencer)
+    status = run.results.statuses("rollback_status").get(run.sequencer)
+    transfer = (
+        f"If all members are in sync, leadership moves to {run.sequencer} first, so that its DA-included height does "
+        "not freeze. That takes about two block times."
+    )
     return [
+        *([transfer] if status and status["leader"] is False else []),
         f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
         f"{run.sequencer} will continue as the single sequencer. {describe_expected(run, TO_SINGLE)}",
     ]

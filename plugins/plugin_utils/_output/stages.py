@@ -79,6 +79,8 @@ class Stage:
         self.ran = False
         self.changed: list[str] = []
         self.messages: list[str] = []
+        self.printed = 0
+        """How many of the messages were shown while the stage was running."""
         self.failed: dict[str, list[str]] = {}
         """Hosts by failure message; no hosts for a task that runs once for all of them."""
 

@@ -21,6 +21,7 @@ from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
+from .._run.maintenance import in_maintenance, refusal
 from .._run.rules import RULES
 from .._run.run import Run
 from .._run.specs import specs
@@ -192,6 +193,9 @@ def check_start(run: Run) -> None:
             "produces blocks into evnode_sequencer, and run again. --tags status shows the other members. Nothing was "
             "changed."
         )
+    # Only here, because a run without tags has to start the other stopped members first.
+    if chain["changes"] and chain["state"] != "single" and in_maintenance(run):
+        raise refusal(run, "This run would change it, or the membership.")
     if run.settings.get("evnode_approved_plan"):
         plan_run(run)
 

@@ -118,7 +118,9 @@ def check_groups(evidence: Evidence) -> Iterator[Finding]:
 UNKNOWN_SETTING = declare_rule(
     "unknown-setting",
     BLOCK,
-    why="A variable that starts with `evnode_` but is not a known setting would be silently ignored.",
+    WARN,
+    why="A variable that starts with `evnode_` but is not a known setting would be silently ignored. On a running "
+    "cluster it is a warning.",
     evidence="the inventory and `-e`.",
     message="{found} is not a setting of this collection",
     remedy="correct its name, or remove it. See docs/reference/settings.md for all settings",
@@ -142,7 +144,7 @@ SETTING_RANGE = declare_rule(
 def check_settings(evidence: Evidence) -> Iterator[Finding]:
     """Check that every setting exists and that numbers are within their range."""
     for name in evidence.options["unknown"]:
-        yield UNKNOWN_SETTING("all", "known settings", name)
+        yield UNKNOWN_SETTING("all", "known settings", name, severity=WARN if evidence.migrated else BLOCK)
     for name, value in evidence.options["numbers"].items():
         minimum, maximum = RULES[name].limits or (-math.inf, math.inf)
         try:

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 from ...module_utils._types.host_facts import PortProbe, RttMeasurement
 from .._clients.path import check_client_path
-from .._config.changes import by_member
+from .._config.changes import by_member, new_environments
 from .._findings.finding import OK, CheckTable, Finding, format_table, is_blocked, merge_equal, sort_by_severity
 from .._health.da import da_readings
 from .._run.results import host_facts_of, unreadable
@@ -190,7 +190,7 @@ def preflight(run: Run) -> Preflight:
                 "profiles": run.profiles,
                 "overrides": run.settings.get("evnode_config_overrides"),
                 "member_overrides": by_member(run, "evnode_config_overrides"),
-                "environments": by_member(run, "evnode_environment"),
+                "environments": new_environments(run),
                 "starts_members": bool(chain["starting"]),
                 "settings": (run.results.get("host", run.sequencer) or {}).get("settings"),
                 "numbers": {name: run.settings.get(name) for name, rules in RULES.items() if rules.limits},

@@ -25,3 +25,8 @@ def simplify_error(message: str) -> str:
         return "its SSH host key is unknown to this controller. Log in once with ssh and accept the key"
     wrong = _PASSWORD.search(message)
     return f"{wrong[0]}. Provide it with --ask-become-pass" if wrong else message
+
+
+def is_sudo_error(message: str) -> bool:
+    """Ansible reports a missing or wrong password only in the text of its error."""
+    return bool(_PASSWORD.search(message))

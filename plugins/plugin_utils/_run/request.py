@@ -34,6 +34,7 @@ PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "s
 STAGES = PREPARE | {"config", "clients", "cutover", "verify", "finalize"}
 ACTIONS = (
     "status", "adopt", "backup", "restore", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove",
+    "maintenance", "resume",
 )  # fmt: skip
 """Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | {*ACTIONS, "prepare"}
@@ -78,6 +79,12 @@ def request(run: Run) -> Verbatim[dict[str, t.Any]]:
         _refuse_old_ansible()
         _refuse_unknown_members(run)
         _refuse_wiped_sequencer(run)
+    if (
+        verbs in ([], ["status"])
+        and run.settings.get("evnode_monitoring_dir")
+        and not run.settings.get("evnode_watch_port")
+    ):
+        raise HaError("evnode_monitoring_dir needs the members' metrics. Set evnode_watch_port. Nothing was changed.")
     _refuse_unit_names(run)
     tags = requested_tags & (_TAGS | {"all", "tagged"}) or ({"all"} if requested_tags & inherited else set())
     # The plan computes its figures from the measurements of preflight.
@@ -115,9 +122,14 @@ def _refuse_successor(run: Run) -> None:
 
 
 def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise HaError unless ``evnode_restart`` and ``evnode_rebuild`` name members, in a run that uses them."""
+    """Raise HaError unless the settings that choose members name some, in a run that uses them."""
     members = ", ".join(run.names)
-    for verb, setting in (("restart", "evnode_restart"), ("rebuild", "evnode_rebuild")):
+    for verb, setting in (
+        ("restart", "evnode_restart"),
+        ("restart", "evnode_repair_da"),
+        ("rebuild", "evnode_rebuild"),
+        ("maintenance", "evnode_maintenance"),
+    ):
         if not verbs and setting in given and run.settings.get(setting):
             raise HaError(f"{setting} has no effect in this run. Add --tags {verb}. Nothing was changed.")
     unknown = [name for name in run.settings.get("evnode_restart") if name not in ("all", *run.names)]
@@ -125,6 +137,11 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         raise HaError(
             f"evnode_restart contains {unknown[0]!r}, which is not a member. Set it to all, or to some of {members}. "
             "Nothing was changed."
+        )
+    if verbs in (["maintenance"], ["resume"]) and (member := run.settings.get("evnode_maintenance")) not in run.names:
+        raise HaError(
+            f"evnode_maintenance must name one of {members}, but it is {member!r}. Set it with "
+            "-e evnode_maintenance=<member>. Nothing was changed."
         )
     if verbs == ["rebuild"] and (member := run.settings.get("evnode_rebuild")) not in run.names:
         raise HaError(

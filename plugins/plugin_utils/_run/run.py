@@ -21,7 +21,7 @@ from .settings import Settings
 
 TAG_COMMANDS: Mapping[str, str] = {
     "migrate": "the playbook without tags",
-    **{tag: f"--tags {tag}" for tag in ("clients", "rebuild", "remove", "restart", "status", "verify")},
+    **{tag: f"--tags {tag}" for tag in ("clients", "rebuild", "remove", "restart", "resume", "status", "verify")},
 }
 """How a message names each command if the operator's command line is unknown."""
 

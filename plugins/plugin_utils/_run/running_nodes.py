@@ -14,6 +14,8 @@ from ...module_utils._types.profile import Profile, SettingFacts
 from ...module_utils._types.status import Status
 from .results import UnreadableHost, only_readable
 
+MAX_CLOCK_OFFSET_S = 3.0
+"""A block that is further in the future is not recent: no leader produces the next one before its time."""
 MAX_LAG = 5
 """How many blocks a node or its execution client may be behind and still count as in sync."""
 
@@ -52,7 +54,7 @@ def block_age_s(status: Status) -> float | None:
 def has_recent_block(status: Status, interval_s: float) -> bool:
     """Return whether a node's latest block is recent enough for a chain with at most ``interval_s`` between blocks."""
     age_s = block_age_s(status)
-    return age_s is not None and age_s <= 2 * interval_s
+    return age_s is not None and -MAX_CLOCK_OFFSET_S <= age_s <= 2 * interval_s
 
 
 def block_times(statuses: Mapping[str, Status]) -> dict[str, int]:

@@ -160,6 +160,11 @@ argument_specs:
           relative path starts at the working directory.
         type: str
         default: ""
+      evnode_monitoring_dir:
+        description: A directory on the controller, to which every run on a cluster writes C(evnode-scrape.yml) and
+          C(evnode-alerts.yml) for Prometheus, with the members' addresses and the chain's block time.
+        type: str
+        default: ""
       evnode_drill_budget:
         description: Maximum downtime in seconds with which a failover drill passes.
         type: float
@@ -187,6 +192,15 @@ argument_specs:
         type: list
         elements: str
         default: []
+      evnode_repair_da:
+        description: With C(restart), repair the members whose DA-included height is frozen, and restart no others.
+          C(evnode_restart) names members to repair even if they are not reported as frozen.
+        type: bool
+        default: false
+      evnode_maintenance:
+        description: The member that C(maintenance) stops, or that C(resume) starts again.
+        type: str
+        default: ""
       evnode_rebuild:
         description: With C(rebuild), the inventory name of the member whose data is moved aside and synced again.
         type: str

@@ -42,6 +42,7 @@ evnode_execution_peering: true # EVM: make the members' execution clients peers;
 evnode_watch_port: 0 # port for /leader (load balancer) and /metrics (Prometheus), such as 9310; 0 disables both
 evnode_fail_on_degraded: false # with status: fail if the chain is degraded, and not only if it is down
 evnode_status_file: "" # with status: write the health as JSON to this file on the controller
+evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules for this chain to this directory
 evnode_drill_budget: 10 # maximum downtime in a failover drill
 
 # --- Restarting the members --------------------------------------------------------------------------------------------
@@ -50,6 +51,8 @@ evnode_program_sha256: "" # required for a URL
 evnode_allow_unguarded: false # keep a new binary even if the guard cannot read its Raft log
 evnode_reboot: false # reboot the hosts, one at a time
 evnode_restart: [] # members to restart even if nothing has changed, or all
+evnode_repair_da: false # with restart: restart only the members whose DA-included height is frozen, and repair it
+evnode_maintenance: "" # with maintenance and resume: the member to stop, or to start again
 evnode_rebuild: "" # with rebuild: the member whose data is moved aside and synced again
 evnode_leader: "" # with lead: the new leader
 evnode_successor: "" # replaces evnode_leader in AWX workflows, in which earlier jobs set that variable

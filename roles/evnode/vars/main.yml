@@ -31,14 +31,12 @@ evnode_execution_client: >-
 evnode_http_port: "{{ lookup('evnode.sequencer_ha.run_value', 'watch_port') }}"
 # The parts of the client path that this run sets up or removes: proxy and peers.
 evnode_client_parts: "{{ lookup('evnode.sequencer_ha.run_value', 'client_parts') }}"
+evnode_in_maintenance: "{{ lookup('evnode.sequencer_ha.run_value', 'in_maintenance') }}"
 evnode_peer_ids: "{{ lookup('evnode.sequencer_ha.run_value', 'peer_ids') }}"
 evnode_max_rtt_ms: "{{ lookup('evnode.sequencer_ha.run_value', 'max_rtt_ms') }}"
 evnode_sources_known: "{{ lookup('evnode.sequencer_ha.run_value', 'has_config_inputs') }}"
 
-# The timeout for a new block on a member. Without transactions, a lazy chain produces one only after its lazy interval.
-evnode_block_timeout: >-
-  {{ evnode_health_timeout | float
-     + [0, (evnode_node.longest_interval_s | default(0)) - (evnode_node.block_time_s | default(0, true))] | max }}
+evnode_block_timeout: "{{ lookup('evnode.sequencer_ha.run_value', 'block_timeout_s') }}"
 
 # These contain secrets, and exist only in the controller's memory.
 evnode_live: "{{ hostvars[evnode_sequencer_host].discovery_self.material | default({}) }}"

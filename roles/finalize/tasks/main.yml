@@ -17,6 +17,14 @@
     tasks_from: check.yml
   when: node_config_checked is not defined and (discovery_chain.state != 'single' or preflight_result is not defined)
 
+- name: Apply the changes in the inventory to one follower at a time
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.restart
+    tasks_from: followers.yml
+  vars:
+    restart_only_followers: true
+  when: finalize_changed | length > 0 and discovery_chain.state == 'cluster' and not ansible_check_mode
+
 - name: Write the followers' final peers and Raft timeouts
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
@@ -24,6 +32,7 @@
   vars:
     node_config_modes: "{{ finalize_modes }}"
     node_config_stage: final
+    node_config_previous: "{{ finalize_is_unproven and not ansible_check_mode }}"
   when: not finalize_leads
 
 - name: Restart the followers one at a time
@@ -44,6 +53,7 @@
   vars:
     node_config_modes: "{{ finalize_modes }}"
     node_config_stage: final
+    node_config_previous: "{{ finalize_is_unproven }}"
   when: finalize_leads
 
 - name: Report the restarts

@@ -17,3 +17,11 @@
     mode: "{{ (discovery_self.sequencer | default({})).mode | default(omit) }}"
     take_over: "{{ evnode_take_over }}"
   register: lock_taken
+
+# A host may have been replaced, or its maintenance was ended by hand or while this member was down.
+- name: Update the record of members in maintenance
+  evnode.sequencer_ha.maintenance:
+    unit: "{{ evnode_unit }}"
+    name: "{{ inventory_hostname }}"
+    members: "{{ evnode_in_maintenance }}"
+  when: discovery_self.maintenance.members | default([]) | difference(evnode_in_maintenance) | length > 0

@@ -7,6 +7,8 @@
     stage: "{{ node_config_stage }}"
     modes: "{{ node_config_modes }}"
     after_restart: "{{ node_config_after_restart }}"
+    previous: "{{ node_config_previous }}"
+    da_start_height: "{{ node_config_da_start_height }}"
     keep_time: "{{ node_config_keep_time }}"
   register: node_config_written
   no_log: "{{ evnode_secure_logging and not ansible_diff_mode }}" # the module masks the diff itself

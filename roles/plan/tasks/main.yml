@@ -3,7 +3,9 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: check.yml
-  when: discovery_chain.state not in ['single', 'unknown']
+  when: >-
+    discovery_chain.state not in ['single', 'unknown']
+    or (discovery_chain.state == 'single' and hostvars[evnode_sequencer_host].evnode_config_overrides | default({}, true) | length > 0)
 
 - name: Build the plan
   evnode.sequencer_ha.decide:

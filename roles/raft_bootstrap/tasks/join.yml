@@ -6,3 +6,4 @@
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   throttle: 1 # never two members down at the same time
+  register: raft_bootstrap_joined

@@ -18,6 +18,8 @@
 - name: Find the leader
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
+    da: true
+    details: "{{ evnode_repair_da }}"
   timeout: 300
   register: restart_before
 

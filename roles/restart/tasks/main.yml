@@ -25,13 +25,14 @@
     tasks_from: measure_rtt.yml
   when: restart_scope.down | length == 0
 
-- name: Write the configuration from the inventory
+- name: Check the configuration in the inventory
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
-    tasks_from: apply.yml
-  vars:
-    node_config_modes: [raft]
-    node_config_stage: final
+    tasks_from: prepare.yml
+
+- name: Find out what the configuration changes on each member
+  ansible.builtin.import_tasks:
+    file: predict.yml
 
 - name: Write the execution clients' peers
   ansible.builtin.include_role:
@@ -44,11 +45,11 @@
     file: rolling.yml
 
 # A member that this run has not restarted may still be the leader, with a long lease.
-- name: Shorten the Raft timeouts after the first leader's restart
+- name: Apply the final Raft timeouts after all nodes have restarted
   ansible.builtin.include_tasks:
     file: timeouts.yml
   when:
-    - node_config_written.long_timeouts and not ansible_check_mode
+    - restart_preview.long_timeouts and not ansible_check_mode
     - restart_scope.selected | length == groups['evnode_members'] | length
 
 - name: Update the client proxy

@@ -1,18 +1,9 @@
 ---
-- name: Read the members' heights
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.verification
-    tasks_from: in_sync.yml
-- name: Check that the other members are in sync
-  evnode.sequencer_ha.decide:
-    about: peers_in_sync
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
-    values:
-      member: "{{ restart_member }}"
-      down: "{{ restart_scope.down }}"
-  run_once: true
-  register: restart_gate
+- name: Wait for the other members
+  ansible.builtin.import_tasks:
+    file: gate.yml
+
 - name: Restart the member
   ansible.builtin.include_tasks:
     file: one.yml
-  when: inventory_hostname == restart_member
+  when: inventory_hostname == restart_member and restart_gate is not failed

@@ -16,15 +16,35 @@
   run_once: true
   register: restart_ordered
 
-- name: Show the steps that check mode skips
+- name: Show the steps
   ansible.builtin.debug:
     msg: "{{ restart_ordered.steps }}"
+  vars:
+    stage_progress: true
   run_once: true
-  when: ansible_check_mode
+  when: ansible_check_mode or restart_ordered.order | length > 0
 
-- name: Restart the members one at a time, the leader last
+- name: Write the files that put no running member at risk
   ansible.builtin.include_tasks:
-    file: member.yml
+    file: write.yml
+  when: inventory_hostname in restart_ordered.written_first and not ansible_check_mode
+
+- name: Prove the new settings on a follower that already has them
+  ansible.builtin.include_tasks:
+    file: prove.yml
+  vars:
+    restart_member: "{{ restart_ordered.canary }}"
+  when: restart_ordered.canary not in restart_ordered.order + [none] and not ansible_check_mode
+
+- name: Restart the members one at a time
+  ansible.builtin.include_tasks:
+    file: step.yml
   loop: "{{ [] if ansible_check_mode else restart_ordered.order }}"
   loop_control:
     loop_var: restart_member
+    extended: true
+
+- name: Revert the changed members after a failure
+  ansible.builtin.include_tasks:
+    file: revert.yml
+  when: restart_error | length > 0

@@ -33,6 +33,21 @@
   ansible.builtin.meta: end_play
   when: ansible_check_mode
 
+- name: End all maintenance for a forced rollback
+  evnode.sequencer_ha.maintenance:
+    unit: "{{ evnode_unit }}"
+    name: "{{ inventory_hostname }}"
+    members: []
+  when: evnode_in_maintenance | length > 0
+
+- name: Keep the single sequencer's DA-included height from freezing
+  ansible.builtin.include_tasks:
+    file: lead.yml
+  when:
+    - "'rollback' in evnode_run_tags and evnode_rollback_trust | length == 0"
+    - discovery_chain.state == 'cluster' and discovery_chain.membership_differences | length == 0
+    - hostvars[evnode_sequencer_host].rollback_status.status.leader | default(none) is false
+
 # Otherwise it would fetch them during the downtime.
 - name: Sync missing blocks to the sequencer's host (no downtime)
   ansible.builtin.include_tasks:

@@ -3,6 +3,7 @@
 - name: Read the members' heights
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
+    da: "{{ verification_reads_da | default(false) }}" # for the choice of a successor
   timeout: 300
   register: verification_reference
 

@@ -158,7 +158,7 @@ def test_first_leader_may_restart_immediately_only_without_a_block_in_its_log(
     assert found.broken.startswith(broken) and found.complete is not bool(broken), found.trace
 
 
-@pytest.mark.parametrize("start", [leases.after_the_cutover, leases.with_slow_settings])
+@pytest.mark.parametrize("start", [leases.after_the_cutover, leases.with_slow_settings, leases.before_slow_settings])
 def test_no_follower_stands_for_election_before_the_leader_lease_expires(start: Any) -> None:
     def run_search(reading: leases.Reading) -> SearchResult[Any]:
         successors = functools.partial(leases.successors, reading)

@@ -61,4 +61,4 @@ def test_only_followers_restart_for_shorter_timeouts(tmp_path: Path) -> None:
     run = run_with_stubs(tmp_path, tasks, hosts, answers)
     assert sorted(call.host for call in run.of("member", "joined")) == ["node-1", "node-3"]
     assert run.calls[-1].module == "member_config" and run.calls[-1].host == "node-2", "the leader's file comes last"
-    assert "Restarted node-3: its Raft timeouts were shortened." in run.shown
+    assert "Restarted node-3: it got its final Raft timeouts." in run.shown

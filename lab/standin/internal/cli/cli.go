@@ -27,7 +27,7 @@ func Execute() int {
 	root := &cobra.Command{Use: "evnode-standin", Short: "A node that behaves like ev-node, for rehearsals"}
 	keys := &cobra.Command{Use: "keys", Short: "Take the signing key out"}
 	keys.AddCommand(exportCmd())
-	root.AddCommand(startCmd(), initCmd(), keys, &cobra.Command{
+	root.AddCommand(startCmd(), initCmd(), netInfoCmd(), keys, &cobra.Command{
 		Use: "version", Short: "Show the version",
 		RunE: func(*cobra.Command, []string) error { return errors.New("git SHA not set") },
 	})
@@ -60,6 +60,22 @@ func startCmd() *cobra.Command {
 			return errors.New("DA address is required when aggregator or promotable mode is enabled")
 		}
 		return node.Run(cfg, options)
+	}
+	return cmd
+}
+
+// netInfoCmd only validates the configuration, which is all that the collection uses it for.
+func netInfoCmd() *cobra.Command {
+	cmd := &cobra.Command{Use: "net-info", Short: "Check the configuration"}
+	cfg := settings.New(cmd)
+	cmd.RunE = func(*cobra.Command, []string) error {
+		if err := cfg.Load(); err != nil {
+			return fmt.Errorf("failed to load node config: %w", err)
+		}
+		if err := cfg.Validate(); err != nil {
+			return fmt.Errorf("failed to validate node config: %w", err)
+		}
+		return errors.New("no RPC address to query")
 	}
 	return cmd
 }

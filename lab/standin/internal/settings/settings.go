@@ -12,6 +12,7 @@ import (
 	"math/rand"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,7 +33,7 @@ const (
 
 // Config is the effective configuration of one process.
 type Config struct {
-	Home, PassphraseFile, DBPath string
+	Home, PassphraseFile, DBPath, PruningMode string
 
 	P2P  struct{ ListenAddress, Peers string }
 	Node struct {
@@ -76,6 +77,7 @@ func New(cmd *cobra.Command) *Config {
 	f.StringVar(&c.P2P.ListenAddress, "evnode.p2p.listen_address", "/ip4/0.0.0.0/tcp/7676", "multiaddress for peers")
 	f.StringVar(&c.P2P.Peers, "evnode.p2p.peers", "", "peers to connect to, separated by commas")
 	f.StringVar(&c.RPC.Address, "evnode.rpc.address", "127.0.0.1:7331", "host:port of the RPC server")
+	f.StringVar(&c.PruningMode, "evnode.pruning.pruning_mode", "disabled", "only validated: nothing is pruned")
 	f.StringVar(&c.Log.Level, "evnode.log.level", "info", "debug, info, warn or error")
 	f.StringVar(&c.Log.Format, "evnode.log.format", "text", "text or json")
 
@@ -255,6 +257,8 @@ func (c *Config) Validate() error {
 	check(n.CatchupTimeout == 0 || n.Aggregator, "catchup timeout requires aggregator mode to be enabled")
 	check(n.CatchupTimeout == 0 || !r.Enable,
 		"catchup timeout and Raft consensus are mutually exclusive; disable one of them")
+	check(slices.Contains([]string{"", "disabled", "metadata", "all"}, c.PruningMode),
+		"invalid pruning mode %q", c.PruningMode)
 	check(c.DA.Namespace != "", "could not validate namespace (): namespace cannot be empty")
 	check(!n.LazyMode || n.LazyBlockInterval > n.BlockTime,
 		"LazyBlockInterval (%v) must be greater than BlockTime (%v) in lazy mode", n.LazyBlockInterval, n.BlockTime)

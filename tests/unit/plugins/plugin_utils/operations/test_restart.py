@@ -143,7 +143,7 @@ def test_the_report_has_each_restart_and_the_longest_gap_of_the_whole_run() -> N
     assert run.report({9: 0, 10: 60, 11: 82.2, 12: 100.4}) == [
         "Restarted node-3: new binary.",
         "Restarted node-1: log.level changed.",
-        "Restarted node-2: its Raft timeouts were shortened.",
+        "Restarted node-2: it got its final Raft timeouts.",
         "All members run with the settings from the inventory. Longest gap between blocks: 22.2 s.",
     ]
 

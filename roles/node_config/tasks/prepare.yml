@@ -14,7 +14,3 @@
   evnode.sequencer_ha.member:
     state: installed
   when: node_config_checked.states[inventory_hostname].drift | default([]) | length > 0
-
-- name: Write the configuration
-  ansible.builtin.import_tasks:
-    file: write.yml

@@ -1,0 +1,5 @@
+---
+# Wrong settings, a killed controller, and maintenance.
+verifier:
+  name: testinfra
+  directory: .

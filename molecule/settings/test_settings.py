@@ -1,0 +1,134 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A change either works or leaves the cluster as it was, and a member can be taken out for maintenance."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+
+import pytest
+import yaml
+
+from lab import fleet, machine
+from lab.shell import wait_for
+from lab.testkit import history, power
+
+HOSTS = 3
+SETTINGS = {"evnode_watch_port": 9310}
+BAD_VARIABLE = {"evnode_environment": {"GOMEMLIMIT": "2G"}}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def cluster(controller):
+    outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
+    assert outcome.code == 0, outcome.errors()
+
+
+def sh(host, script):
+    return machine.execute(host, ["sh", "-c", script], check=False).stdout
+
+
+def members_with(lab, text):
+    return [host.name for host in lab.hosts if text in sh(host, f"cat /etc/evnode-ha/{lab.layout.unit}/*/*.*")]
+
+
+def restart(controller, name, settings):
+    return controller.run(name, "--tags", "restart", "-e", json.dumps(settings))
+
+
+def kill_the_leader(lab):
+    sh(power.wait_for_leader(lab), f"systemctl kill --signal=KILL {lab.layout.unit}")
+    power.wait_for_leader(lab)
+    assert history.find_double_signing(lab) == []
+
+
+@pytest.mark.parametrize(
+    ("overrides", "error"),
+    [
+        ({"rpc.address": "127.0.0.1:7332"}, "changes the port in rpc.address"),
+        ({"pruning.pruning_mode": "All"}, "invalid pruning mode"),
+    ],
+)
+def test_refused_before_anything_is_written(controller, overrides, error):
+    outcome = restart(controller, "refused", {"evnode_config_overrides": overrides})
+    assert outcome.code != 0 and outcome.count("changed") == 0 and error in outcome.text, outcome.tail()
+
+
+def test_a_failure_on_the_last_member_reverts_all(lab, controller):
+    last = power.wait_for_leader(lab).name
+    variables = {"GOMEMLIMIT": f"{{{{ '2G' if inventory_hostname == '{last}' else '2GiB' }}}}"}
+    outcome = restart(controller, "last", {"evnode_environment": variables})
+    assert outcome.code != 0 and "malformed GOMEMLIMIT" in outcome.text, outcome.errors()
+    for host in lab.hosts:
+        assert f"{host.name} runs with its previous settings again" in outcome.text, outcome.tail()
+    assert members_with(lab, "GOMEMLIMIT") == []
+    kill_the_leader(lab)
+
+
+@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="the stand-in does not fail like this")
+def test_a_value_that_fails_only_on_a_leader(lab, controller):
+    outcome = restart(controller, "leader-only", {"evnode_config_overrides": {"node.scrape_interval": "0s"}})
+    assert outcome.code != 0 and "did not produce blocks as the leader" in outcome.text, outcome.errors()
+    assert "runs with its previous settings again" in outcome.text, outcome.tail()
+    kill_the_leader(lab)
+
+
+@pytest.mark.parametrize(
+    ("task", "tags"),
+    [
+        ("Restart the member and wait until it is in sync", "all"),
+        pytest.param("Read the members' Raft timeouts again", "restart", marks=pytest.mark.extended),
+    ],
+)
+def test_a_killed_controller_leaves_a_quorum_and_one_run_repairs_the_rest(lab, controller, task, tags):
+    with controller.start("killed", ["--tags", "restart", "-e", json.dumps(BAD_VARIABLE)]) as run:
+        wait_for(task, lambda: None if task in run.tasks() else "not yet", timeout=600)
+    (broken,) = map(lab.host, members_with(lab, "GOMEMLIMIT"))
+    others = [host for host in lab.hosts if host != broken]
+    for host in (broken, power.wait_for_leader(lab, others)):
+        sh(host, f"systemctl kill --signal=KILL {lab.layout.unit}")
+    power.wait_for_leader(lab, others)
+    assert "malformed GOMEMLIMIT" in controller.run("status", "--tags", "status").text
+    outcome = controller.run("corrected", "--tags", tags)
+    assert outcome.code == 0 and "3 of 3 members are in sync" in outcome.text, outcome.errors()
+
+
+def test_services_and_monitoring_follow_a_new_block_time(lab, controller, directory):
+    settings = {"evnode_config_overrides": {"node.block_time": "800ms"}, "evnode_monitoring_dir": str(directory)}
+    leader = power.wait_for_leader(lab)
+    outcome = controller.run("followers", "-e", json.dumps(settings))
+    assert outcome.code == 0 and f"{leader.name} needs a restart" in outcome.text, outcome.tail()
+    assert members_with(lab, "800ms") == [host.name for host in lab.hosts if host != leader]
+    outcome = restart(controller, "block-time", settings)
+    assert outcome.code == 0, outcome.errors()
+    for host in lab.hosts:
+        assert sh(host, "ps -ww -C python3 -o args=").count('"block_time_s": 0.8') == 2, host.name
+    (job,) = yaml.safe_load((directory / "evnode-scrape.yml").read_text(encoding="utf-8"))["scrape_configs"]
+    assert job["static_configs"] == [{"targets": [f"{host.address}:9310" for host in lab.hosts]}]
+    subprocess.run(["promtool", "check", "rules", directory / "evnode-alerts.yml"], check=True)
+
+
+def test_maintenance(lab, controller):
+    member = power.wait_for_leader(lab)
+    others, name = [host for host in lab.hosts if host != member], f"evnode_maintenance={member.name}"
+    outcome = controller.run("maintenance", "--tags", "maintenance", "-e", name)
+    assert outcome.code == 0 and "no further failure is tolerated" in outcome.text, outcome.tail()
+    for tag, error in (("maintenance", "would leave no quorum"), ("rollback", f"--tags resume -e {name}")):
+        refused = controller.run("refused", "--tags", tag, "-e", f"evnode_maintenance={others[0].name}")
+        assert refused.code != 0 and refused.count("changed") == 0 and error in refused.text, refused.tail()
+    machine.shutdown(member)
+    status = controller.run("status", "--tags", "status").text
+    assert f"{member.name} is stopped for maintenance" in status and "has led for" in status
+    fleet.power_on(lab, [member])
+    assert not machine.pids(member, f"{lab.layout.unit}.service")
+
+    machine.shutdown(others[0])
+    outcome = controller.run("resume", "--tags", "resume", "-e", name)
+    assert outcome.code == 0 and "Block production has resumed" in outcome.text, outcome.tail()
+    fleet.power_on(lab, [others[0]])
+    power.wait_for_leader(lab)
+    assert history.find_double_signing(lab) == []

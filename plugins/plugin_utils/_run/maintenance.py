@@ -1,0 +1,37 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which members are in maintenance."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.status import Maintenance
+from .run import Run
+
+
+def list_in_maintenance(names: Sequence[str], readings: Mapping[str, Maintenance]) -> list[str]:
+    """A host that was read knows best. For another one, the record of any member counts."""
+    recorded = {name for reading in readings.values() for name in reading["members"]}
+    return [name for name in names if (readings[name]["is_on"] if name in readings else name in recorded)]
+
+
+def in_maintenance(run: Run) -> list[str]:
+    """Return the members that were in maintenance at discovery."""
+    readings = run.results.parts("host", "maintenance")
+    return list_in_maintenance(run.names, {name: reading for name, reading in readings.items() if reading})
+
+
+def resume_command(commands: Mapping[str, str], name: str) -> str:
+    return f"{commands['resume']} -e evnode_maintenance={name}"
+
+
+def refusal(run: Run, reason: str) -> HaError:
+    name = in_maintenance(run)[0]
+    return HaError(
+        f"{name} is in maintenance. {reason} No member was stopped. To end the maintenance, run "
+        f"{resume_command(run.commands, name)}"
+    )

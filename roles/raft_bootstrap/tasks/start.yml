@@ -1,0 +1,11 @@
+---
+# The files on disk come first, because an outage is no time for new settings. But they may be what stops the node.
+- name: Start the member
+  ansible.builtin.import_tasks:
+    file: join.yml
+  ignore_errors: "{{ (node_config_checked | default({})).states[inventory_hostname].changes | default([]) | length > 0 }}"
+
+- name: Start the member with the settings in the inventory
+  ansible.builtin.include_tasks:
+    file: start_again.yml
+  when: raft_bootstrap_joined is failed

@@ -1,0 +1,13 @@
+---
+# For a run without tags, which never restarts the leader.
+- name: Check that a rolling restart is safe
+  ansible.builtin.import_tasks:
+    file: check.yml
+
+- name: Find out what the configuration changes on each member
+  ansible.builtin.import_tasks:
+    file: predict.yml
+
+- name: Restart the followers
+  ansible.builtin.import_tasks:
+    file: rolling.yml

@@ -1,0 +1,34 @@
+---
+# Some settings fail only on a leader. Until one has produced blocks with them, the old leader keeps its files.
+- name: Read the members' heights
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: in_sync.yml
+
+- name: Check that the restarted member may lead
+  evnode.sequencer_ha.decide:
+    about: lead
+    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    values:
+      successor: "{{ restart_member }}"
+  run_once: true
+  register: restart_gate
+  ignore_errors: true # revert.yml reports these errors
+
+- name: Transfer leadership to the restarted member
+  evnode.sequencer_ha.member:
+    state: leadership_transferred
+    successor: "{{ restart_member }}"
+    intake_ports: "{{ evnode_intake_ports }}"
+    timeout: "{{ evnode_block_timeout }}"
+  register: restart_transferred
+  ignore_errors: true
+  when: inventory_hostname == restart_gate.leader | default('') and inventory_hostname != restart_member
+
+- name: Check that it produces blocks
+  evnode.sequencer_ha.member:
+    state: leading
+    timeout: "{{ evnode_block_timeout }}"
+  register: restart_led
+  ignore_errors: true
+  when: inventory_hostname == restart_member and restart_gate is not failed

@@ -1,0 +1,9 @@
+---
+- name: Wait for the other members
+  ansible.builtin.import_tasks:
+    file: gate.yml
+
+- name: Restart the member with its previous settings
+  ansible.builtin.include_tasks:
+    file: revert_one.yml
+  when: inventory_hostname == restart_member and restart_gate is not failed
