@@ -12,4 +12,3 @@ evnode_client_proxy: true # let clients reach the leader at the existing port of
 # evnode_seed_from: "" # copy from this member instead, so that the sequencer does not stop
 # evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade
 # evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process
-# evnode_watch_port: 0 # port for /leader (load balancer) and /metrics (Prometheus), such as 9310; 0 disables both

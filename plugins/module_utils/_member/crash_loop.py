@@ -12,6 +12,7 @@ RestartSteps= needs version 254, never resets, and would also count the exit aft
 from __future__ import annotations
 
 import re
+import time
 import typing as t
 
 from .._system import systemd
@@ -83,3 +84,13 @@ def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
         found = re.match(rb"\d{1,9}(?= )", record)
         count = int(found[0]) if found else 0
     return count if count >= MIN_CRASHES else 0
+
+
+def seconds_until_recovered(unit: str) -> float:
+    """Return how much longer a node that has come out of a crash loop must run before it is no longer reported."""
+    record = read_bytes(join(guard_directory(unit), _RECORD), max_bytes=4096, follow_link=False)
+    found = re.match(rb"(\d{1,9}) (\d{1,12})", record or b"")
+    if not found or int(found[1]) < MIN_CRASHES:
+        return 0.0
+    # The record is rounded down to seconds, and written just before the start.
+    return min(max(int(found[2]) + 2 + RECOVERED_AFTER_S - time.time(), 0.0), RECOVERED_AFTER_S)

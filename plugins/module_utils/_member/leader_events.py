@@ -35,15 +35,8 @@ def read_leader_events(unit: str, cluster: int, run: Runner) -> list[LeaderEvent
 
 def _from_services(unit: str, cluster: int, run: Runner) -> Iterator[LeaderEvent]:
     units = [f"--unit={service_unit(kind, unit)}" for kind in (WATCH, GUARD)]
-    command = [
-        "journalctl",
-        "--no-pager",
-        "--quiet",
-        "--output=json",
-        "--output-fields=MESSAGE",
-        f"--lines={_MAX_LINES}",
-    ]
-    for entry in map(json.loads, run([*command, *units]).stdout.split("\n")[:-1]):
+    query = ["--output=json", "--output-fields=MESSAGE", f"--lines={_MAX_LINES}", *units]
+    for entry in map(json.loads, run(["journalctl", "--no-pager", "--quiet", *query]).stdout.split("\n")[:-1]):
         message, at = str(entry.get("MESSAGE")), int(entry["__REALTIME_TIMESTAMP"]) / 1e6
         if (elected := _ELECTED.match(message)) and int(elected[1]) == cluster:
             yield {"at": at, "term": int(elected[2]), "cause": None}

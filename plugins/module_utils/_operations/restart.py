@@ -11,7 +11,7 @@ import typing as t
 from .._facts import node_error, unrecoverable
 from .._member import binary_upgrade, fence, pause
 from .._member.client_peers import read_peers
-from .._member.crash_loop import MIN_CRASHES
+from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
 from .._member.drain import drain_clients, plan_drain
 from .._member.member import Client
 from .._member.mode import current, restart_reason
@@ -170,6 +170,7 @@ def restart_if_needed(
             height, seconds = restart(active) if reason else catch_up()
             if upgrade:
                 warnings = _require_working_guard(member, node, run, clock)
+    clock.sleep(seconds_until_recovered(member.unit))  # or the gate would refuse to restart the next member
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader produced no block in time.
         open_intake(intake_table(member.unit), run=run)

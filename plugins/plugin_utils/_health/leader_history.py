@@ -33,7 +33,9 @@ def describe_leader_changes(statuses: Mapping[str, Status], leader: str | None) 
             for host, event in events
             if event["cause"] and earliest < event["at"] < at + _CAUSE_AFTER_S
         ]
-        default = "The previous leader stopped or lost its quorum." if previous_at else "First recorded leader."
+        default = (
+            "The previous leader stepped down or stopped; see its journal." if previous_at else "First recorded leader."
+        )
         when = datetime.fromtimestamp(at, timezone.utc).strftime("%Y-%m-%d %H:%M:%S")
         lines.append(f"  {when} UTC  {name}  ({(causes[0] if causes else default).rstrip('.')})")
         previous_at = at

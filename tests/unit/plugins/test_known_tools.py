@@ -124,4 +124,4 @@ def test_preflight_knows_every_tool() -> None:
 
 def test_every_known_tool_is_needed_for_something() -> None:
     needs = [value for value in vars(tools).values() if isinstance(value, tools.Need)]
-    assert {tool for need in needs for tool in need.tools} == set(PACKAGES)
+    assert {tool for need in needs for tool in need.tools} == set(PACKAGES) - {"haproxy"}  # which the run installs

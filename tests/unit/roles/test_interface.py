@@ -33,7 +33,8 @@ def test_example_inventory_shows_a_few_settings_with_their_defaults() -> None:
     texts = ["roles/evnode/defaults/main.yml", "inventory.example/group_vars/evnode_members.yml"]
     defaults, example = (ASSIGNMENT.findall((CHECKOUT / text).read_text(encoding="utf-8")) for text in texts)
     assert 1 < len(example) <= 10
-    assert set(example) < set(defaults)
+    # Off by default, so that an upgrade of the collection reroutes no client.
+    assert {name for _line, name in set(example) - set(defaults)} == {"evnode_client_proxy"}
 
 
 def test_defaults_are_the_documented_ones() -> None:
@@ -88,6 +89,8 @@ BY_AN_ACTION = {
     "backup.manifest",
     "backup.run",
     "binary_export.reader_uid",
+    "client_path.member",
+    "client_path.request",
     "da_info.rpc_address",
     "da_info.service",
     "da_info.settings",
