@@ -322,7 +322,7 @@ bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BIN
 .PHONY: bench-clients
 bench-clients: export LAB_HOSTS := $(if $(LAB_EXECUTION),5,3)
 bench-clients: standin ## only the second part of bench: what clients of the proxy see; N=5 [LAB_EXECUTION="geth on node-1"]
-	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench_clients $(call count,--runs)
+	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(PYTHON) -m lab.bench_clients $(call count,--runs)
 
 .PHONY: chaos
 chaos: standin ## inject faults into runs; N=77 SEED=0 LABS=2 [EVNODE_BINARY=… DA_COMMAND=…]

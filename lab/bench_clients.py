@@ -129,7 +129,7 @@ def main() -> int:
             chain.up(lab)
             bench = Bench(lab)
             for turn in range(runs):
-                bench.measure_planned("migration")
+                bench.measure_planned("migration", "--skip-tags", "preflight,plan")
                 if turn == 0:  # while the chain is short, because geth replays it after a power loss
                     bench.measure_cost()
                     bench.measure_power_loss()

@@ -8,11 +8,13 @@ action_groups:
     - adopt
     - backup
     - binary_export
+    - client_path
     - da_info
     - decide
     - follow_progress
     - handover
     - host_info
+    - maintenance
     - member
     - member_client
     - member_config

@@ -18,10 +18,12 @@ import json
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from operator import itemgetter
 from typing import Any
 
 _KNOWN_ATTRIBUTES = ("prevRandao", "suggestedFeeRecipient", "withdrawals", "parentBeaconBlockRoot")
 _NOT_FOUND = {"code": -32601, "message": "the method does not exist"}
+_BATCH = 100
 
 Headers = dict[str, str]
 
@@ -61,6 +63,12 @@ class Geth:
             raise RpcFault(parsed["error"])
         return parsed["result"]
 
+    def call_each(self, method: str, params: list[list[Any]]) -> list[dict[str, Any]]:
+        """Call a method once for each list of parameters, in batches. Return the response objects in order."""
+        calls = [{"jsonrpc": "2.0", "id": at, "method": method, "params": each} for at, each in enumerate(params)]
+        batches = (json.dumps(calls[at : at + _BATCH]).encode() for at in range(0, len(calls), _BATCH))
+        return sorted((each for batch in batches for each in json.loads(self.raw(batch, {})[1])), key=itemgetter("id"))
+
 
 class Translator:
     """Handles the methods that geth does not support."""
@@ -84,13 +92,10 @@ class Translator:
 
     def _pool(self) -> list[str]:
         """Return the pending raw transactions, ordered by nonce for each sender."""
-        found = []
-        for by_nonce in self.eth.call("txpool_content")["pending"].values():
-            for nonce in sorted(by_nonce, key=int):
-                raw = self.eth.call("eth_getRawTransactionByHash", by_nonce[nonce]["hash"])
-                if raw and raw != "0x":
-                    found.append(raw)
-        return found
+        pending = self.eth.call("txpool_content")["pending"].values()
+        hashes = [[by_nonce[nonce]["hash"]] for by_nonce in pending for nonce in sorted(by_nonce, key=int)]
+        responses = self.eth.call_each("eth_getRawTransactionByHash", hashes)
+        return [each["result"] for each in responses if each.get("result") not in (None, "0x")]
 
     def _start_payload(self, state: dict[str, Any], attributes: dict[str, Any], headers: Headers) -> dict[str, Any]:
         """Set the parent, build the block immediately, and keep it for engine_getPayload."""
@@ -114,13 +119,18 @@ class Translator:
         except RpcFault:
             if not transactions:
                 raise
+        # The node often submits transactions again. Trying them one by one would take longer than a block time.
+        alone = self.eth.call_each("testing_buildBlockV1", [[parent, attributes, [raw], None] for raw in transactions])
         fit: list[str] = []
-        for transaction in transactions:
+        parts = [[raw for at, raw in enumerate(transactions) if "nonce too low" not in str(alone[at].get("error"))]]
+        while parts:
+            part = parts.pop()
             try:
-                self.eth.call("testing_buildBlockV1", parent, attributes, [*fit, transaction], None)
+                self.eth.call("testing_buildBlockV1", parent, attributes, [*fit, *part], None)
+                fit += part
             except RpcFault:
-                continue
-            fit.append(transaction)
+                if half := len(part) // 2:
+                    parts += [part[half:], part[:half]]
         return dict(self.eth.call("testing_buildBlockV1", parent, attributes, fit, None))
 
 

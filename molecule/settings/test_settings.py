@@ -112,6 +112,15 @@ def test_services_and_monitoring_follow_a_new_block_time(lab, controller, direct
     subprocess.run(["promtool", "check", "rules", directory / "evnode-alerts.yml"], check=True)
 
 
+@pytest.mark.extended
+def test_a_da_repair_leaves_no_start_height_behind(lab, controller):
+    leader = power.wait_for_leader(lab).name
+    settings = {"evnode_config_overrides": {"node.block_time": "800ms"}, "evnode_repair_da": True}
+    outcome = restart(controller, "repair", {**settings, "evnode_restart": leader})
+    assert outcome.code == 0 and f"Restarted {leader}" in outcome.text, outcome.errors()
+    assert "needs a restart" not in outcome.text and "da.start_height is" not in outcome.text, outcome.tail()
+
+
 def test_maintenance(lab, controller):
     member = power.wait_for_leader(lab)
     others, name = [host for host in lab.hosts if host != member], f"evnode_maintenance={member.name}"

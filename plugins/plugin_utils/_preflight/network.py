@@ -323,3 +323,7 @@ def _check_da_port(evidence: Evidence, name: str, answer: PortProbe) -> Finding:
     reason = f"{answer['state']}: {answer['reason']}"
     message = f"This host cannot connect to the DA node at {da_address} ({reason})"
     return DA_UNREACHABLE(name, expected, reason, severity=severity, message=message)
+
+
+def report_client_path(evidence: Evidence) -> Iterator[Finding]:
+    yield from evidence.client_path

@@ -57,7 +57,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     hosts.check_ports,
     hosts.check_disk_space,
     execution.check_execution_clients,
-    lambda evidence: iter(evidence.client_path),
+    network.report_client_path,
     joiners.check_joiners,
     joiners.check_pruned_history,
     joiners.check_paths,

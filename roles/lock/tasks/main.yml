@@ -24,4 +24,4 @@
     unit: "{{ evnode_unit }}"
     name: "{{ inventory_hostname }}"
     members: "{{ evnode_in_maintenance }}"
-  when: discovery_self.maintenance.members | default([]) | difference(evnode_in_maintenance) | length > 0
+  when: discovery_self.maintenance.members | default([]) | reject('in', evnode_in_maintenance) | list | length > 0

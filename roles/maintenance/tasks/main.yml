@@ -25,4 +25,4 @@
   evnode.sequencer_ha.maintenance:
     unit: "{{ evnode_unit }}"
     name: "{{ inventory_hostname }}"
-    members: "{{ evnode_in_maintenance | union([evnode_maintenance]) }}"
+    members: "{{ groups['evnode_members'] | select('in', evnode_in_maintenance + [evnode_maintenance]) | list }}"

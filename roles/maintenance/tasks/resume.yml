@@ -17,7 +17,7 @@
   evnode.sequencer_ha.maintenance:
     unit: "{{ evnode_unit }}"
     name: "{{ inventory_hostname }}"
-    members: "{{ evnode_in_maintenance | difference([evnode_maintenance]) }}"
+    members: "{{ evnode_in_maintenance | reject('eq', evnode_maintenance) | list }}"
 
 - name: Start the member
   when: not ansible_check_mode and discovery_chain.state != 'single'

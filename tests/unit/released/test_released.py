@@ -11,11 +11,12 @@ import json
 import re
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.http_server import _ROUTES
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import http_server
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.metrics import HELP
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run import request as _request
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
@@ -126,4 +127,5 @@ def test_routes_metrics_and_alerts_still_exist(release: dict[str, t.Any]) -> Non
     rules = yaml.safe_load((CHECKOUT / "monitoring" / "alerts.yml").read_text())["groups"][0]["rules"]
     assert set(release.get("alerts", [])) <= {rule["alert"] for rule in rules}
     assert set(release.get("metrics", [])) <= {f"evnode_ha_{name}" for name in HELP}
-    assert set(release.get("routes", [])) <= _ROUTES.keys()
+    with mock.patch.object(http_server, "LeaderRoute"):
+        assert set(release.get("routes", [])) <= http_server.HttpServer(mock.Mock())._routes.keys()

@@ -22,6 +22,7 @@ PROFILE = {
     "binary": "/bin/true",
     "user": "nobody",
     "group": "nogroup",
+    "execution": None,
     "signer": {"path": None},
     "yaml_path": "/nowhere/config/evnode.yaml",
 }

@@ -64,7 +64,7 @@ def arguments(tasks: t.Any) -> Iterator[dict[str, t.Any]]:
 
 ARGUMENTS = {
     given["about"]: given
-    for path in [*sorted((ROOT / "roles").glob("*/tasks/*.yml")), ROOT / "roles/restart/tasks/member.yml"]
+    for path in [*sorted((ROOT / "roles").glob("*/tasks/*.yml")), ROOT / "roles/restart/tasks/gate.yml"]
     for given in arguments(yaml.safe_load(path.read_text(encoding="utf-8")))
 }
 """The arguments of the last task that requests each decision. For `peers_in_sync`, the rolling restart's."""
@@ -449,9 +449,10 @@ def test_chain_settings_must_be_equal_on_all_members() -> None:
 def test_unreadable_members_are_reported_together() -> None:
     hosts = discovered_hosts(node_1=PROFILE)
     hosts["node-2"] = {"discovery_self": {"unreachable": True, "msg": "no route"}}
-    hosts["node-3"] = {"discovery_self": {"msg": "Missing sudo password"}}
+    hosts["node-3"] = {"discovery_self": {"msg": "No space left"}}
     message = run_decision("chain", hosts, ansible_run_tags=["config"])["msg"]
-    assert "node-2: was unreachable: no route; node-3: Missing sudo password" in message
+    assert "node-2: was unreachable: no route; node-3: No space left" in message
+    hosts["node-3"] = {"discovery_self": {"msg": "Missing sudo password"}}
     # Preflight has a check result for each of them.
     assert run_decision("chain", hosts)["state"] == "single"
     assert "Missing sudo password" in run_decision("chain", hosts, ansible_skip_tags=["preflight"])["msg"]
@@ -614,6 +615,7 @@ def test_fingerprint_covers_every_setting_that_changes_a_run(setting: str) -> No
     changed = {name: {**variables, setting: other} for name, variables in hosts.items()}
     changed_value = run_decision("plan", changed, **chain_of(changed))["fingerprint"]
     own_facts = setting in ("evnode_address", "evnode_node_id")  # the members' names and addresses are in it too
+    own_facts |= setting == "evnode_client_proxy"  # only if it is on, so that older approvals stay valid
     assert (changed_value != first) is (bool(RULES[setting].planned) or own_facts)
     if changed_value != first:
         refused = {name: {**variables, "evnode_approved_plan": first} for name, variables in changed.items()}

@@ -71,7 +71,7 @@ def test_relative_paths_are_not_recorded_for_another_working_directory() -> None
 
 def test_the_first_leaders_timeouts_need_no_restart_and_a_second_run_changes_nothing() -> None:
     cluster = Cluster().migrate()
-    assert cluster.apply() == "The configuration of m1, m2, m3 matches the inventory."
+    assert cluster.apply().startswith("The configuration of m1, m2, m3 matches the inventory.\nm1 runs with earlier")
     assert not any(variables["node_config_written"]["changed"] for variables in cluster.registered.values())
     state = config_states(cluster.inventory())["m1"]
     assert (state["restart_reason"], state["restart_optional"]) == ("the Raft timeouts or peers changed", True)
@@ -135,7 +135,10 @@ def test_the_first_sequencer_keeps_its_own_unit_when_another_host_is_in_evnode_s
     cluster.sequencer = "m3"
     cluster.read()
     cluster.shared["discovery_chain"]["sequencer"]["environment"] = ["ONLY_ON_M3=<hidden>"]
-    options = {name: member._from_original(cluster.inventory(), name) for name in cluster.hosts}
+    options = {}
+    for name in cluster.hosts:
+        cluster.shared["inventory_hostname"] = name
+        options[name] = member._from_original(cluster.inventory(), name)
     assert [given.get("role") for given in options.values()] == ["sequencer", None, None]
     assert options["m2"]["profile"]["environment"] == options["m2"]["environment"] == []
 

@@ -22,17 +22,18 @@ def test_controller_is_gone_only_after_its_process_exits():
 
 
 def test_other_controller_or_earlier_boot_is_not_considered_gone():
-    host, boot, pid, started = _controller.identity(os.getpid()).split()
-    assert _controller.gone(f"{host} {boot} {pid} {int(started) - 1}")
-    assert not _controller.gone(f"elsewhere {boot} 999999 1")
-    assert not _controller.gone(f"{host} another-boot 999999 1")
+    host, boot, pid, started, namespace = _controller.identity(os.getpid()).split()
+    assert _controller.gone(f"{host} {boot} {pid} {int(started) - 1} {namespace}")
+    assert not _controller.gone(f"{host} {boot} 999999 1 pid:[1]")  # another container on this host
+    assert not _controller.gone(f"elsewhere {boot} 999999 1 {namespace}")
+    assert not _controller.gone(f"{host} another-boot 999999 1 {namespace}")
     assert not _controller.gone("")
 
 
 def test_a_host_knows_whether_it_runs_the_controller(tmp_path):
     name = _controller.identity(os.getpid())
     assert is_local_controller(name)
-    host, _boot, _pid, started = name.split()
+    host, _boot, _pid, started, _namespace = name.split()
     assert not is_local_controller(f"{host} another-boot {os.getpid()} {started}")
     assert not is_local_controller("")
     # Process 7 of a container is process 4711 of its host.

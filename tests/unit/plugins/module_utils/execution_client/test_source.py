@@ -100,13 +100,13 @@ def test_a_chain_specification_is_a_file_or_the_name_of_a_network(directory: Pat
     assert [file.path for file in named.files] == [f"{directory}/data/jwt.hex"]
 
 
-def test_reths_pruning_settings_are_copied_but_not_its_peers(directory: Path) -> None:
+def test_reths_settings_are_copied_with_its_limits_on_peers(directory: Path) -> None:
     (directory / "data" / "jwt.hex").write_text("00ff")
     peers = '[peers]\ntrusted_nodes = ["enode://a@10.0.0.9"]\n\n[peers.connection_info]\nmax_outbound = 1\n\n'
     (directory / "data" / "reth.toml").write_text(f"[prune]\nblock_interval = 5\n\n{peers}[sessions]\nx = 1\n")
     source = read(directory, "node --datadir ~/data --chain dev", "ev-reth")
     contents = {file.path: base64.b64decode(file.content) for file in source.files}
-    assert contents[f"{directory}/data/reth.toml"] == b"[prune]\nblock_interval = 5\n\n[sessions]\nx = 1\n"
+    assert contents[f"{directory}/data/reth.toml"] == (directory / "data" / "reth.toml").read_bytes()
 
 
 def test_preflight_gets_no_secret(directory: Path) -> None:

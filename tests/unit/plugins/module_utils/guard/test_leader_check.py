@@ -119,7 +119,7 @@ def test_a_suspect_is_not_queried_during_the_check_of_ev_node(member):
 def test_leadership_goes_to_the_longest_log_if_the_others_are_a_quorum(member, caplog):
     member.others = {"node-2:1": 5, "node-3:1": 4}
     assert member.elect() == [(0.5, "node-2:1 asked")]
-    assert caplog.messages == [f"{LACKS_BLOCK} {ASKED}"]
+    assert caplog.messages == [f"event=election {LACKS_BLOCK} {ASKED}"]
     assert member.elections == [(3, -0.5)], "without a delay"
     member.others = {"node-2:1": 4, "node-3:1": 5}
     assert member.elect() == [(0.5, "node-3:1 asked")]
@@ -130,7 +130,7 @@ def test_leadership_goes_to_the_longest_log_if_the_others_are_a_quorum(member, c
 def test_the_node_is_killed_before_its_first_block_if_the_others_are_no_quorum(member, height, third, caplog):
     member.height, member.others["node-3:1"] = height, third
     assert member.elect() == KILLED_AT_LAST_MOMENT
-    assert caplog.messages == [f"{LACKS_BLOCK.replace('204', str(height))} The node was killed. {ASKED}"]
+    assert caplog.messages == [f"event=election {LACKS_BLOCK.replace('204', str(height))} The node was killed. {ASKED}"]
     assert unguarded_height(member) == 0
 
 
@@ -150,7 +150,7 @@ def test_the_node_is_killed_if_the_leadership_transfer_fails(member):
 def test_the_node_is_killed_if_no_member_has_its_first_entry(member, index, caplog):
     member.others = dict.fromkeys(member.others, index)
     assert member.elect() == [(0.85, KILLED)]
-    assert caplog.messages == [f"{LACKS_BLOCK} The node was killed."]
+    assert caplog.messages == [f"event=election {LACKS_BLOCK} The node was killed."]
 
 
 @pytest.mark.parametrize("restarts", [False, True])
@@ -287,7 +287,7 @@ def test_a_silent_node_is_killed_if_its_raft_port_proves_that_it_leads(member, c
     member.rpc_error, member.others = TIMEOUT, dict(QUORUM)
     assert member.elect() == KILLED_AT_LAST_MOMENT
     reason = "This member is the leader and does not report its height, so it may lack block 205."
-    assert caplog.messages == [f"{reason} The node was killed. {ASKED}"]
+    assert caplog.messages == [f"event=election {reason} The node was killed. {ASKED}"]
     assert member.pre_votes == 2, "Raft logs a warning for each one"
 
 
@@ -350,7 +350,7 @@ def test_a_leader_whose_block_is_not_higher_is_killed(member, height, rpc_error,
     member.sign(height)
     assert member.run() == [(0.05, KILLED), (0.05, "node-2:1 asked")]
     reason = f"This member has signed block {height} as the leader, but its Raft log already had block 205."
-    assert caplog.messages == [f"{reason} The node was killed. {ASKED}", alert(reason, height)]
+    assert caplog.messages == [f"event=election {reason} The node was killed. {ASKED}", alert(reason, height)]
     assert (unguarded_height(member), member.killed_pids) == (height, [0])
 
 
@@ -399,7 +399,7 @@ def test_a_higher_block_ends_the_check(member, checked_s, restarts, caplog):
 @pytest.mark.parametrize("restarts", [False, True])
 def test_an_unreadable_log_causes_one_transfer_per_height(unreadable, restarts, caplog):
     assert unreadable.elect() == [(0.5, "node-2:1 asked")]
-    assert (caplog.messages, unguarded_height(unreadable)) == ([f"{UNREADABLE} {ASKED}"], 0)
+    assert (caplog.messages, unguarded_height(unreadable)) == ([f"event=election {UNREADABLE} {ASKED}"], 0)
     assert json.loads((unreadable.directory / "ended.json").read_text()) == {"height": 205, "terms": [3]}
     if restarts:
         unreadable.start()

@@ -234,7 +234,7 @@ def test_a_member_without_new_blocks_or_without_a_raft_log_has_not_caught_up(res
         ),
         (
             ["Error: listen tcp :7331: address already in use", "Usage:", "  --x"],
-            "last log lines: Error: listen tcp :7331",
+            "last error: Error: listen tcp :7331",
         ),
     ],
 )

@@ -9,7 +9,12 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart, transfer_leadership
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import (
+    election,
+    restart,
+    transfer_leadership,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import tools
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 
 INTERVAL_S = 1.0
@@ -59,9 +64,9 @@ def transfer(tmp_path, fake_clock, monkeypatch, commands):
 
     def call(ports=(), client_ports=(), check=False, **more):
         cluster = Cluster(fake_clock, **more)
-        monkeypatch.setattr(transfer_leadership, "query_member", cluster.ask)
+        monkeypatch.setattr(election, "query_member", cluster.ask)
         monkeypatch.setattr(restart, "query_member", cluster.ask)
-        monkeypatch.setattr(transfer_leadership, "trigger_election", cluster.stand_for_election)
+        monkeypatch.setattr(election, "trigger_election", cluster.stand_for_election)
         members = [{"name": f"node-{number}", "raft_address": f"node-{number}:5001"} for number in (1, 2, 3)]
         profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "client_ports": client_ports}
         profile.update(block_time_s=INTERVAL_S, scrape_interval_s=1.0, longest_interval_s=60)  # of a lazy chain
@@ -91,7 +96,7 @@ def test_the_election_is_triggered_right_after_a_block(transfer, fake_clock):
 def test_client_ports_stay_closed_until_the_old_leader_follows(
     transfer, commands, monkeypatch, ports, client_ports, nft, closes
 ):
-    monkeypatch.setattr(transfer_leadership.shutil, "which", lambda _tool, path: nft)
+    monkeypatch.setattr(tools, "find", lambda _tool: nft)
     _cluster, run = transfer(ports=ports, client_ports=client_ports)
     assert run()
     if not closes:

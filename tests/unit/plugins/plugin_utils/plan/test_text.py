@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import re
 import typing as t
 from pathlib import Path
 
@@ -70,7 +71,7 @@ def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:
     (tmp_path / "run.yml").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
     done = playbook.run(tmp_path, "run.yml", "--check", "-e", "evnode_seed=copy")
     assert done.returncode == 0, done.stdout + done.stderr
-    lines = done.stdout.partition("Done after")[0].splitlines()
+    lines = re.sub(r"\S*/docs/", "docs/", done.stdout.partition("Done after")[0]).splitlines()
     assert all(name in done.stdout for name in names)
     assert "evnode_approved_plan=" in done.stdout and [line for line in lines if len(line) >= 100] == []
     assert [line.strip() for line in lines[-2:]] == [

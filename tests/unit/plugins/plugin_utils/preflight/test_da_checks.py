@@ -175,7 +175,8 @@ def test_a_node_that_is_configured_to_wait_is_not_stalled(settings: dict[str, ob
 def test_a_frozen_included_height_is_reported_for_that_member(lag_s: float | None) -> None:
     (finding,) = health({"node-2": {"included": 90, "include_lag_s": lag_s}})
     assert (finding.id, finding.member) == ("da-included-behind", "node-2")
-    assert finding.remedy.startswith("if that height is not advancing, set da.start_height: 700")
+    assert finding.remedy.startswith("run --tags restart -e evnode_repair_da=true")
+    assert not health({"node-2": {"included": 90, "include_lag_s": lag_s, "is_advancing": True}})
 
 
 @pytest.mark.parametrize(("is_producer", "expected"), [(True, ["da-not-publishing"]), (False, [])])

@@ -39,7 +39,7 @@ def requested(*tags: str, skip: t.Sequence[str] = (), **settings: t.Any) -> set[
         (["rolback"], [], "There is no tag rolback. Did you mean rollback?"),
         (["all"], ["cutovr", "verify"], "There is no tag cutovr. Did you mean cutover?"),
         (["Status"], [], "Did you mean status?"),
-        (["frobnicate"], [], "There is no tag frobnicate. Valid tags: adopt, backup, config, cutover"),
+        (["frobnicate"], [], "There is no tag frobnicate. Valid tags: adopt, backup, clients, config, cutover"),
         (["rollback", "remove"], [], "The tags remove and rollback cannot be combined"),
     ],
 )
@@ -203,7 +203,7 @@ def test_every_action_has_a_declared_tag_and_its_plays() -> None:
 def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
     first, *others = yaml.safe_load((CHECKOUT / "playbooks" / f"{name}.yml").read_text())
     required = {"evnode_leader": "node-2", "evnode_rebuild": "node-2", "evnode_new_passphrase_file": __file__}
-    required |= {"evnode_restore_from": "/backup", "evnode_program": __file__}
+    required |= {"evnode_restore_from": "/backup", "evnode_program": __file__, "evnode_maintenance": "node-2"}
     settings = dict.fromkeys(NAMES, required)
     variables = {
         "groups": {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1]},
