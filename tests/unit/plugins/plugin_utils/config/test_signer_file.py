@@ -8,24 +8,35 @@ import base64
 import json
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.argon2 import Argon2id
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.signer_file import reencrypt
 
-KEY = bytes(range(64))
+PUBLIC_KEY = Ed25519PrivateKey.from_private_bytes(bytes(32)).public_key().public_bytes_raw()
+KEY = bytes(32) + PUBLIC_KEY
 
 
 def cipher(passphrase: bytes, salt: bytes) -> AESGCM:
     return AESGCM(Argon2id(salt=salt, length=32, iterations=3, lanes=4, memory_cost=32768).derive(passphrase))
 
 
+def key_file(private_key: bytes = KEY) -> bytes:
+    salt, nonce = b"s" * 16, b"n" * 12
+    fields = {
+        "priv_key_encrypted": cipher(b"old", salt).encrypt(nonce, private_key, None),
+        "nonce": nonce,
+        "salt": salt,
+    }
+    fields["pub_key"] = PUBLIC_KEY
+    return json.dumps({name: base64.b64encode(value).decode() for name, value in fields.items()}).encode()
+
+
 @pytest.fixture(scope="module")
 def signer() -> bytes:
-    salt, nonce = b"s" * 16, b"n" * 12
-    fields = {"priv_key_encrypted": cipher(b"old", salt).encrypt(nonce, KEY, None), "nonce": nonce, "salt": salt}
-    return json.dumps({"pub_key": "cHVi", **{key: base64.b64encode(fields[key]).decode() for key in fields}}).encode()
+    return key_file()
 
 
 def test_the_same_key_is_encrypted_with_a_new_salt_and_nonce(signer: bytes) -> None:
@@ -45,3 +56,10 @@ def test_a_wrong_passphrase_is_refused(signer: bytes) -> None:
 def test_an_unknown_format_is_refused(content: bytes) -> None:
     with pytest.raises(HaError, match="damaged, or has an old format"):
         reencrypt(content, b"old", b"new")
+
+
+@pytest.mark.parametrize("key", [b"x" * 32 + PUBLIC_KEY, bytes(64), b"short"], ids=["seed", "public half", "length"])
+@pytest.mark.parametrize("new_passphrase", [b"new", b"old"])
+def test_another_private_key_is_not_spread(key: bytes, new_passphrase: bytes) -> None:
+    with pytest.raises(HaError, match="does not match its public key"):
+        reencrypt(key_file(key), b"old", new_passphrase)
