@@ -21,6 +21,8 @@ from ..plugin_utils._config import backup_config, node_yaml
 from ..plugin_utils._config.secret_files import sources
 from ..plugin_utils._run.run import Run
 
+_T = t.TypeVar("_T")
+
 
 class ActionModule(ActionBase):
     _requires_connection = True
@@ -35,15 +37,18 @@ class ActionModule(ActionBase):
             if arguments["state"] == "finished":
                 arguments["manifest"], arguments["files"] = self._describe(run, name, variables)
             answer = call(self, "backup", arguments, variables)
-        result.update({key: answer[key] for key in ("changed", "seconds", "path", "height") if key in answer})
+        result.update({key: answer[key] for key in ("changed", "seconds", "path", "height", "sha256") if key in answer})
         if "path" in answer:
             contents = (
                 "It contains the signing key and other secrets, so encrypt every copy."
                 if arguments["manifest"]["contains_secrets"]
                 else "It does NOT contain the signing key or other secrets, which a restore needs: keep them elsewhere."
             )
-            result["summary"] = f"Wrote the backup of height {answer['height']} to {name}:{answer['path']}. {contents}"
-            stats = {"evnode_last_backup": f"{name}:{answer['path']}"}
+            result["summary"] = (
+                f"Wrote the backup of height {answer['height']} to {name}:{answer['path']}. {contents} Keep "
+                f"evnode_restore_sha256={answer['sha256']} apart from the backup, so that a restore can detect changes."
+            )
+            stats = {"evnode_last_backup": f"{name}:{answer['path']}", "evnode_last_backup_sha256": answer["sha256"]}
             result["ansible_stats"] = {"data": stats, "per_host": False, "aggregate": False}
         return result
 
@@ -55,25 +60,30 @@ class ActionModule(ActionBase):
         request = {"state": "read", "paths": list(names), "user": profile["user"], "group": profile["group"]}
         read = call(self, "secret_files", request, variables)["files"]
         contents = {names[file["path"]]: base64.b64decode(file["content"]) for file in read if file["present"]}
-        command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
-        document = flags.mask_settings(run.settings.hide(node_yaml.load(contents["evnode.yaml"])))
-        files = {
-            f"{CONFIG}/{backup_config.GENESIS}": contents.pop(backup_config.GENESIS),
-            f"{CONFIG}/evnode.yaml": node_yaml.dump(document).encode(),
-        }
         if profile["environment"]:
             raw = call(self, "sequencer_info", {"unit": profile["unit"]}, variables)["raw"]
             assignments = unit_writer.variables_from(raw["unit_settings"]["environment"])
             contents[backup_config.VARIABLES] = unit_writer.environment_file(assignments).encode()
+        secrets = backup_config.secret_values(profile, contents)
+
+        def hide(data: _T) -> _T:
+            return backup_config.mask_values(run.settings.hide(data), secrets)
+
+        command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
+        document = flags.mask_settings(hide(node_yaml.load(contents["evnode.yaml"])))
+        files = {
+            f"{CONFIG}/{backup_config.GENESIS}": contents.pop(backup_config.GENESIS),
+            f"{CONFIG}/evnode.yaml": node_yaml.dump(document).encode(),
+        }
         if with_secrets:
             files.update({f"{SECRETS}/{file}": content for file, content in contents.items()})
         node = backup_config.unit_profile(profile)
-        node["application_flags"] = run.settings.hide(node["application_flags"])
+        node["application_flags"] = hide(node["application_flags"])
         manifest: Manifest = {
             "member": name,
             "cluster": profile["cluster"],
             "unit": profile["unit"],
-            "command_line": [profile["binary"], *flags.mask_arguments(run.settings.hide(command_line))],
+            "command_line": [profile["binary"], *flags.mask_arguments(hide(command_line))],
             "contains_secrets": with_secrets,
             "required_secrets": sorted(contents.keys() - set(MODE_FILES)),
             "node": node,

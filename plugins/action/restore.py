@@ -20,6 +20,7 @@ from ansible.utils.display import Display
 
 from ..module_utils._backup.manifest import BackupError
 from ..module_utils._member.store import yaml_copy_path
+from ..module_utils._node.da_client import DaSettings, describe_node
 from ..module_utils._types.backup import Sync
 from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden, send
@@ -29,7 +30,7 @@ from ..plugin_utils._output import live
 from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._restore import gate
 from ..plugin_utils._restore.plan import Restore, build_restore
-from ..plugin_utils._restore.source import Source, from_backup, read_home
+from ..plugin_utils._restore.source import Source, confirmed_overrides, from_backup, read_home
 from ..plugin_utils._run.run import Run
 
 _POLL_INTERVAL_S = 2.0
@@ -64,7 +65,13 @@ class ActionModule(ActionBase):
             f"Restore {node['chain_id']} on {self._run.sequencer} from {origin} in {plan.source}.",
             f"  Unit          {node['unit']}.service runs {node['binary']} as {node['user']}",
             f"  Home          {node['home']}",
+            f"  DA node       {self._run.settings.hide(describe_node(DaSettings(**plan.da)))}",
         ]
+        if plan.backup_id:
+            is_verified = self._run.settings.get("evnode_restore_sha256")
+            summary.append(
+                f"  Checksum      {'verified' if is_verified else 'not verified; set evnode_restore_sha256'}"
+            )
         return {"mode": answer["mode"], "has_binary": answer["has_binary"], "summary": summary}
 
     def _copy(self, restore: Restore) -> dict[str, t.Any]:
@@ -74,6 +81,7 @@ class ActionModule(ActionBase):
         node = restore.plan.node
         arguments = {
             "files": restore.files,
+            "root_paths": restore.root_paths,
             "store": node["db_path"],
             **{key: node[key] for key in ("user", "group", "unit")},
         }
@@ -127,7 +135,7 @@ class ActionModule(ActionBase):
     def _build(self) -> Restore:
         run, unit = self._run, self._task.args["unit"]
         path = run.settings.get("evnode_restore_from")
-        overrides = {name: str(value) for name, value in run.settings.get("evnode_overrides").items() if value}
+        overrides = confirmed_overrides(run)
         answer = self._call("read", source=path)
         if answer["backup_id"]:
             files = {name: base64.b64decode(content) for name, content in answer["files"].items()}

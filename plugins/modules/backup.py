@@ -76,6 +76,10 @@ height:
   description: The node's height just before it was stopped.
   returned: if O(state=finished)
   type: int
+sha256:
+  description: The SHA-256 of the backup's C(SHA256SUMS).
+  returned: if O(state=finished)
+  type: str
 summary:
   description: Where the backup is, and whether it contains secrets.
   returned: if O(state=finished)

@@ -94,6 +94,13 @@ options:
         description: Whether to preserve the modification time of an existing file.
         type: bool
         default: false
+  root_paths:
+    description:
+      - If set, these are the only files outside C(/etc/evnode-ha) that are changed as root instead of as O(user).
+        Variables in them are not expanded.
+    type: list
+    elements: str
+    version_added: 1.1.0
   store:
     description:
       - The node's data directory. If the path that a member's configuration uses for it does not exist yet, that path
@@ -218,6 +225,7 @@ def main() -> None:
                     "keep_time": {"type": "bool", "default": False},
                 },
             },
+            "root_paths": {"type": "list", "elements": "str"},
             "store": {"type": "path"},
             "user": {"type": "str"},
             "group": {"type": "str"},

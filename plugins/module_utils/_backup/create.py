@@ -120,7 +120,7 @@ def add_checkpoint(backup: Backup) -> float:
 
 
 def finish(backup: Backup, manifest: Mapping[str, t.Any], files: Mapping[str, bytes]) -> dict[str, t.Any]:
-    """Add configuration, manifest and checksums, and give the backup its name. Return ``path`` and ``height``."""
+    """Add configuration, manifest and checksums, and name the backup. Return ``path``, ``height`` and ``sha256``."""
     node, now = backup.profile, time.gmtime()
     with _exclusive(backup):
         _require_own(backup)
@@ -143,7 +143,7 @@ def finish(backup: Backup, manifest: Mapping[str, t.Any], files: Mapping[str, by
         os.rename(backup.partial, path)
         fsync_dir(directory)
         _remove_tree(backup.work_dir)
-    return {"path": path, "height": block["height"]}
+    return {"path": path, "height": block["height"], "sha256": backup_files.checksum(path, backup_files.CHECKSUMS)}
 
 
 def copy_store(store: Directory, target: TrustedPath, timeout: float, *, changed: bool) -> None:

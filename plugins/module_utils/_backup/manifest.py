@@ -59,18 +59,25 @@ def require_space(sizes: Mapping[str, int]) -> None:
             )
 
 
-def file_names(directory: TrustedPath, prefix: str = "") -> Iterator[str]:
-    """Yield the relative path of each file. Raises BackupError for a link or any other special file."""
+def file_names(
+    directory: TrustedPath, prefix: str = "", *, only: t.Callable[[str], bool] | None = None
+) -> Iterator[str]:
+    """Yield the relative path of each file. Raises BackupError for a link or any other special file.
+
+    ``only`` selects files and directories by their relative paths. The others are not examined.
+    """
     if prefix.count("/") > _MAX_DEPTH:
         raise BackupError(
             f"{directory!r} is nested more than {_MAX_DEPTH} levels deep. Remove these directories from the data "
             "directory and from the incomplete backup, and run again"
         )
     for name in sorted(os.listdir(directory)) if os.path.isdir(directory) else []:
+        if only and not only(prefix + name):
+            continue
         path = join(directory, name)
         mode = os.lstat(path).st_mode
         if stat.S_ISDIR(mode):
-            yield from file_names(path, f"{prefix}{name}/")
+            yield from file_names(path, f"{prefix}{name}/", only=only)
         elif stat.S_ISREG(mode) and "\n" not in name:
             yield prefix + name
         else:

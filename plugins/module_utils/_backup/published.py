@@ -12,13 +12,14 @@ forged header can only make a restore refuse.
 from __future__ import annotations
 
 import base64
-import concurrent.futures
 import functools
 import typing as t
+from concurrent.futures import ThreadPoolExecutor
 
 from .._node import da_client
 from .._system.wait import SYSTEM_CLOCK, Clock
 
+BLOB_TIMEOUT_S = 60.0  # as in ev-node: a light node fetches the blobs from its peers
 _PARALLEL_REQUESTS = 8
 _NO_BLOBS = "blob: not found"
 # Protobuf field numbers: the header in its envelope, and height and chain ID in the header.
@@ -58,7 +59,7 @@ def scan(
             return Scan(
                 next_height, highest, head, f"the DA node's head is {head}: it is behind, or on another network"
             )
-        with concurrent.futures.ThreadPoolExecutor(_PARALLEL_REQUESTS) as pool:
+        with ThreadPoolExecutor(_PARALLEL_REQUESTS) as pool:
             while next_height <= head and clock.monotonic() < deadline:
                 for block in pool.map(read, range(next_height, min(next_height + _PARALLEL_REQUESTS, head + 1))):
                     next_height, highest = next_height + 1, max(highest, block)
@@ -71,7 +72,7 @@ def scan(
 
 def _highest_block_at(settings: da_client.DaSettings, namespace: str, chain_id: str, da_height: int) -> int:
     try:
-        blobs = da_client.call(settings, "blob.GetAll", da_height, [namespace])
+        blobs = da_client.call(settings, "blob.GetAll", da_height, [namespace], timeout=BLOB_TIMEOUT_S)
     except da_client.DaError as exc:
         if _NO_BLOBS in exc.message:
             return 0

@@ -11,6 +11,7 @@ unit can only start a full node.
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import os
 import subprocess
@@ -26,7 +27,8 @@ from .._node.rpc import NodeClient, RpcError
 from .._operations import binary_export, states
 from .._store_copy import transfer
 from .._system import systemd
-from .._system.as_account import Account, as_account
+from .._system.as_account import NOBODY, Account, as_account, with_account
+from .._system.files import sha256_file
 from .._system.process import run
 from .._system.procfs import boot_id
 from .._system.service_account import service_account
@@ -62,8 +64,19 @@ def install_data(plan: Plan) -> bool:
         if record.needs_data:
             if plan.backup_id:
                 _copy_data(plan, only_client=record.phase == REBOOTED)
+                _require_operators_binary(plan)
             write_record(plan, record._replace(phase=COPIED, boot_id=boot_id()))
     return record.needs_data or bool(prepared.changes) or not prepared.returned["has_program"]
+
+
+def _require_operators_binary(plan: Plan) -> None:
+    """The next step gives it the signing key, and a link or a mount can have put it into a data directory."""
+    binary = plan.node["binary"]
+    if with_account(service_account(plan.node), binary, sha256_file) != plan.node["binary_sha256"]:
+        raise BackupError(
+            f"After the copy of the chain data, {binary} is no longer evnode_program. Restore another backup onto a "
+            "blank host"
+        )
 
 
 def _stop_node(plan: Plan) -> None:
@@ -157,7 +170,7 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
         included = included_height(node)
         first = (node.metadata(f"rhb/{included}/h") if included else None) or plan.node["da_start_height"] or 1
         start = published.Scan(max(next_height, first), highest_block)
-        scan = published.scan(DaSettings(**plan.da), namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
+        scan = _scan_da_layer(plan, namespace, start)
         write_record(plan, record._replace(scan=(scan.next_height, scan.highest_block), scan_source=source))
     compared = [full_nodes.compare(address, node) for address in plan.full_nodes]
     state, service = node.state(), plan.member.service
@@ -171,6 +184,15 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
         "da": scan._asdict(),
         "full_nodes": compared,
     }
+
+
+def _scan_da_layer(plan: Plan, namespace: str, start: published.Scan) -> published.Scan:
+    """Not as root, because the backup chooses the address."""
+    account, settings = service_account(plan.node), DaSettings(**plan.da)
+    scan = functools.partial(published.scan, settings, namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
+    "".encode("idna")  # load the codec now: the account may be unable to read this Python's library
+    limit = _SCAN_S + 2 * published.BLOB_TIMEOUT_S
+    return published.Scan(*as_account(account if account.uid else NOBODY, scan, limit=limit))
 
 
 def start_sequencer(plan: Plan, height: int) -> tuple[bool, int]:

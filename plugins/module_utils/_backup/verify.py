@@ -11,8 +11,10 @@ checksum file is only compared with the directory's own listing, never opened.
 from __future__ import annotations
 
 import hashlib
+import io
 import os
 import re
+import shlex
 import stat
 import typing as t
 
@@ -23,7 +25,7 @@ from .manifest import CHECKSUMS, DATA, MANIFEST, BackupError, checksum, file_nam
 
 _MAX_CHECKSUMS_SIZE = 128 << 20  # a million files
 _MAX_SMALL_FILES = 64
-_LINE = re.compile(rb"([0-9a-f]{64})  (.+)")
+_LINE = re.compile(rb"([0-9a-f]{64})  (.+)\n?")
 
 
 class Contents(t.NamedTuple):
@@ -42,21 +44,28 @@ def open_backup(path: str) -> TrustedPath:
     """Return the path of a backup that no account but root can change. Its files keep the owners of the old host."""
     backup = require_trusted(path)
     if stat.S_IMODE(os.stat(backup).st_mode) & 0o077:
-        raise BackupError(f"Accounts other than root can enter the backup {path}. Run 'chmod 700 {path}'")
+        raise BackupError(f"Accounts other than root can enter the backup {path}. Run: chmod 700 {shlex.quote(path)}")
     return backup
 
 
 def read_contents(backup: TrustedPath) -> Contents:
-    """Check that the backup has exactly the listed files, and return the small ones, verified."""
+    """Check that the backup has the listed files and no other chain data, and return the small ones, verified."""
     backup_id, checksums = _read_checksums(backup)
-    present = set(file_names(backup)) - {CHECKSUMS}
-    if missing := sorted({MANIFEST, *checksums} - present):
-        raise _damaged(backup, f"{missing[0]!r} is missing")
-    if unlisted := sorted(present - checksums.keys()):
-        raise _damaged(backup, f"{unlisted[0]!r} is not listed in {CHECKSUMS}")
     names = [name for name in checksums if not _is_data(name)]
     if len(names) > _MAX_SMALL_FILES:
         raise _damaged(backup, f"it has more than {_MAX_SMALL_FILES} files outside the chain data")
+
+    def is_used(path: str) -> bool:
+        return _is_data(path) or any(f"{name}/".startswith(f"{path}/") for name in names)
+
+    present = set(file_names(backup, only=is_used))
+    if missing := sorted({MANIFEST, *checksums} - present):
+        raise _damaged(backup, f"{missing[0]!r} is missing")
+    if unlisted := sorted(present - checksums.keys()):
+        raise BackupError(
+            f"The backup {backup} has extra chain data: {unlisted[0]!r} is not listed in {CHECKSUMS}. Remove that file "
+            "if a copy tool added it, or fetch the backup into an empty directory"
+        )
     if not any(name.startswith(f"{DATA[0]}/") for name in checksums):
         raise _damaged(backup, "it has no block store")
     files = {name: read_bytes(join(backup, *name.split("/")), max_bytes=MAX_FILE_BYTES) or b"" for name in names}
@@ -71,7 +80,7 @@ def verify_data(backup: TrustedPath, file_count: int) -> None:
     checksums = _read_checksums(backup)[1]
     if len(checksums) != file_count:
         raise _damaged(backup, f"it has {len(checksums)} files instead of {file_count}")
-    for name in filter(_is_data, file_names(backup)):
+    for name in file_names(backup, only=_is_data):
         if checksum(backup, name) != checksums.get(name):
             raise _damaged(backup, f"{name!r} has the wrong checksum")
 
@@ -85,7 +94,7 @@ def _read_checksums(backup: TrustedPath) -> tuple[str, dict[str, str]]:
     if not content:
         raise _damaged(backup, f"{CHECKSUMS} is missing or empty")
     checksums = {}
-    for line in content.removesuffix(b"\n").split(b"\n"):
+    for line in io.BytesIO(content):
         match = _LINE.fullmatch(line)
         if not match:
             raise _damaged(backup, f"{CHECKSUMS} has an invalid line")

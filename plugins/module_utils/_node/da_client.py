@@ -89,7 +89,7 @@ class _ProbeError(Exception):
 
 
 class _Client:
-    def __init__(self, settings: DaSettings) -> None:
+    def __init__(self, settings: DaSettings, timeout: float | None = None) -> None:
         try:
             url = urllib.parse.urlsplit(settings.address)
             port = url.port or (443 if url.scheme in ("https", "wss") else 80)
@@ -102,7 +102,9 @@ class _Client:
         secrets = [settings.token.strip(), url.username, url.password, url.query, *url.path.split("/")]
         self._secrets = sorted((text for text in secrets if text and len(text) >= _MIN_SECRET_LENGTH), key=len)
         http_url = url._replace(scheme=_HTTP_SCHEMES[url.scheme]).geturl()
-        self._server = http_client.Server(http_url, timeout=_REQUEST_TIMEOUT_S, total=_TOTAL_TIMEOUT_S)
+        self._server = http_client.Server(
+            http_url, timeout=timeout or _REQUEST_TIMEOUT_S, total=timeout or _TOTAL_TIMEOUT_S
+        )
 
     def call(self, method: str, *params: object) -> t.Any:
         """Return the result of a JSON-RPC call, or raise _ProbeError."""
@@ -146,10 +148,18 @@ class _Client:
             raise _ProbeError(UNREACHABLE, self.mask(exc.reason)) from None
 
 
-def call(settings: DaSettings, method: str, *params: object) -> t.Any:
+def describe_node(settings: DaSettings) -> str:
+    """Return the host and port that get the token, or why the address has none."""
+    try:
+        return _Client(settings).node
+    except _ProbeError as exc:
+        return exc.reason
+
+
+def call(settings: DaSettings, method: str, *params: object, timeout: float | None = None) -> t.Any:
     """Return the result of one JSON-RPC call. Raises DaError."""
     try:
-        return _Client(settings).call(method, *params)
+        return _Client(settings, timeout).call(method, *params)
     except _ProbeError as exc:
         raise DaError(f"{method} failed: {exc.reason}") from None
 

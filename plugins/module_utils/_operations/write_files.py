@@ -10,10 +10,11 @@ import functools
 import os
 import typing as t
 
-from .._member.secret_files import Change, Secret, decode, parse_mode, put, remove, remove_leftovers
+from .._member.secret_files import Change, Secret, SecretError, decode, parse_mode, put, remove, remove_leftovers
 from .._member.store import ensure_member_path
 from .._system import selinux
 from .._system.as_account import account, as_account, rights_for, with_account
+from .._system.paths import CONFIG_DIR
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath
 
@@ -34,6 +35,8 @@ def apply_files(
     for request, secret_at in zip(requested, secrets):
         path = request["path"]
         rights = rights_for(path, service)
+        if rights.uid != service.uid:
+            _require_root_path(path, params.get("root_paths"))
         owned = secret_at if rights.uid == os.geteuid() else functools.partial(secret_at, owner=rights)
         action = put if adding else remove if request["signs"] else remove_leftovers
         change = Change(*with_account(rights, path, functools.partial(_apply, action, owned, check)))
@@ -46,6 +49,14 @@ def apply_files(
             headers = {"before_header": path, "after_header": path}
             diffs.append({**headers, "before": f"{change.before}\n", "after": f"{change.after}\n"})
     return files, diffs
+
+
+def _require_root_path(path: str, allowed: t.Sequence[str] | None) -> None:
+    if allowed is not None and path not in allowed and not os.path.normpath(path).startswith(f"{CONFIG_DIR}/"):
+        raise SecretError(
+            f"Refusing to change {path} as root, because neither the unit nor the inventory names it. If this path is "
+            "correct, add it to evnode_overrides"
+        )
 
 
 def _apply(

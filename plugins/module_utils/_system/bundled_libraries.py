@@ -23,8 +23,8 @@ from .procfs import PROC
 from .trust import exposure
 from .trusted_path import TrustedPath, join, parent, require_trusted
 
-_LIBRARY_DIR = "evnode-libs"
-_RPATH = f"$ORIGIN/{_LIBRARY_DIR}".encode()
+LIBRARY_DIR = "evnode-libs"
+_RPATH = f"$ORIGIN/{LIBRARY_DIR}".encode()
 """The library search path: a directory next to the binary."""
 _MAX_TOTAL_BYTES = 256 << 20
 # The ELF program headers and the loader's path are at the start of a binary.
@@ -62,12 +62,12 @@ def loader_in(content: bytes | mmap.mmap) -> str:
 
 def library_dir(binary: str) -> str:
     """Return the directory for the libraries of a binary."""
-    return os.path.join(os.path.dirname(binary), _LIBRARY_DIR)
+    return os.path.join(os.path.dirname(binary), LIBRARY_DIR)
 
 
 def install(pid: int, rights: Account, content: bytes | mmap.mmap, binary: TrustedPath) -> None:
     """Install the binary of a running process together with its libraries."""
-    directory, loader = join(parent(binary), _LIBRARY_DIR), loader_of(pid)
+    directory, loader = join(parent(binary), LIBRARY_DIR), loader_of(pid)
     libraries = {os.path.basename(loader): read_inside(rights, f"/proc/{pid}/root", loader) or b""}
     for library in _read_loaded_libraries(pid):
         libraries.setdefault(_read_soname(library), library)
@@ -91,7 +91,7 @@ def receive(binary: str, gid: int) -> None:
     if os.path.exists(archive) and exposure(archive, None) is None:
         trusted = require_trusted(archive)
         with files.open_regular(trusted) as content:
-            image_root.unpack(content.fileno(), join(parent(trusted), _LIBRARY_DIR), gid, directories=())
+            image_root.unpack(content.fileno(), join(parent(trusted), LIBRARY_DIR), gid, directories=())
         files.remove_files([trusted])
 
 

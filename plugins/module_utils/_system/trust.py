@@ -22,6 +22,7 @@ import contextlib
 import grp
 import os
 import pwd
+import shlex
 import stat
 import struct
 import typing as t
@@ -90,7 +91,7 @@ def _owns(account: Account | None, uid: int) -> bool:
 
 
 def _owned_by_account(path: str, uid: int) -> Exposure:
-    return Exposure(path, f"{path} belongs to {user_name(uid)}", f"chown -h root {path}")
+    return Exposure(path, f"{path} belongs to {user_name(uid)}", f"chown -h root {shlex.quote(path)}")
 
 
 def _write_access(path: str, status: os.stat_result, account: Account | None) -> Exposure | None:
@@ -98,16 +99,16 @@ def _write_access(path: str, status: os.stat_result, account: Account | None) ->
     if _owns(account, status.st_uid):
         return _owned_by_account(path, status.st_uid)
     if status.st_mode & stat.S_IWOTH:
-        return Exposure(path, f"every account can write to {path}", f"chmod o-w {path}")
+        return Exposure(path, f"every account can write to {path}", f"chmod o-w {shlex.quote(path)}")
     # With an ACL, the group bits are its mask: if they forbid writing, no ACL entry can allow it.
     if not status.st_mode & stat.S_IWGRP:
         return None
     for tag, number in _writers(path):
         gid = status.st_gid if tag == _OWNING_GROUP else number
         if tag == _NAMED_USER and _owns(account, number):
-            return Exposure(path, f"an ACL lets {user_name(number)} write to {path}", f"setfacl -b {path}")
+            return Exposure(path, f"an ACL lets {user_name(number)} write to {path}", f"setfacl -b {shlex.quote(path)}")
         if tag != _NAMED_USER and (_has_members(gid) if account is None else gid in (account.gid, *account.groups)):
-            return Exposure(path, f"{_group_name(gid)} can write to {path}", f"chmod g-w {path}")
+            return Exposure(path, f"{_group_name(gid)} can write to {path}", f"chmod g-w {shlex.quote(path)}")
     return None
 
 

@@ -78,5 +78,5 @@ def require_trusted(path: str, account: Account | None = None) -> TrustedPath:
             raise UntrustedPathError(f"Refusing to use {path} as root. Use an absolute path without '..'")
         exposed = exposure(path, account)
         if exposed:
-            raise UntrustedPathError(f"Refusing to use {path} as root: {exposed.reason}. Run '{exposed.remedy}'")
+            raise UntrustedPathError(f"Refusing to use {path} as root: {exposed.reason}. Run: {exposed.remedy}")
     return TrustedPath(path)

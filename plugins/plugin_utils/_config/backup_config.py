@@ -6,13 +6,21 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
+from collections.abc import Collection, Mapping
 
+from ...module_utils._node import flags
+from ...module_utils._system import unit_file
 from ...module_utils._types.profile import Profile
 from .secret_files import secret_files
 
 GENESIS, SIGNER, VARIABLES = "genesis.json", "signer.json", "variables.env"
 
+_T = t.TypeVar("_T")
+_URL_PATH = re.compile(r"((?:http|ws)s?://[^/?#\s]+/)[^?#\s]+")
+# Not a path, a URL, or a short word such as "true", which other settings contain too.
+_SECRET_VALUE = re.compile(r"(?!/|\w+://).{8,}")
 _UNIT_KEYS = (
     "unit", "user", "group", "working_directory", "environment", "environment_files", "member_environment_files",
     "limit_nofile", "timeout_stop_s", "after", "binary", "binary_sha256", "home", "yaml_path", "genesis_path",
@@ -36,3 +44,31 @@ def file_names(profile: Profile) -> dict[str, str]:
     }
     paths = [file["path"] for file in secret_files(profile)]
     return {path: known.get(path) or path.lstrip("/").replace("/", "-") for path in paths}
+
+
+def variable_files(profile: Profile) -> list[str]:
+    """Return the names in a backup of the files from which the unit gets its variables."""
+    names = file_names(profile)
+    return [VARIABLES, *(names[file["path"]] for file in secret_files(profile) if file.get("environment_file"))]
+
+
+def secret_values(profile: Profile, contents: Mapping[str, bytes]) -> list[str]:
+    """Return the values of the unit's variables that are named like a secret, longest first."""
+    texts = [contents.get(name, b"").decode("utf-8", "replace") for name in variable_files(profile)]
+    variables = [pair for text in texts for pair in unit_file.parse_environment_file(text).items()]
+    values = [value for name, value in variables if flags.is_secret(name) and _SECRET_VALUE.match(value)]
+    return sorted(values, key=len, reverse=True)
+
+
+def mask_values(data: _T, secrets: Collection[str]) -> _T:
+    """Mask ``secrets``, and the path of each URL, in which providers often put a token."""
+    if isinstance(data, dict):
+        return t.cast("_T", {key: mask_values(value, secrets) for key, value in data.items()})
+    if isinstance(data, list):
+        return t.cast("_T", [mask_values(value, secrets) for value in data])
+    if not isinstance(data, str):
+        return data
+    text = _URL_PATH.sub(rf"\1{flags.HIDDEN}", data)
+    for secret in secrets:
+        text = text.replace(secret, flags.HIDDEN)
+    return t.cast("_T", text)

@@ -7,10 +7,11 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import os
 import typing as t
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from ...module_utils._backup.manifest import BackupError
@@ -24,7 +25,7 @@ from ...module_utils._system.host_port import host_of
 from ...module_utils._system.json_text import parse_json
 from ...module_utils._system.paths import CONFIG_DIR, MARK
 from ...module_utils._types.profile import Profile
-from .._config import effective, member_files
+from .._config import effective, member_files, signer_file
 from .._config.backup_config import GENESIS, SIGNER, VARIABLES, file_names
 from .._config.desired import carried_overrides
 from .._config.original import Original, without_generated
@@ -32,27 +33,33 @@ from .._config.secret_files import SecretFile, secret_files
 from .._config.snapshot import APPLICATION_FLAGS, Snapshot
 from .._config.sources import inventory_inputs
 from .._run.run import Run, cluster_suffix
-from .source import Source
+from . import tampering
+from .source import Source, confirmed_overrides
 
 _MAX_COPY_TIMEOUT_S = 10**6
 _MAX_MEMBERS = 16
 
 
 class Restore(t.NamedTuple):
-    """The plan for the host, the files for the module secret_files, and the address of the signing key."""
+    """The plan for the host, two options of the module secret_files, and the address of the signing key."""
 
     plan: Plan
     files: list[Mapping[str, object]]
+    root_paths: list[str]
     signer_address: str | None
 
 
 def build_restore(run: Run, source: Source) -> Restore:
     """Raises BackupError for a missing or wrong input."""
     manifest, address = source.manifest, run.addresses[run.sequencer]
-    contents = {**source.files, **_read_given_secrets(run, source)}
+    given, overrides = _read_given_secrets(run, source), confirmed_overrides(run)
+    _refuse_changed_backup(run, source, given)
+    contents = {**source.files, **given}
     _require_secrets(source, contents)
     node = _with_genesis(manifest["node"], contents[GENESIS], manifest.get("chain_id"))
     signer_address = _check_signer(source, node, contents)
+    if signer_address:
+        _check_passphrase(contents, given)
     node["binary_sha256"] = _binary_checksum(run, node.get("binary_sha256") if source.backup_id else None)
 
     old_settings = Snapshot(source.yaml, source.arguments, {}).settings()
@@ -60,6 +67,8 @@ def build_restore(run: Run, source: Source) -> Restore:
     modes = _build_modes(run, source, node, old_address)
     single = modes["single"]
     _refuse_masked_values(single)
+    for snapshot in modes.values() if source.backup_id else ():
+        tampering.require_checked_paths(node, snapshot, run.settings.get("evnode_application_flags") or [])
     settings = single.settings()
     rpc_address = effective.on_loopback(str(effective.effective({}, settings)["rpc.address"].value))
     node["rpc_address"] = run.settings.get("evnode_overrides").get("rpc_address") or rpc_address
@@ -81,7 +90,7 @@ def build_restore(run: Run, source: Source) -> Restore:
         environment=list(
             rewrite_for_host([f"{name}={value}" for name, value in variables.items()], old_address, address)
         ),
-        confirmed=list(run.settings.get("evnode_overrides")),
+        confirmed=list(overrides),
         cluster=cluster,
         raft_dir=f"{raft_dir}{cluster_suffix(cluster + 1)}",
         old_members=effective.raft_members(old_settings, _MAX_MEMBERS),
@@ -92,7 +101,25 @@ def build_restore(run: Run, source: Source) -> Restore:
         timeout=run.settings.get("evnode_health_timeout") + node["longest_interval_s"],
         copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
     )
-    return Restore(plan, files, signer_address)
+    return Restore(plan, files, _root_paths(source, overrides), signer_address)
+
+
+def _refuse_changed_backup(run: Run, source: Source, given: Collection[str]) -> None:
+    if expected := run.settings.get("evnode_restore_sha256"):
+        tampering.require_checksum(source.backup_id, expected)
+    elif source.backup_id:
+        unverified = {name: content for name, content in source.files.items() if name not in given}
+        tampering.refuse_code_loading(source.manifest["node"], unverified)
+
+
+def _root_paths(source: Source, overrides: Mapping[str, str]) -> list[str]:
+    """Return the files that root may write. A manifest adds none, and those of a home were checked by discovery."""
+    if not source.backup_id:
+        return list(file_names(source.manifest["node"]))
+    paths = [os.path.normpath(overrides[name]) for name in ("passphrase_file", "jwt_file") if name in overrides]
+    if "signer_path" in overrides:
+        paths.append(os.path.join(os.path.normpath(overrides["signer_path"]).removesuffix(f"/{SIGNER}"), SIGNER))
+    return paths
 
 
 def _read_given_secrets(run: Run, source: Source) -> dict[str, bytes]:
@@ -151,6 +178,20 @@ def _check_signer(source: Source, node: Profile, contents: Mapping[str, bytes]) 
             "or evnode_restore_from"
         )
     return address
+
+
+def _check_passphrase(contents: Mapping[str, bytes], given: Collection[str]) -> None:
+    """If the controller cannot test the key, only the node's binary does so, after the copy."""
+    with contextlib.suppress(signer_file.CannotDecryptError):
+        if signer_file.decrypt(contents[SIGNER], contents.get("passphrase", b"")) is None:
+            origin = {
+                name: "evnode_restore_secrets" if name in given else "the backup" for name in (SIGNER, "passphrase")
+            }
+            raise BackupError(
+                f"The passphrase from {origin['passphrase']} does not decrypt {SIGNER} from {origin[SIGNER]}. A "
+                "rotation changes both files, so put a matching pair into evnode_restore_secrets, or neither if the "
+                "backup has both"
+            )
 
 
 def _binary_checksum(run: Run, backed_up: str | None) -> str:

@@ -18,9 +18,11 @@ import typing as t
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._backup.manifest import CONFIG, FORMAT, MANIFEST, SECRETS, BackupError
+from ...module_utils._member.store import member_path
 from ...module_utils._node import flags
-from ...module_utils._system import unit_file, unit_writer
+from ...module_utils._system import bundled_libraries, unit_file, unit_writer
 from ...module_utils._system.as_account import is_system_dir
+from ...module_utils._system.expansion import is_expandable
 from ...module_utils._system.json_text import parse_json
 from ...module_utils._types.backup import Manifest
 from ...module_utils._types.profile import Profile
@@ -28,6 +30,7 @@ from ...module_utils._types.readings import Raw
 from .._config import node_yaml
 from .._config.backup_config import GENESIS, VARIABLES, unit_profile
 from .._config.profile import Reading
+from .._run.run import Run
 
 _PATH = r"(/(?!\.\.?(/|$))[^/\x00-\x1f\x7f]{1,255}){1,32}"
 _ACCOUNT = r"[A-Za-z_][A-Za-z0-9_.-]{0,31}"
@@ -50,6 +53,8 @@ class _Field(t.NamedTuple):
             return isinstance(value, (int, float)) and 0 <= value < 2**63
         items = value if isinstance(value, list) else [value]
         is_valid = all(isinstance(item, str) and re.fullmatch(self.pattern, item) for item in items)
+        if is_valid and _PATH in self.pattern and any(map(is_expandable, items)):
+            return False
         return isinstance(value, list) == self.is_list and len(items) <= _MAX_ITEMS and is_valid
 
 
@@ -95,6 +100,11 @@ class Source(t.NamedTuple):
     files: Mapping[str, bytes]
 
 
+def confirmed_overrides(run: Run) -> dict[str, str]:
+    """Return ``evnode_overrides`` without its empty values, which confirm nothing."""
+    return {name: str(value) for name, value in run.settings.get("evnode_overrides").items() if value}
+
+
 def from_backup(backup_id: str, files: Mapping[str, bytes], unit: str, overrides: Mapping[str, str]) -> Source:
     """Return the member in a backup, whose small ``files`` have been verified. Raises BackupError."""
     manifest = _parse_manifest(files[MANIFEST])
@@ -107,6 +117,7 @@ def from_backup(backup_id: str, files: Mapping[str, bytes], unit: str, overrides
     if hashlib.sha256(genesis).hexdigest() != node.get("genesis_sha256"):
         raise BackupError(f"{CONFIG}/{GENESIS} in the backup is not the genesis of its blocks. Use another backup")
     _require_confirmed_paths(node, overrides)
+    _refuse_overwritten_binary(node)
     config = f"{node['home']}/config"
     node.update({"unit": unit, "yaml_path": f"{config}/evnode.yaml", "genesis_path": f"{config}/{GENESIS}"})
     secrets = {name.partition("/")[2]: content for name, content in files.items() if name.startswith(f"{SECRETS}/")}
@@ -166,6 +177,18 @@ def _require_confirmed_paths(node: Profile, overrides: Mapping[str, str]) -> Non
             "The backup's manifest has paths outside the usual locations, at which the restore would write as root. "
             f"If they are correct, add them to evnode_overrides: {', '.join(unconfirmed)}"
         )
+
+
+def _refuse_overwritten_binary(node: Profile) -> None:
+    """The binary gets the signing key, so no file of the backup may replace it or its libraries."""
+    binary = node["binary"]
+    libraries = posixpath.join(posixpath.dirname(binary), bundled_libraries.LIBRARY_DIR)
+    secrets = (node["signer"]["path"], node["passphrase_file"], node["jwt_file"])
+    for path in filter(None, (node["db_path"], member_path(node["db_path"]), *secrets)):
+        if f"{binary}/".startswith(f"{path}/") or f"{path}/".startswith(f"{libraries}/"):
+            raise BackupError(
+                f"{path} from the backup would overwrite the binary {binary} or its libraries. Use another backup"
+            )
 
 
 def read_home(raw: Raw, yaml: bytes, overrides: Mapping[str, str]) -> Source:

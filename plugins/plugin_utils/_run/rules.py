@@ -72,6 +72,7 @@ RULES = {
     "evnode_restore_height": Rules(once=True, limits=_NOT_NEGATIVE, listed=False),
     "evnode_restore_old_hosts_destroyed": Rules(once=True, listed=False),
     "evnode_restore_secrets": Rules(listed=False),
+    "evnode_restore_sha256": Rules(listed=False),
     "evnode_rollback_trust": Rules(alike=True, once=True),
     "evnode_secure_logging": Rules(),
     "evnode_seed": Rules(alike=True, planned="seed"),

@@ -242,6 +242,10 @@ argument_specs:
           C(evnode_sequencer).
         type: str
         default: ""
+      evnode_restore_sha256:
+        description: With C(restore), the checksum that C(backup) printed. If it is set, a backup that was changed since is refused.
+        type: str
+        default: ""
       evnode_restore_secrets:
         description: With C(restore), a directory on the controller with the secrets that the backup lacks, such as
           C(signer.json) and C(passphrase). Its files replace those in the backup.

@@ -66,6 +66,7 @@ evnode_backup_dir: /var/backups/evnode # on the follower; each backup is a new d
 evnode_backup_from: "" # the follower to back up; by default, any that is in sync
 evnode_backup_secrets: false # include the signing key and the other secrets
 evnode_restore_from: "" # with restore: a backup, or a member's home, on the host in evnode_sequencer
+evnode_restore_sha256: "" # the checksum that the backup run printed
 evnode_restore_secrets: "" # a directory on the controller with signer.json, passphrase and the other secrets
 evnode_restore_full_nodes: [] # RPC addresses (host:port) of the chain's full nodes
 evnode_restore_height: 0 # confirms the chain's last block; the restore prints it

@@ -9,6 +9,8 @@ import base64
 import json
 import typing as t
 
+import pytest
+
 from ansible_collections.evnode.sequencer_ha.plugins.action import backup
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
 from tests.unit.plugins.action.test_member_actions import make
@@ -45,7 +47,7 @@ def finish(*, secrets: bool) -> tuple[dict[str, t.Any], dict[str, str], dict[str
             contents = {path: base64.b64encode(FILES[path].encode()).decode() for path in arguments["paths"]}
             return {"files": [{"path": path, "present": True, "content": text} for path, text in contents.items()]}
         sent.update(arguments)
-        return {"changed": True, "path": "/var/backups/one", "height": 8, "invocation": arguments}
+        return {"changed": True, "path": "/var/backups/one", "height": 8, "sha256": "abc", "invocation": arguments}
 
     variables = {
         "inventory_hostname": "m1",
@@ -63,6 +65,7 @@ def test_secrets_are_left_out_and_the_backup_says_so() -> None:
     assert set(files) == {"config/genesis.json", "config/evnode.yaml"}
     assert manifest["required_secrets"] == ["passphrase", "signer.json", "variables.env"]
     assert (manifest["cluster"], manifest["command_line"]) == (2, ["/bin/node", "start", "--api-token=<hidden>"])
+    assert "evnode_restore_sha256=abc" in result["summary"]
     assert "does NOT contain the signing key" in result["summary"]
 
 
@@ -72,3 +75,13 @@ def test_requested_secrets_are_in_their_own_directory_only() -> None:
     assert "SECRET" not in json.dumps([manifest, others, result]) and "files" not in str(result)
     for secret in ("key", "passphrase", "flag", "token", "url", "variable"):
         assert f"SECRET-{secret}" in json.dumps(files)
+
+
+@pytest.mark.parametrize("value", ["https://da.invalid/v1/SECRET-path", "id:SECRET-variable"])
+def test_url_paths_and_secret_variables_are_masked(monkeypatch: pytest.MonkeyPatch, value: str) -> None:
+    directory = "/etc/evnode-ha/chain/raft"
+    monkeypatch.setitem(FILES, f"{directory}/evnode.yaml", f"da: {{address: '{value}'}}")
+    monkeypatch.setitem(FILES, f"{directory}/args.env", arguments_file(["start", f"--a={value}", "--b=http://b:1/"]))
+    monkeypatch.setitem(PROFILE, "application_flags", ["--a", value])
+    manifest, files, _result = finish(secrets=False)
+    assert "SECRET" not in json.dumps([manifest, files]) and "--b=http://b:1/" in manifest["command_line"]

@@ -247,3 +247,12 @@ def test_file_of_root_on_a_joiner_keeps_its_owner(public_dir, run_module):
         result = run_module(secret_files, file_arguments(profile, content, owner=CHAIN_USER, group=CHAIN_USER))
         assert (os.stat(profile).st_uid, profile.read_text()) == (0, CANARY)
         assert str(profile) in result["msg"] and "is a file owned by user 0" in result["msg"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_root_writes_only_at_the_listed_paths(run_module, public_dir, monkeypatch):
+    monkeypatch.setenv("PLACE", str(public_dir))
+    arguments = {**file_arguments("$PLACE/secret"), "user": CHAIN_USER, "group": CHAIN_USER}
+    assert run_module(secret_files, {**arguments, "root_paths": ["$PLACE/secret"]})["failed"]
+    assert not (public_dir / "secret").exists()
+    assert run_module(secret_files, {**arguments, "root_paths": [f"{public_dir}/secret"]})["changed"]

@@ -7,6 +7,8 @@
 from __future__ import annotations
 
 import base64
+import os
+import tracemalloc
 import typing as t
 from pathlib import Path
 from unittest import mock
@@ -31,6 +33,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restor
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from tests.unit.plugins.conftest import GROUP, USER
 
 
 @pytest.fixture
@@ -63,7 +66,7 @@ def test_only_the_small_files_of_a_backup_are_returned(backup: Path) -> None:
         (lambda path: append(path / "manifest.json", " "), "manifest.json' has the wrong checksum"),
         (lambda path: (path / "store/db/1.sst").unlink(), "1.sst' is missing"),
         (lambda path: (path / "SHA256SUMS").unlink(), "SHA256SUMS is missing"),
-        (lambda path: (path / "store/2.sst").touch(), "2.sst' is not listed"),
+        (lambda path: (path / "store/2.sst").touch(), "2.sst' is not listed.*Remove"),
         (lambda path: append(path / "SHA256SUMS", "abc"), "invalid line"),
         (lambda path: append(path / "SHA256SUMS", f"{'0' * 64}  ../outside\n"), "outside' is missing"),
         (lambda path: (path / "store/link").symlink_to("db"), "only contain regular files"),
@@ -94,9 +97,10 @@ def test_a_scan_finds_the_highest_header_and_resumes_after_an_error(
     # A new leader has published old headers again.
     blobs, failing = {3: [header_blob(299), header_blob(300)], 20: [header_blob(5)], 30: [header_blob(301)]}, {25}
 
-    def call(_settings: object, method: str, *params: t.Any) -> object:
+    def call(_settings: object, method: str, *params: t.Any, timeout: float = 5) -> object:
         if method == "header.NetworkHead":
             return head
+        assert timeout == 60
         if params[0] in failing or params[0] not in blobs:
             raise da_client.DaError("syncing" if params[0] in failing else "blob: not found")
         return [{"data": base64.b64encode(blob).decode()} for blob in blobs[params[0]]]
@@ -251,7 +255,7 @@ def restarting(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> tuple[Plan, m
     monkeypatch.setattr(published, "scan", lambda *_args, **_options: published.Scan(9, 7, 8))
     monkeypatch.setattr(restore.systemd, "last_exit_summary", lambda _service: "exit status 1")
     monkeypatch.setattr(restore.systemd, "show", lambda *_args, **_options: {"NRestarts": "2"})
-    profile = {"unit": "chain", "chain_id": "test", "da_start_height": 1}
+    profile = {"unit": "chain", "chain_id": "test", "da_start_height": 1, "user": USER, "group": GROUP}
     values = {"node": profile, "da": {"address": ""}, "full_nodes": [], "cluster": 1, "backup_id": "this"}
     plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "config_dir": str(tmp_path), "state_dir": str(tmp_path)})
     (tmp_path / "chain").mkdir()
@@ -271,3 +275,51 @@ def test_a_node_that_stays_down_is_reported_with_its_last_exit(restarting: tuple
     node.namespaces.side_effect = RpcError("refused", "connection refused")
     with pytest.raises(BackupError, match=r"chain.service did not respond within 0 s: exit status 1"):
         restore.read_sync(plan._replace(timeout=0))
+
+
+def test_the_da_layer_is_not_read_as_root(restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(published, "scan", lambda *_args, **_options: published.Scan(os.geteuid()))
+    assert restore.read_sync(restarting[0]._replace(timeout=600))["da"]["next_height"] != 0
+
+
+def test_unlisted_files_outside_the_chain_data_are_ignored(backup: Path) -> None:
+    (backup / ".DS_Store").touch()
+    (backup / "secrets").symlink_to("config")
+    os.mkfifo(backup / "config/evnode.yaml")
+    assert verified(backup) == {"manifest.json", "config/genesis.json"}
+
+
+@pytest.mark.parametrize("name", ["config", "config/genesis.json", "store"])
+def test_a_listed_file_is_not_read_through_a_link(backup: Path, name: str) -> None:
+    (backup / name).symlink_to((backup / name).rename(backup / "moved"))
+    with pytest.raises(BackupError, match="only contain regular files"):
+        verified(backup)
+
+
+def test_a_printed_command_quotes_its_path(tmp_path: Path) -> None:
+    (tmp_path / "copy 2").mkdir()
+    (tmp_path / "copy 2").chmod(0o755)
+    with pytest.raises(BackupError, match=f"chmod 700 '{tmp_path}/copy 2'$"):
+        verified(tmp_path / "copy 2")
+
+
+def test_a_damaged_checksum_file_takes_little_memory(backup: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(verify, "_MAX_CHECKSUMS_SIZE", 3 << 20)
+    (backup / "SHA256SUMS").write_bytes(b"ab\n" * (1 << 20))
+    tracemalloc.start()
+    try:
+        with pytest.raises(BackupError, match="invalid line"):
+            verified(backup)
+        assert tracemalloc.get_traced_memory()[1] < 12 << 20
+    finally:
+        tracemalloc.stop()
+
+
+def test_a_binary_that_the_copy_replaced_is_refused(
+    restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    plan, binary = restarting[0], tmp_path / "node"
+    monkeypatch.setattr(restore.states, "prepare_host", mock.MagicMock())
+    monkeypatch.setattr(restore, "_copy_data", lambda *_args, **_options: binary.write_text("from the backup"))
+    with pytest.raises(BackupError, match="no longer evnode_program"):
+        restore.install_data(plan._replace(node={**plan.node, "binary": str(binary), "binary_sha256": "0" * 64}))

@@ -18,11 +18,15 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manife
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import from_backup
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import (
+    confirmed_overrides,
+    from_backup,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import request
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.settings import Settings
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
+from tests.unit.plugins.plugin_utils.config.test_signer_file import PUBLIC_KEY, key_file
 
 HOME = "/home/chain/.node"
 ADDRESS = base64.b64encode(hashlib.sha256(bytes(32)).digest()).decode()
@@ -65,15 +69,16 @@ def build(tmp_path: Path) -> t.Callable[..., Restore]:
     for name, text in {"node": "binary", "passphrase": "secret", "signer.json": signer_file(bytes(32))}.items():
         (tmp_path / name).write_text(text)
 
-    def run(node: t.Any = None, manifest: t.Any = None, **settings: t.Any) -> Restore:
+    def run(node: t.Any = None, manifest: t.Any = None, secrets: t.Any = None, **settings: t.Any) -> Restore:
         content = json.dumps({**MANIFEST, "node": {**NODE, **(node or {})}, **(manifest or {})}).encode()
         files = {"manifest.json": content, "config/genesis.json": GENESIS, "config/evnode.yaml": YAML}
+        files.update({f"secrets/{name}": data for name, data in (secrets or {}).items()})
         defaults = {
             "evnode_program": str(tmp_path / "node"),
             "evnode_restore_secrets": str(tmp_path),
             "evnode_config_overrides": {"da.auth_token": "token", "raft.trailing_logs": 5},
         }
-        source = from_backup("id", files, "ev-node", settings.get("evnode_overrides", {}))
+        source = from_backup("id", files, "ev-node", confirmed_overrides(inventory_of(**settings)))
         return build_restore(inventory_of(**{**defaults, **settings}), source)
 
     return run
@@ -119,6 +124,17 @@ def test_environment_files_are_written_only_to_the_collections_directory(
             "evnode_execution_service",
         ),
         ({"manifest": {"command_line": ["node", "start", "--api-key=<hidden>"]}}, "evnode_application_flags"),
+        ({"node": {"home": "/$HOME/sub"}}, "node.home .* invalid"),
+        ({"node": {"jwt_file": HOME + "/{{ 1 }}"}}, "node.jwt_file .* invalid"),
+        ({"node": {"binary": f"{HOME}/data/node"}}, "would overwrite the binary"),
+        ({"node": {"binary": f"{HOME}/data.store/node"}}, "would overwrite the binary"),
+        ({"node": {"binary": f"{HOME}/node", "jwt_file": f"{HOME}/evnode-libs/a.so"}}, "would overwrite the binary"),
+        (
+            {"node": {"signer": {"type": "kms", "path": None}}, "manifest": {"required_secrets": []}},
+            "sets signer_path to",
+        ),
+        ({"manifest": {"command_line": ["node", "start", "--evm.jwt-secret-file=/etc/a"]}}, "sets jwt_file to /etc/a"),
+        ({"evnode_restore_sha256": "0" * 64}, "but evnode_restore_sha256 is"),
         ({"node": {"user": "-o"}}, "node.user .* invalid"),
         ({"node": {"db_path": f"{HOME}/../../other"}}, "node.db_path .* invalid"),
         ({"node": {"home": "relative"}}, "node.home .* invalid"),
@@ -242,3 +258,41 @@ def test_a_vaulted_setting_stays_off_the_command_line(
     overrides = {"da.auth_token": "token", "da.address": "http://127.0.0.1:7980/canary"}
     files = contents(build(manifest=manifest, evnode_config_overrides=overrides))
     assert {Path(path).name for path, text in files.items() if "canary" in text} == {"evnode.yaml"}
+
+
+@pytest.mark.parametrize("name", ["variables.env", "etc-node"])
+def test_variables_that_load_code_need_the_operator(build: t.Callable[..., Restore], tmp_path: Path, name: str) -> None:
+    node = dict.fromkeys(("environment_files", "member_environment_files"), ("-/etc/node",))
+    secrets = {name: b"A=1\nLD_PRELOAD=/opt/a.so\n"}
+    with pytest.raises(BackupError, match=f"{name} in the backup sets LD_PRELOAD"):
+        build(node, secrets=secrets)
+    build(node, secrets=secrets, evnode_restore_sha256="ID")
+    (tmp_path / name).write_bytes(secrets[name])
+    build(node, secrets=secrets)
+
+
+@pytest.mark.parametrize("path", [f"{HOME}/jwt", "jwt"])
+def test_the_jwt_secret_of_the_manifest_is_accepted(build: t.Callable[..., Restore], path: str) -> None:
+    node = {"jwt_file": f"{HOME}/jwt", "working_directory": HOME}
+    manifest = {"command_line": ["node", "start", "--evm.jwt-secret-file", path]}
+    assert build(node, manifest, {"jwt": b"00"}, evnode_execution_service="geth").root_paths == []
+
+
+def test_root_writes_only_at_confirmed_paths(build: t.Callable[..., Restore]) -> None:
+    node = {"passphrase_file": "/etc/n/pass", "signer": {"type": "file", "path": "/etc/n/signer.json"}}
+    restore = build(node, evnode_overrides={"passphrase_file": "/etc/n//pass", "signer_path": "/etc/n/"})
+    assert sorted(restore.root_paths) == ["/etc/n/pass", "/etc/n/signer.json"]
+
+
+@pytest.mark.parametrize("empty", ["", None])
+def test_an_empty_override_confirms_nothing(build: t.Callable[..., Restore], empty: str | None) -> None:
+    assert build(evnode_overrides={"user": empty}).plan.confirmed == []
+
+
+def test_the_key_is_opened_before_anything_changes(build: t.Callable[..., Restore], tmp_path: Path) -> None:
+    (tmp_path / "signer.json").unlink()
+    manifest = {"next_proposer": base64.b64encode(hashlib.sha256(PUBLIC_KEY).digest()).decode()}
+    secrets = {"signer.json": key_file(), "passphrase": b"old\n"}
+    with pytest.raises(BackupError, match=r"from evnode_restore_secrets does not decrypt signer.json from the backup"):
+        build(manifest=manifest, secrets=secrets)
+    build(manifest=manifest, secrets=secrets, evnode_restore_secrets="")
