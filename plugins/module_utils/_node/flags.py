@@ -54,7 +54,7 @@ _SECRET_NAME = re.compile(
 _NAME_ONLY = re.compile(r"[_-](file|path|dir|name)$|(?<!secret)[_-]id$|^file$", re.I)
 # The userinfo part of a URL: a user name, a password or a token.
 _USERINFO = re.compile(r"(?<=://)[^/?#\s]+(?=@)")
-_QUERY = re.compile(r"(?<=[?&])([^=&#\s]+)=([^&#\s]+)")
+_QUERY = re.compile(r"(?<=[?&])([^=?&#\s]+)=([^&#\s]+)")
 
 
 class FlagError(HaError):

@@ -21,7 +21,16 @@ from . import timings
 from .desired import Applied, Inputs, carried_overrides, desired, in_effect, is_cluster_only
 from .member_files import override_problems
 from .original import Original, has_own_unit
-from .snapshot import APPLICATION_FLAGS, VARIABLE, Snapshot, as_texts, describe_change, differing_keys, is_generated
+from .snapshot import (
+    APPLICATION_FLAGS,
+    VARIABLE,
+    Snapshot,
+    as_texts,
+    describe_change,
+    differing_keys,
+    is_generated,
+    one_line,
+)
 
 # These change with the state of the cluster. A leader may keep its earlier values until its next start.
 _CLUSTER_STATE = frozenset({"p2p.peers", *(f"raft.{name}" for name in timings.NAMES)})
@@ -182,7 +191,11 @@ def _file_drift(
             if not is_generated(key) and after.get(key) == target.get(key):
                 continue
             is_settable = key != "home" and not override_problems({key: ""})
-            remedy = f"To keep it, set {_setting_for(key)}." if is_settable else "The collection manages this setting."
+            remedy = (
+                f"To keep it, set {_setting_for(one_line(key))}."
+                if is_settable
+                else "The collection manages this setting."
+            )
             change = describe_change(key, before.get(key), after.get(key), masked)
             yield f"{path} was edited ({change}). Applying the configuration overwrites the edit. {remedy}"
 

@@ -26,6 +26,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 MAX_BYTES = 256 << 10
 _MAX_VALUES = 10_000
 _MAX_DEPTH = 32
+_MAX_KEY_LENGTH = 128
+_MAX_DIGITS = 3000  # Python refuses to print a number with more than 4300 decimal digits
 
 
 class NodeYamlError(HaError):
@@ -93,6 +95,9 @@ def _construct_mapping(loader: _Loader, node: yaml.MappingNode) -> dict[str, obj
     seen: set[str] = set()
     for key, _value in node.value:
         name = str(key.value)
+        if len(name) > _MAX_KEY_LENGTH:  # every setting below it repeats the key
+            line = key.start_mark.line + 1
+            raise NodeYamlLimitError(f"it has a key of more than {_MAX_KEY_LENGTH} characters (line {line})")
         if name in seen and name != "<<":
             raise NodeYamlError(f"the key {name[:80]} appears twice (line {key.start_mark.line + 1})")
         seen.add(name)
@@ -102,6 +107,8 @@ def _construct_mapping(loader: _Loader, node: yaml.MappingNode) -> dict[str, obj
 
 def _construct_int(loader: _Loader, node: yaml.ScalarNode) -> int | float:
     text = str(loader.construct_scalar(node)).replace("_", "")
+    if len(text) > _MAX_DIGITS:
+        raise ValueError(f"it has more than {_MAX_DIGITS} digits")
     if re.fullmatch(r"[-+]?0[0-7]+", text):
         return int(text, 8)
     try:
@@ -144,8 +151,8 @@ def load(source: str | bytes) -> dict[str, object]:
     """
     if len(source) > MAX_BYTES:
         raise NodeYamlLimitError(f"it is larger than {MAX_BYTES >> 10} KiB")
-    loader = _Loader(_decode(source) if isinstance(source, bytes) else source)
     try:
+        loader = _Loader(_decode(source) if isinstance(source, bytes) else source)
         # The node reads the first document only.
         document = loader.get_data() if loader.check_data() else None
     except yaml.YAMLError as exc:
@@ -156,8 +163,9 @@ def load(source: str | bytes) -> dict[str, object]:
         ) from exc
     except ValueError as exc:
         raise NodeYamlError(f"it contains an invalid number: {exc}") from exc
-    finally:
-        loader.dispose()
+    except (LookupError, AttributeError, TypeError, ArithmeticError) as exc:
+        # PyYAML does not validate a value with an explicit tag, such as "!!bool x".
+        raise NodeYamlError("it contains a value that does not fit its YAML tag") from exc
     if document is None:
         return {}
     if not isinstance(document, dict):

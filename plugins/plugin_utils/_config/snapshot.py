@@ -21,6 +21,7 @@ APPLICATION_FLAGS = "application flags"
 VARIABLE = "variable "
 """Prefix of an environment variable's name among the keys of ``Snapshot.values``."""
 LISTENERS = ("rpc.address", "instrumentation.prometheus_listen_addr", "instrumentation.pprof_listen_addr")
+_MAX_SHOWN = 2000
 _GENERATED = frozenset(
     {
         "db_path", "home", "node.aggregator", "p2p.listen_address", "p2p.peers", "signer.signer_path",
@@ -89,7 +90,13 @@ def differing_keys(before: Mapping[str, str], after: Mapping[str, str]) -> list[
 
 def describe_change(key: str, before: str | None, after: str | None, vaulted: Collection[str]) -> str:
     """Return ``key: before -> after`` with secrets masked. Any variable may hold one, and so do ``vaulted`` keys."""
-    return f"{key}: {_shown(key, before, vaulted)} -> {_shown(key, after, vaulted)}"
+    old, new = (_shown(key, value, vaulted) for value in (before, after))
+    return f"{one_line(key)}: {one_line(old)} -> {one_line(new)}"
+
+
+def one_line(text: str) -> str:
+    """Nothing is cut off or trimmed, because vaulted values are masked later, and only if they are intact."""
+    return f"({len(text)} characters)" if len(text) > _MAX_SHOWN else text if text.isprintable() else repr(text)
 
 
 def _shown(key: str, value: str | None, vaulted: Collection[str]) -> str:
@@ -98,5 +105,8 @@ def _shown(key: str, value: str | None, vaulted: Collection[str]) -> str:
     if key.startswith(VARIABLE) or key in vaulted:
         return flags.HIDDEN
     if key == APPLICATION_FLAGS:
-        return " ".join(flags.mask_arguments(shlex.split(value)))
+        try:
+            return " ".join(flags.mask_arguments(shlex.split(value)))
+        except ValueError:  # a key of this name in evnode.yaml
+            return flags.HIDDEN
     return str(flags.mask_setting(key, value))
