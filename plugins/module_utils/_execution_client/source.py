@@ -29,6 +29,7 @@ from .._node.host_address import contains_address
 from .._system import image_root, systemd, unit_file
 from .._system.as_account import Account, is_system_dir, read_file, with_account
 from .._system.errors import HaError, printable
+from .._system.expansion import EXPANDABLE, is_expandable
 from .._system.files import open_regular, read_bytes
 from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.trust import CODE_LOADING, exposure
@@ -141,6 +142,8 @@ def read(
     host, is_named = host or discovery.Host(), bool(unit)
     unit = unit or find_unit(engine_url, host)
     raw, root = client_unit.read_unit(unit, host=host)
+    if is_expandable(raw["binary"]):  # a container may have chosen it before it was adopted
+        raise SourceError(f"The path of the binary of {unit}.service contains {EXPANDABLE}. Rename it, {_BY_HAND}")
     try:
         client = client_unit.describe(unit, raw)
     except client_unit.UnknownClientError as exc:

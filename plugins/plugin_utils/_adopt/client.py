@@ -15,6 +15,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._node.client_flags import JWT_FLAG, LISTENERS, PEERS_PORT, Flag, parse_flags
 from ...module_utils._system import image_root, unit_writer
 from ...module_utils._system.errors import HaError
+from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.host_port import split_address
 from ...module_utils._system.paths import ADOPTED_CLIENT_MARK
 from ...module_utils._system.unit_writer import Command, Units, Value, Variable, Words
@@ -129,6 +130,11 @@ def plan_client(facts: ClientFacts, node_unit: str, rpc_port: int = 0) -> Client
     return _Planner(facts, f"{node_unit}-client").client(rpc_port)
 
 
+def _refuse_expandable(subject: str, path: str) -> None:
+    if is_expandable(path):
+        raise ClientStaysError(f"the path of {subject} contains {EXPANDABLE}")
+
+
 class _Planner:
     def __init__(self, facts: ClientFacts, unit: str) -> None:
         self._facts, self._unit = facts, unit
@@ -161,6 +167,7 @@ class _Planner:
         helper_ports = {port for helper in self._facts["helpers"] for port in helper["ports"]}
         root = image_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
         binary = self._origin["program"]  # its path inside that root directory
+        _refuse_expandable("the client's binary", binary)
         if not root:
             binary = f"/usr/local/lib/{self._unit}/{os.path.basename(binary)}"
         environment_file = f"/etc/{self._unit}.env" if self._facts["variables"] or variables else ""
@@ -265,6 +272,7 @@ class _Planner:
         if not is_file and not value.startswith("/"):
             return flag
         path = os.path.normpath(os.path.join(self._origin["working_directory"], value))
+        _refuse_expandable(f"--{flag.name}", path)
         if f"{path}/".startswith(f"{data}/"):
             return _make_flag(flag.name, self._home + path[len(data) :])
         if is_file:

@@ -21,6 +21,7 @@ from ...module_utils._member.store import member_path
 from ...module_utils._node import flags
 from ...module_utils._system import unit_writer
 from ...module_utils._system.errors import HaError, printable
+from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.unit_file import UnitFileError
 from ...module_utils._system.unit_writer import Command, Units, Variable, Words
 from ...module_utils._types.adoption import AdoptFacts, MoveEnd, NetworkFacts, OtherContainer
@@ -28,6 +29,7 @@ from ...module_utils._types.strays import Container, Origin
 from .._config import effective as _effective
 from .._config import node_yaml as _node_yaml
 from .._config.effective import Setting
+from .._config.node_paths import node_paths
 from .._run.addresses import host_and_port
 from .client import Client, ClientStaysError, plan_client
 from .compose import Override, override
@@ -39,6 +41,7 @@ _FILE_FLAGS = (flags.PASSPHRASE_FLAG, "signer.signer_path")
 # An absolute path, but not a multiaddress such as /ip4/0.0.0.0/tcp/7676.
 _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
+_SETTING_NAME = re.compile(r"[a-z0-9_.-]+")
 _SECRET_VARIABLE = "EVNODE_SECRET"
 _MIGRATE = "run the playbook again without --tags adopt to migrate"
 
@@ -430,6 +433,7 @@ class _Command:
         self.client_url = self._new_value(eth_url) if eth_url else ""
         self.da_address = self._new_value(str(self.settings["da.address"].value or ""))
         self.argv = self._translate_arguments()
+        self._require_planned_paths(file)
         refusal = next(self.network.refusals(), None) if self.network else None
         if refusal:
             raise HaError(f"{refusal} Nothing was changed.")
@@ -451,6 +455,23 @@ class _Command:
             problem = "Only a sequencer with a key file and a passphrase file can be adopted. Write the unit manually."
         if problem:
             raise HaError(f"{problem} Nothing was changed.")
+
+    def _require_planned_paths(self, file_settings: Mapping[str, object]) -> None:
+        """Parse the finished command line again. The migration trusts the unit, and uses its paths as root."""
+        home = self._target.home
+        planned = {"binary": [self.program], "db_path": [self.store], "passphrase_file": [*self.files.values()]}
+        planned["jwt_file"] = planned["passphrase_file"]
+        paths = {"binary": self.program, **node_paths(self.argv, file_settings, os.path.dirname(home))}
+        for name, path in paths.items():
+            if is_expandable(path.removeprefix(home)):
+                raise HaError(
+                    f"The node's {name} contains {EXPANDABLE}. Rename it, and restart the node. Nothing was changed."
+                )
+            if not f"{path}/".startswith(f"{home}/") and path not in planned.get(name, ()):
+                raise HaError(
+                    f"The new unit would set {name} to {printable(path)}, outside its home {home}. Check the node's "
+                    "command line and evnode.yaml. Nothing was changed."
+                )
 
     def _absolute(self, path: str) -> str:
         return os.path.normpath(os.path.join(self._origin["working_directory"], path))
@@ -509,6 +530,11 @@ class _Command:
             # Use a flag, which overrides the file. The file is left unchanged, because a rollback needs it.
             value = setting.value
             if key not in node_flags and isinstance(value, str) and self._new_value(value) != value:
+                if not _SETTING_NAME.fullmatch(key):
+                    raise HaError(
+                        f"The node's evnode.yaml has the key {printable(key, 80)}, which is not a valid name for a "
+                        "setting. Find out where it came from, and remove it. Nothing was changed."
+                    )
                 node_flags[key] = value
         node_flags.setdefault("signer.signer_path", str(self.settings["signer.signer_path"].value))
         # A relative path that leaves the old home would lead elsewhere from the new one.

@@ -17,6 +17,7 @@ from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._member.store import operator_path
 from ...module_utils._node import flags
 from ...module_utils._system.errors import HaError
+from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.host_port import port_number
 from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.mode import Mode
@@ -387,7 +388,15 @@ class Reading:
         """
         path, source = self.named_path(name)
         home = self.raw["home"]
-        return path if source == "root" or (home and f"{path}/".startswith(f"{home}/")) else None
+        is_in_home = home and f"{path}/".startswith(f"{home}/") and not self._expands(path)
+        return path if source == "root" or is_in_home else None
+
+    def _expands(self, path: str | None) -> bool:
+        """Return whether Ansible would expand a path, apart from a home directory that root has chosen."""
+        if not path or not is_expandable(path):
+            return False
+        homes = (self.overrides.get("home"), self.line_by_root.home, self.raw["account"]["home"])
+        return all(is_expandable(path.removeprefix(home or "")) for home in homes)
 
     def refused_paths(self) -> Iterator[tuple[str, str]]:
         """Yield finding and remedy for each path that ``_path`` refuses."""
@@ -397,8 +406,13 @@ class Reading:
         if raw["exposed_home"]:
             source = self._source_of(self.line.home or "", "environment")
             refused, where = {"home": (raw["exposed_home"], source)}, f"outside the home of {user}"
+        elif self._expands(raw["home"]):
+            refused = {"home": (raw["home"], "environment")}
         for name, (path, source) in refused.items():
             if path is None:
+                continue
+            if self._expands(path):
+                yield f"{name} contains {EXPANDABLE}, and {user} can set it", "use a path without these characters"
                 continue
             confirm = f"if this path is correct, add {name}: {path} to evnode_overrides. The node needs no restart"
             if source == "working directory":

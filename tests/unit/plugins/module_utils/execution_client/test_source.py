@@ -277,3 +277,10 @@ def test_an_inline_genesis_is_never_resolved_as_a_path(directory: Path) -> None:
     (directory / "data" / "jwt.hex").write_text("00ff")
     source = read(directory, "node --datadir ~/data --chain={/..~/jwt.hex", "ev-reth")
     assert [file.path for file in source.files] == [f"{directory}/data/jwt.hex"]
+
+
+def test_a_binary_with_a_template_in_its_name_is_not_installed(directory: Path) -> None:
+    shutil.copy(directory / "geth", directory / "geth{{1}}")
+    with pytest.raises(HaError, match="Ansible would expand") as error:
+        read(directory, "--datadir ~/data --authrpc.jwtsecret=~/jwt.hex", "geth{{1}}")
+    assert "{{" not in str(error.value)

@@ -326,3 +326,12 @@ def test_the_name_of_a_network_is_not_a_file() -> None:
 def test_an_argument_with_a_control_character_is_refused(character: str) -> None:
     with pytest.raises(HaError, match="control character"):
         adopt_client.plan_client(facts(f"--a=b{character}ExecStartPre=+/evil"), "ev-node")
+
+
+@pytest.mark.parametrize("needs_libraries", [False, True])
+def test_a_client_with_a_template_in_a_path_stays(needs_libraries: bool) -> None:
+    renamed = facts(needs_libraries=needs_libraries)
+    renamed["origin"]["program"] = "/usr/bin/reth{{ 1 }}"
+    for read in (renamed, facts("--chain=/data/{{ 1 }}"), facts("--chain=/a/$HOME")):
+        with pytest.raises(adopt_client.ClientStaysError, match="Ansible would expand"):
+            adopt_client.plan_client(read, "ev-node")

@@ -171,3 +171,23 @@ def test_nothing_is_done_twice() -> None:
     running = {**facts(), "service": {"LoadState": "loaded", "ActiveState": "active"}}
     assert _adopt.plan(running, TARGET, "adopted").steps == []
     assert _adopt.plan(facts(), TARGET, "returned").steps == []
+
+
+def test_a_key_in_the_yaml_cannot_become_another_flag() -> None:
+    yaml = f'{YAML}"signer.passphrase_file=/a": {HOME}/b\n'
+    with pytest.raises(HaError, match="not a valid name for a setting"):
+        _adopt.plan(facts(yaml=yaml), TARGET, "adopted")
+
+
+def test_the_finished_command_line_is_checked_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_adopt._Command, "_application", lambda _self: ["--evm.jwt-secret-file=/etc/other"])
+    with pytest.raises(HaError, match="would set jwt_file to /etc/other"):
+        _adopt.plan(facts(), TARGET, "adopted")
+
+
+@pytest.mark.parametrize("name", ["$HOME", "{{ 1 }}", "{% a %}"])
+def test_a_path_that_ansible_would_expand_is_refused(name: str) -> None:
+    flags = [f"--evm.jwt-secret-file=/run/{name}", f"--evnode.db_path={name}"]
+    for read in (in_terminal(program=f"/opt/{name}"), *map(facts, flags)):
+        with pytest.raises(HaError, match="Ansible would expand"):
+            _adopt.plan(read, TARGET, "adopted")

@@ -199,3 +199,12 @@ def test_provider_cli_never_runs_as_root_and_a_key_id_cannot_read_a_file(public_
     (public_dir / "secret").chmod(0o644)
     found = probe_kms(public_dir, f"file://{public_dir}/secret")
     assert "canary" not in str(found) and found["readable"] is False
+
+
+@pytest.mark.parametrize("name", ["..$EMPTY", "{{ 1 }}"])
+def test_the_account_cannot_choose_a_path_that_ansible_expands(public_dir: Path, name: str) -> None:
+    sequencer = Sequencer(public_dir)
+    sequencer.write_yaml(db_path=f"{sequencer.home}/{name}/data")
+    profile = sequencer.profile()
+    assert profile["db_path"] == f"{sequencer.home}/data"
+    assert blocking_checks(profile) == {"path-outside-home"}
