@@ -11,6 +11,7 @@ import typing as t
 
 from .._member.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
 from .._node import flags as _node_flags
+from .._node.client_flags import SECRET_FILE_FLAGS, parse_flags
 from .._system import disk
 from .._system.as_account import as_account
 from .._system.errors import HaError, printable
@@ -69,6 +70,7 @@ class ClientUnit(t.NamedTuple):
     root: str
     exclude: list[str]
     bytes: int
+    secret_files: Sequence[str] = ()
 
 
 def read(unit: str, *, host: Host | None = None) -> ClientUnit:
@@ -143,6 +145,11 @@ def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
         root,
         list(kind.host_files),
         as_account(discovery.rights_of(account), lambda: disk.allocated_bytes(root)) or 0,
+        [
+            os.path.join(raw["working_directory"], flag.value)
+            for flag in parse_flags(raw["arguments"])
+            if flag.name in SECRET_FILE_FLAGS and flag.value
+        ],
     )
 
 

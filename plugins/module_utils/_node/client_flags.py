@@ -13,6 +13,7 @@ from collections.abc import Iterable
 JWT_FLAG = "authrpc.jwtsecret"
 COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")
 """Flags that name files which new members also get. The value of ``--chain`` may be a network name instead."""
+SECRET_FILE_FLAGS = (JWT_FLAG, "nodekey", "p2p-secret-key", "password")
 _NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")
 
 

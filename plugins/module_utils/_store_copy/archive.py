@@ -51,7 +51,10 @@ class StoreError(HaError):
 
 
 class Directory(t.NamedTuple):
-    """A unit's data directory and account. ``excluded`` has patterns for additional host-specific files."""
+    """A unit's data directory and account. ``excluded`` has patterns for additional host-specific files.
+
+    A pattern matches a name at any depth, unless it starts with ``./`` and so names a single file.
+    """
 
     unit: str
     path: str
@@ -113,6 +116,8 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
         while (member := files.next()) is not None:
             files.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             name = os.path.normpath(f"/{member.name}").lstrip("/")
+            if _is_excluded_path(name, kept):  # an older backup has it, or the source keeps that secret elsewhere
+                continue
             if not (member.isreg() or member.isdir()) or is_kept(name, kept):
                 raise StoreError(
                     f"The source host sent {name!r}, which is not a regular file or directory of the chain data. The "
@@ -158,7 +163,7 @@ def _remove_stale_files(directory: str, sizes: Mapping[str, int], kept: Sequence
     """Remove the files that are not in ``sizes``. If it is empty, remove the directories too."""
     for entry in list(os.scandir(directory or ".")):
         name = os.path.join(directory, entry.name)
-        if is_kept(entry.name, kept):
+        if is_kept(name, kept):
             continue
         if entry.is_dir(follow_symlinks=False):
             _remove_stale_files(name, sizes, kept)
@@ -171,4 +176,9 @@ def _remove_stale_files(directory: str, sizes: Mapping[str, int], kept: Sequence
 
 def is_kept(path: str, kept: Sequence[str]) -> bool:
     """Return whether a file, or a directory above it, is host-specific."""
-    return any(fnmatch.fnmatchcase(name, pattern) for name in path.split("/") for pattern in kept)
+    has_name = any(fnmatch.fnmatchcase(name, pattern) for name in path.split("/") for pattern in kept)
+    return has_name or _is_excluded_path(path, kept)
+
+
+def _is_excluded_path(path: str, kept: Sequence[str]) -> bool:
+    return any(fnmatch.fnmatchcase(f"./{path}", pattern) for pattern in kept if pattern.startswith("./"))

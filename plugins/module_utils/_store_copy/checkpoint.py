@@ -204,11 +204,12 @@ def _copy(store: Directory, since: int) -> str | None:
 def _walk_files(store: Directory, since: int = 0) -> Iterator[tuple[str, os.stat_result]]:
     """Yield the chain's files that have changed since a given time, with their paths relative to the store."""
     for directory, subdirectories, names in os.walk(store.path, followlinks=True):
-        subdirectories[:] = [name for name in subdirectories if not is_kept(name, store.kept)]
+        prefix = f"{os.path.relpath(directory, store.path)}/".removeprefix("./")
+        subdirectories[:] = [name for name in subdirectories if not is_kept(prefix + name, store.kept)]
         for name in names:
             path = os.path.join(directory, name)
             with contextlib.suppress(FileNotFoundError):  # a running node deletes files constantly
                 status = os.stat(path)
                 is_changed = max(status.st_mtime_ns, status.st_ctime_ns) >= since
-                if is_changed and stat.S_ISREG(status.st_mode) and not is_kept(name, store.kept):
-                    yield os.path.relpath(path, store.path), status
+                if is_changed and stat.S_ISREG(status.st_mode) and not is_kept(prefix + name, store.kept):
+                    yield prefix + name, status

@@ -14,6 +14,7 @@ of what has changed since.
 from __future__ import annotations
 
 import contextlib
+import glob
 import ipaddress
 import os
 import pwd
@@ -60,10 +61,22 @@ class Source(t.NamedTuple):
 def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
     """Return the data directories on this host of the node and, if a unit is given, of its execution client."""
     stores = [Directory(node["unit"], locate(node["db_path"]), node["user"], node["group"])]
+    secrets = [node.get("passphrase_file"), node.get("jwt_file")]
+    secrets += [path.removeprefix("-") for path in node.get("environment_files") or ()]
     if client:
         unit = _client_unit.read(client)
         stores.append(Directory(unit.unit, unit.root, unit.user, unit.group, unit.exclude))
-    return stores
+        secrets += unit.secret_files
+    aliases = [node["db_path"], stores[-1].path]
+    return [_without_files(store, alias, [*filter(None, secrets)]) for store, alias in zip(stores, aliases)]
+
+
+def _without_files(store: Directory, alias: str, paths: Sequence[str]) -> Directory:
+    """Exclude those of ``paths`` that are in the store. ``alias`` is its path before it moved behind a link."""
+    names = {os.path.relpath(path, alias) for path in paths}
+    names |= {os.path.relpath(os.path.realpath(path), os.path.realpath(store.path)) for path in paths}
+    inside = sorted(f"./{glob.escape(name)}" for name in names if name.split("/")[0] not in (".", ".."))
+    return store._replace(excluded=(*store.excluded, *inside)) if inside else store
 
 
 def make_key(path: TrustedPath, *, run: Runner = _run) -> str:

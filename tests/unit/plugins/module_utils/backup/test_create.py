@@ -14,8 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import create, manifest
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import create, manifest, restore
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy import checkpoint, transfer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.archive import Directory
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import disk
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
@@ -81,3 +82,17 @@ def test_deeply_nested_directories_are_refused(written: Path) -> None:
     written.joinpath("store", *["d"] * 100).mkdir(parents=True)
     with pytest.raises(BackupError, match="more than 100 levels"):
         manifest.write_manifest(t.cast("t.Any", str(written)), {})
+
+
+@pytest.mark.parametrize("name", ["MANIFEST", "db/pass [1]*"])
+def test_a_secret_in_a_store_stays_on_its_host(written: Path, tmp_path: Path, name: str) -> None:
+    data, second = tmp_path / "data", tmp_path / "second"
+    (data / name).write_text("secret")
+    node = {**store_at(data)._asdict(), "db_path": str(data), "passphrase_file": str(data / name)}
+    (store,) = transfer.directories(node, "")
+    create.copy_store(store, t.cast("t.Any", str(second)), 600, changed=False)
+    assert set(contents(second)) == set(dict(checkpoint._walk_files(store))) == set(contents(written / "store"))
+    # Backups of earlier versions contain it.
+    (second / name).write_text("old secret")
+    restore._copy_store(t.cast("t.Any", str(second)), store, 600)
+    assert (data / name).read_text() == "secret"

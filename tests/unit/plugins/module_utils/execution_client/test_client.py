@@ -180,3 +180,9 @@ def test_a_response_from_another_service_does_not_count(
     monkeypatch.setattr(pause, "_CLIENT_TIMEOUT_S", 0.1)
     with pytest.raises(UnitError, match=r"did not return the number and hash of block latest .* but 7 and None"):
         pause.start_client(Client("reth", node.address), run=commands)
+
+
+def test_secrets_with_custom_names_are_known(tmp_path: Path) -> None:
+    flags = f"--datadir {tmp_path} --authrpc.jwtsecret={tmp_path}/jwt.txt --p2p-secret-key nodekey"
+    found = unit(tmp_path, f"/opt/ev-reth node {flags}", WorkingDirectory=str(tmp_path))
+    assert found.secret_files == [f"{tmp_path}/jwt.txt", f"{tmp_path}/nodekey"]
