@@ -124,7 +124,7 @@ _RETH = """\
         ev-reth node --chain /chain/genesis.json --datadir /data --metrics 0.0.0.0:9001 --disable-discovery \\
           --authrpc.addr 0.0.0.0 --authrpc.port 8551 --authrpc.jwtsecret /jwt/jwt.hex --http --http.addr 0.0.0.0 \\
           --http.port 8545 --http.api eth,net,web3,txpool --ws --ws.addr 0.0.0.0 --ws.port 8546 \\
-          --log.file.directory /root/logs
+          --engine.always-process-payload-attributes-on-canonical-head --log.file.directory /root/logs
     ports: ["9001:9001", "30303:30303", "@eth_port@:8545", "@engine_port@:8551", "8546:8546"]
     volumes:
       - "@client_home@:/data"

@@ -24,7 +24,7 @@ from .._member.new_member import binary_refusal
 from .._member.pause import is_outdated, start_client
 from .._member.secret_files import Change, Secret, put
 from .._node.client_flags import parse_flags
-from .._node.execution import ExecutionClient, ExecutionError, UnauthorizedError
+from .._node.execution import ExecutionClient, ExecutionError, UnauthorizedError, read_genesis_hash
 from .._node.host_address import replace_address
 from .._system import as_account as _rights
 from .._system import image_root, paths, selinux, systemd, unit_writer
@@ -134,7 +134,7 @@ def is_needed(source: Source, target: Target, *, run: Runner = _run) -> bool:
 
 def is_responding(target: Target) -> bool:
     try:
-        ExecutionClient(target.eth_url).block(0)
+        ExecutionClient(target.eth_url).block(None)
     except ExecutionError:
         return False
     return True
@@ -502,10 +502,10 @@ def _initialize(source: Source, run_as: UserRunner) -> list[str]:
 def verify(source: Source, target: Target) -> None:
     """Raise ClientError unless the client has the sequencer's genesis and accepts the node's JWT secret."""
     client = ExecutionClient(target.eth_url, timeout=5)
-    identity = {"genesis": client.block(0)["hash"], "chain id": client.chain_id()}
+    identity = {"genesis": read_genesis_hash(client), "chain id": client.chain_id()}
     expected = {"genesis": source.genesis_hash, "chain id": source.chain_id}
     for name, value in expected.items():
-        if identity[name] != value:
+        if value is not None and identity[name] not in (None, value):
             raise ClientError(
                 f"{source.unit}.service reports the {name} {identity[name]}, but the sequencer's execution client has "
                 f"{value}. Provide the genesis file that the sequencer's client was initialized with, run --tags "

@@ -24,7 +24,7 @@ from .._facts import client_unit, discovery, origin
 from .._facts.host import find_listeners
 from .._member.secret_files import MAX_FILE_BYTES
 from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, Flag, parse_flags
-from .._node.execution import ExecutionClient, make_jwt
+from .._node.execution import ExecutionClient, make_jwt, read_genesis_hash
 from .._node.host_address import contains_address
 from .._system import image_root, systemd, unit_file
 from .._system.as_account import Account, is_system_dir, read_file, with_account
@@ -48,6 +48,8 @@ SETTINGS = "reth.toml"
 """The configuration file that reth reads and writes in its data directory. It includes the pruning settings."""
 # Such as "x/../y". Earlier versions of adopt did not recognize these as paths, and copied them into the unit.
 _LEAVES_SUBDIRECTORY = re.compile(r"[^./].*/\.\./", re.DOTALL)
+# It is sent as a module argument, so the controller holds several copies for each new member.
+_MAX_GENESIS_BYTES = 32 << 20
 _BY_HAND = "or install an execution client on every new host manually."
 
 
@@ -103,7 +105,7 @@ class Source(t.NamedTuple):
     genesis_file: str
     bytes: int
     address: str
-    genesis_hash: str
+    genesis_hash: str | None
     chain_id: int
     ports: list[int]
     jwt: str
@@ -198,7 +200,7 @@ def read(
         genesis_file=genesis_file,
         bytes=client.bytes,
         address=address,
-        genesis_hash=rpc.block(0)["hash"],
+        genesis_hash=read_genesis_hash(rpc),
         chain_id=rpc.chain_id(),
         ports=sorted(
             {sock.port for sock in listening_sockets_of(raw["process"]["pid"] if raw["process"] else 0, host.proc)}
@@ -369,6 +371,11 @@ def _paths(
     """
     files, directories, absolute = {}, [data_dir], []
     for flag in flags:
+        if flag.is_light_chain:
+            raise SourceError(
+                f"{unit}.service uses --chain light:, which cannot initialize an empty data directory. Name the full "
+                f"genesis file in the unit, {_BY_HAND}"
+            )
         # The name of a network may also be that of a file in the working directory.
         is_copied = flag.names_copied_file or (flag.name in COPIED_FLAGS and "/" not in (flag.value or "/"))
         if is_copied and _LEAVES_SUBDIRECTORY.match(flag.value or ""):
@@ -443,7 +450,13 @@ def _own_settings(
 
 
 def _file(unit: str, path: str, account: Account, *, contents: bool) -> File:
-    content = _read_as_client(path, account)
+    size = with_account(account, path, lambda file: os.path.getsize(file) if os.path.isfile(file) else 0)
+    if size > _MAX_GENESIS_BYTES:
+        raise SourceError(
+            f"{path} of {unit}.service is larger than {_MAX_GENESIS_BYTES >> 20} MiB, so it is not copied. Install an "
+            "execution client on every new host manually."
+        )
+    content = read_file(account, path, max_bytes=_MAX_GENESIS_BYTES)
     if content is None:
         raise SourceError(
             f"Cannot find {path}, which the client of {unit}.service was set up with. Restore that file, {_BY_HAND}"

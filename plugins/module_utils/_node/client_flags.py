@@ -14,6 +14,10 @@ JWT_FLAG = "authrpc.jwtsecret"
 COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")
 """Flags that name files which new members also get. The value of ``--chain`` may be a network name instead."""
 SECRET_FILE_FLAGS = (JWT_FLAG, "nodekey", "p2p-secret-key", "password")
+REBUILD_BLOCK_FLAG = "engine.always-process-payload-attributes-on-canonical-head"
+"""Without it, reth builds no block on an ancestor of its head."""
+LIGHT_CHAIN = "light:"
+"""ev-reth's prefix for a chain file without the initial state."""
 _NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")
 
 
@@ -42,6 +46,10 @@ class Flag(t.NamedTuple):
     name: str
     value: str | None
     arguments: list[str]
+
+    @property
+    def is_light_chain(self) -> bool:
+        return self.name == "chain" and (self.value or "").startswith(LIGHT_CHAIN)
 
     @property
     def names_copied_file(self) -> bool:

@@ -29,6 +29,7 @@ from .rpc import bare_hex
 
 # A height has 64 bits, a hash 256.
 _HEX = re.compile(r"(0x)?[0-9a-fA-F]{1,64}\Z")
+_PRUNED_HISTORY = 4444  # EIP-4444
 
 
 class ExecutionError(HaError):
@@ -37,6 +38,14 @@ class ExecutionError(HaError):
 
 class UnauthorizedError(ExecutionError):
     """An execution client has rejected the credentials, with HTTP status 401 or 403."""
+
+
+class RefusedError(ExecutionError):
+    """An execution client has returned a JSON-RPC error."""
+
+
+class PrunedError(RefusedError):
+    """An execution client no longer has a block."""
 
 
 class ExecutionClient:
@@ -122,7 +131,8 @@ class ExecutionClient:
             raise ExecutionError(f"{self.url} did not respond to {method}: {exc}") from exc
         if not isinstance(reply, dict) or reply.get("error"):
             error = reply.get("error") if isinstance(reply, dict) else reply
-            raise ExecutionError(f"{self.url} refused {method}: {printable(str(error))}")
+            is_pruned = isinstance(error, dict) and error.get("code") == _PRUNED_HISTORY
+            raise (PrunedError if is_pruned else RefusedError)(f"{self.url} refused {method}: {printable(str(error))}")
         return reply.get("result")
 
 
@@ -152,13 +162,22 @@ def _find_unmasked_url(masked_url: str) -> str | None:
     return None
 
 
+def read_genesis_hash(client: ExecutionClient) -> str | None:
+    """Return the hash of block 0, or None if the client has pruned it."""
+    try:
+        return str(client.block(0)["hash"])
+    except PrunedError:
+        return None
+
+
 def read_facts(url: str, *, timeout: float = 2.0) -> dict[str, t.Any]:
     """Return ``version``, ``genesis_hash``, ``height`` and ``hash`` of a client, with a ``reason`` on failure."""
     facts: dict[str, t.Any] = dict.fromkeys(("version", "genesis_hash", "height", "hash", "reason"))
     client = ExecutionClient(url, timeout=timeout)
     try:
-        facts["version"] = client.version()
-        facts["genesis_hash"] = client.block(0)["hash"]
+        with contextlib.suppress(RefusedError):  # ev-node does not need the web3 API
+            facts["version"] = client.version()
+        facts["genesis_hash"] = read_genesis_hash(client)
         facts.update(client.block(None))
     except ExecutionError as exc:
         facts["reason"] = exc.message

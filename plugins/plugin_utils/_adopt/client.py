@@ -12,7 +12,7 @@ import types
 import typing as t
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._node.client_flags import JWT_FLAG, LISTENERS, PEERS_PORT, Flag, parse_flags
+from ...module_utils._node.client_flags import JWT_FLAG, LIGHT_CHAIN, LISTENERS, PEERS_PORT, Flag, parse_flags
 from ...module_utils._system import image_root, unit_writer
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.expansion import EXPANDABLE, is_expandable
@@ -267,16 +267,17 @@ class _Planner:
 
     def _with_host_path(self, flag: Flag) -> Flag:
         """Return a flag with the path that is valid for the unit."""
-        value, data = flag.value or "", self._facts["data"]
+        prefix = LIGHT_CHAIN if flag.is_light_chain else ""
+        value, data = (flag.value or "").removeprefix(prefix), self._facts["data"]
         is_file = flag.names_copied_file
         if not is_file and not value.startswith("/"):
             return flag
         path = os.path.normpath(os.path.join(self._origin["working_directory"], value))
         _refuse_expandable(f"--{flag.name}", path)
         if f"{path}/".startswith(f"{data}/"):
-            return _make_flag(flag.name, self._home + path[len(data) :])
+            return _make_flag(flag.name, prefix + self._home + path[len(data) :])
         if is_file:
-            return _make_flag(flag.name, self._copy_destination(path))
+            return _make_flag(flag.name, prefix + self._copy_destination(path))
         if flag.name == "log.file" and path.startswith(("/dev/", "/proc/")):
             # A unit cannot open its standard output by a path, and geth logs to standard error in any case.
             return flag._replace(arguments=[])

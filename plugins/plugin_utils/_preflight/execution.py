@@ -8,12 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
+from ...module_utils._facts.client_unit import kind_of
 from ...module_utils._member.member import rewrite_for_member
+from ...module_utils._node.client_flags import REBUILD_BLOCK_FLAG
 from ...module_utils._node.flags import execution_client
 from ...module_utils._node.host_address import contains_address
+from ...module_utils._node.rpc import bare_hex
 from ...module_utils._types.host_facts import ClientAnswer, ClientSource, HostFacts, NewClient
 from ...module_utils._types.profile import Profile
-from .._findings.finding import BLOCK, OK, Finding, declare_rule
+from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._health.in_sync import EXECUTION_BEHIND, EXECUTION_SILENT
 from .._run.addresses import endpoint, is_loopback
 from .client import Clients
@@ -54,7 +57,10 @@ def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
         yield EXECUTION_SHARED(source, expected, f"one at {listed}", message=message)
         return
     origin = evidence.sequencer_host
-    expected_genesis = origin["execution"]["genesis_hash"] if origin and origin["execution"] else None
+    expected_genesis = None
+    if origin and origin["execution"] and origin["execution"]["height"] is not None:
+        # A pruned client lacks block 0.
+        expected_genesis = origin["execution"]["genesis_hash"] or bare_hex(sequencer_client["genesis_hash"])
     new_clients = evidence.options["clients"]
     is_copied = bool(evidence.options["execution_service"]) and not evidence.complete
     if is_copied:
@@ -78,6 +84,24 @@ def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
         yield from _check_client(evidence, profile, name, client, expected_genesis)
     yield from _check_flags(evidence, sequencer_client)
     yield from _check_jwt_secrets(evidence, profile["jwt_file"], new_clients)
+    yield from _check_rollback(source, new_clients)
+
+
+EXECUTION_ROLLBACK = declare_rule(
+    "execution-rollback",
+    WARN,
+    why="A leader executes a block before Raft commits it. If it loses the leadership in between, its client has to "
+    "build another block at that height. Without this flag reth may refuse, and the member cannot rejoin.",
+    evidence="the command line of the sequencer's client, if it is reth and the run could install it on new members.",
+    message="The execution client runs without {expected}, so a former leader may be unable to rejoin",
+    remedy="add that flag to the client's unit on every host that has one, and restart the client",
+)
+
+
+def _check_rollback(name: str, clients: Clients) -> Iterator[Finding]:
+    kind = kind_of(clients.source["program"]) if clients.source else None
+    if kind and kind.word == "reth" and REBUILD_BLOCK_FLAG not in clients.flag_names:
+        yield EXECUTION_ROLLBACK(name, f"--{REBUILD_BLOCK_FLAG}", "no such flag")
 
 
 EXECUTION_REFUSED = declare_rule(
@@ -181,7 +205,7 @@ def _check_client(
     evidence: Evidence, profile: Profile, name: str, client: ClientAnswer, expected_genesis: str | None
 ) -> Iterator[Finding]:
     genesis_hash = client["genesis_hash"]
-    if expected_genesis and genesis_hash != expected_genesis:
+    if expected_genesis and genesis_hash not in (None, expected_genesis):
         message = f"The execution client has genesis hash {genesis_hash}, but the sequencer's has {expected_genesis}"
         yield EXECUTION_GENESIS(name, f"a client of genesis {expected_genesis}", str(genesis_hash), message=message)
         return
@@ -199,7 +223,7 @@ def _check_client(
     elif not evidence.answering[name]["home_has_blocks"] and height > 0:
         yield EXECUTION_AHEAD(name, "a client without blocks, like its node", str(height))
         return
-    yield EXECUTION_READY(name, "a client of the chain's genesis", str(client["version"]))
+    yield EXECUTION_READY(name, "a client of the chain's genesis", client["version"] or "unknown version")
 
 
 EXECUTION_FLAGS = declare_rule(

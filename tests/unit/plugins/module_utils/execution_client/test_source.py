@@ -284,3 +284,17 @@ def test_a_binary_with_a_template_in_its_name_is_not_installed(directory: Path) 
     with pytest.raises(HaError, match="Ansible would expand") as error:
         read(directory, "--datadir ~/data --authrpc.jwtsecret=~/jwt.hex", "geth{{1}}")
     assert "{{" not in str(error.value)
+
+
+def test_a_light_chain_file_cannot_initialize_a_new_client(directory: Path) -> None:
+    with pytest.raises(HaError, match="cannot initialize an empty data directory"):
+        read(directory, "node --datadir ~/data --authrpc.jwtsecret=~/jwt.hex --chain light:~/a.json", "ev-reth")
+
+
+def test_a_genesis_may_be_larger_than_a_secret(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (directory / "spec.json").write_bytes(bytes(5 << 20))
+    line = "node --datadir ~/data --authrpc.jwtsecret=~/jwt.hex --chain ~/spec.json"
+    assert len(base64.b64decode(read(directory, line, "ev-reth").files[1].content)) == 5 << 20
+    monkeypatch.setattr(client_source, "_MAX_GENESIS_BYTES", 1 << 20)
+    with pytest.raises(HaError, match=r"larger than 1 MiB.*manually"):
+        read(directory, line, "ev-reth")

@@ -335,3 +335,8 @@ def test_a_client_with_a_template_in_a_path_stays(needs_libraries: bool) -> None
     for read in (renamed, facts("--chain=/data/{{ 1 }}"), facts("--chain=/a/$HOME")):
         with pytest.raises(adopt_client.ClientStaysError, match="Ansible would expand"):
             adopt_client.plan_client(read, "ev-node")
+
+
+def test_a_light_chain_file_keeps_its_prefix() -> None:
+    client = adopt_client.plan_client(facts("--chain", "light:/root/light.json"), "ev-node")
+    assert f" --chain=light:{client.files['/root/light.json']} " in start_line(client)

@@ -13,6 +13,7 @@ from pkgutil import iter_modules
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import REBUILD_BLOCK_FLAG
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import (
     ExecutionClient,
     ExecutionError,
@@ -1093,6 +1094,23 @@ def test_reason_why_a_client_cannot_be_installed_is_in_the_remedy(world: World) 
     (verdict,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert verdict.id == "execution-silent"
     assert verdict.remedy.endswith("found docker-ab.scope; start the same image")
+
+
+def test_the_genesis_of_a_pruned_client_comes_from_the_nodes_flag(world: World) -> None:
+    with_clients(world)
+    both(client("node-1", genesis_hash=None), client("node-2", genesis_hash=None, version=None))(world)
+    client("node-3", genesis_hash="other")(world)
+    assert found(world) == {("execution-genesis", "block", "node-3")}
+
+
+@pytest.mark.parametrize(
+    ("binary", "flags", "warns"),
+    [("/opt/ev-reth", [], True), ("/opt/ev-reth", [REBUILD_BLOCK_FLAG], False), ("/reth/geth", [], False)],
+)
+def test_reth_must_be_able_to_replace_a_block(world: World, binary: str, flags: list[str], warns: bool) -> None:
+    with_clients(world)
+    world["options"]["clients"] = Clients({"program": binary}, "", {}, flag_names=["datadir", *flags])
+    assert found(world) == ({("execution-rollback", "warn", "node-1")} if warns else set())
 
 
 def test_a_joiner_that_follows_already_may_have_a_client_with_blocks(world):
