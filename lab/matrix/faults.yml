@@ -579,6 +579,9 @@
 - fault: a passphrase that the node cannot read
   does: chown root @passphrase_file@ && chmod 600 @passphrase_file@
   finds: {passphrase-file-unreadable: node-1}
+- fault: a passphrase in memory that the joiners lack
+  does: mv @passphrase_file@ /run/passphrase && ln -s /run/passphrase @passphrase_file@
+  finds: {secret-in-memory: "*"}
 - fault: a key that everybody can read
   does: chmod 644 @home@/config/signer.json && chmod 755 @home@ @home@/config
   finds: {secret-file-open: node-1}

@@ -43,7 +43,7 @@ from .._system.service_account import service_account
 from .._system.systemd import show
 from .._system.trusted_path import TrustedPath, from_unit, join
 from . import client_unit as _client_unit
-from . import kernel, strays
+from . import kernel, secret_storage, strays
 from .wrapper import node_process
 
 _HOME = (
@@ -170,6 +170,8 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         host["refused_files"] = [refusal._asdict() for refusal in files]
     if errors and not host.get("refused_directories"):  # the refusals already give the reason
         raise errors[0]
+    if request.node.get("home") and installed["findmnt"]:
+        host["secret_storage"] = secret_storage.read(request.node, run=run)
     host["sealed"] = _is_sealed(request)
     host["half_copies"] = sorted(list_directories(join(request.state_dir, request.unit))) if request.unit else []
     host["strays"] = None

@@ -80,6 +80,13 @@ class ClientData(t.TypedDict, total=False):
     reason: str | None
 
 
+class SecretStorage(t.TypedDict):
+    """Where a secret file is, or would be written."""
+
+    kind: t.Literal["disk", "memory", "credential"]
+    present: bool
+
+
 class _HostFactsRequired(t.TypedDict):
     addresses: t.Sequence[str]
     has_address: bool | None
@@ -137,6 +144,7 @@ class HostFacts(_HostFactsRequired, total=False):
     """The result of host_info. The keys of this subclass depend on the host's role and on the task's options."""
 
     isolation_problem: str
+    secret_storage: t.Mapping[str, SecretStorage]
     changing_bytes: int | None
     running_peer_id: str
     refused_directories: t.Sequence[Refusal]

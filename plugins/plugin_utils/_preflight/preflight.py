@@ -23,6 +23,7 @@ from .da import check_da
 from .evidence import Evidence, add_restart_downtime, inspected_hosts, inventory_flags, rtt_measurements
 from .inventory import check_overrides
 from .platform import check_labels, check_privileged_ports
+from .secret_storage import check_secret_storage
 
 __all__ = ["Evidence", "run_preflight"]
 
@@ -61,6 +62,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     joiners.check_joiners,
     joiners.check_pruned_history,
     joiners.check_paths,
+    check_secret_storage,
     joiners.check_stray_nodes,
     joiners.check_raft_dirs,
 )
@@ -87,6 +89,7 @@ _CONSEQUENCES = {
     "raft-dir-not-empty": {"directory-refused"},
     "raft-port-range": {"network-unread", "no-route", "port-filtered"},
     "second-sequencer": {"home-in-use", "unit-name-taken"},
+    "secret-credential": {"jwt-file-missing", "passphrase-file-missing", "signer-locked"},
     "signer-missing": {"signer-locked"},
     "signer-not-proposer": {"signer-locked"},
     "slow-disk": {"distant-quorum"},

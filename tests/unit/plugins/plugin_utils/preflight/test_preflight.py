@@ -895,6 +895,24 @@ def test_existing_environment_file_on_a_joiner(world, own, other, expected):
     assert [(verdict.id, verdict.severity, verdict.member, verdict.expected) for verdict in reported] == wanted
 
 
+@pytest.mark.parametrize(
+    ("on_sequencer", "on_joiner", "expected"),
+    [
+        (("disk", True), ("disk", False), None),
+        (("memory", True), ("memory", True), None),
+        (("memory", False), ("memory", False), None),
+        (("memory", True), ("disk", False), ("secret-in-memory", "block", "node-2")),
+        (("disk", True), ("memory", False), ("secret-in-memory", "block", "node-2")),
+        (("credential", True), ("credential", False), ("secret-credential", "block", "node-1")),
+    ],
+)
+def test_secrets_that_exist_only_at_run_time(world: World, on_sequencer: t.Any, on_joiner: t.Any, expected: t.Any):
+    world["options"]["joining"] = NAMES[1:]
+    for name, (kind, present) in (("node-1", on_sequencer), ("node-2", on_joiner)):
+        world["hosts"][name]["secret_storage"] = {"/run/pass": {"kind": kind, "present": present}}
+    assert found(world) == ({expected} if expected else set())
+
+
 URL, ENGINE = "http://localhost:8545", "http://127.0.0.1:8551"
 
 
