@@ -67,7 +67,7 @@ class ActionModule(ActionBase):
         secrets = backup_config.secret_values(profile, contents)
 
         def hide(data: _T) -> _T:
-            return backup_config.mask_values(run.settings.hide(data), secrets)
+            return t.cast("_T", backup_config.mask_values(run.settings.hide(data), secrets))
 
         command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
         document = flags.mask_settings(hide(node_yaml.load(contents["evnode.yaml"])))
