@@ -104,7 +104,7 @@ def _read(source: str) -> dict[str, t.Any]:
     return {"backup_id": backup_id, "files": {name: base64.b64encode(data).decode() for name, data in files.items()}}
 
 
-def _run(params: dict[str, t.Any]) -> dict[str, t.Any]:
+def _run_state(params: dict[str, t.Any]) -> dict[str, t.Any]:
     state = params["state"]
     if state == "surveyed":
         return restore_checks.survey(params["unit"])
@@ -145,7 +145,7 @@ def main() -> None:
     if module.params["state"] == "read" and not module.no_log:
         module.fail_json(msg="This task returns secrets, so it requires no_log: true. Add that to the task.")
     try:
-        result = _run(module.params)
+        result = _run_state(module.params)
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
     module.exit_json(**{"changed": False, **result})

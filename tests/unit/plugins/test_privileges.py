@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import ast
 import re
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -26,9 +27,25 @@ _DIRECT = re.compile(
     r"|os\.(?:open|rename\w*|replace|remove\w*|unlink|rmdir|mk\w+|makedirs|l?chown|l?chmod|symlink|link|truncate|utime"
     r"|setxattr|chroot|system|popen|exec\w+|spawn\w+|posix_spawn\w*)"
 )
-_PATHLIB = {"read_text", "read_bytes", "write_text", "write_bytes", "unlink", "mkdir", "touch", "symlink_to", "chmod"}
+_PATHLIB = {
+    "open",
+    "read_text",
+    "read_bytes",
+    "write_text",
+    "write_bytes",
+    "unlink",
+    "mkdir",
+    "touch",
+    "symlink_to",
+    "chmod",
+}
 # These decide that root may use a path, or act on a path of any origin.
 _GRANTS = {"require_trusted", "from_unit", "with_rights_for", "rights_for", "rights_in", "chown_tree", "run_bounded"}
+# These take names of units, addresses or rules from their callers, and no paths.
+_TOOLS_WITHOUT_PATHS = {"busctl", "ip", "journalctl", "nft", "ss", "systemctl"}
+_FILE_FUNCTIONS = set(
+    re.findall(r"^def ([a-z]\w+)", (PLUGINS / "module_utils/_system/files.py").read_text("utf-8"), re.M)
+)
 _TYPES = {"TrustedPath", "ConfiguredBinary", "OwnData"}
 
 
@@ -50,10 +67,34 @@ def _privileged_call(call: ast.Call) -> str | None:
         return "cast"
     if last == "Account" and first and ast.unparse(first) in ("0", "os.geteuid()"):
         return "Account(root)"
-    # A Runner, which executes as root. A UserRunner has the user as its second argument.
-    if last in ("run", "_run") and len(call.args) == 1 and isinstance(first, ast.List):
-        return None if isinstance(first.elts[0], ast.Constant) else "run"
-    return None
+    if last == "account" and first and ast.unparse(first) in ("None", "'root'", "'0'"):
+        return "Account(root)"
+    # The mypy plugin does not see the arguments of a partial call.
+    if last == "partial" and len(call.args) > 1 and ast.unparse(call.args[0]).removeprefix("files.") in _FILE_FUNCTIONS:
+        return "partial"
+    text = ast.unparse(call)
+    if last in _FILE_FUNCTIONS and re.search(r"(guard|runtime)_directory\(", text) and "follow_link=False" not in text:
+        return "runtime_directory"
+    is_command = last in ("run", "_run", "run_as", "run_as_user") and receiver != "asyncio"
+    return _command_use(call) if is_command and first else None
+
+
+def _command_use(call: ast.Call) -> str | None:
+    """A Runner executes as root. A UserRunner has the user as its second argument."""
+    if len(call.args) > 1:
+        return "run_as"
+    words = call.args[0].elts if isinstance(call.args[0], ast.List) else call.args
+    constants = [word.value if isinstance(word, ast.Constant) else None for word in words]
+    return None if None not in constants or constants[0] in _TOOLS_WITHOUT_PATHS else "run"
+
+
+def _annotated_paths(top: ast.AST) -> Iterator[ast.AnnAssign]:
+    """mypy accepts a value of type Any for an annotated variable."""
+    for node in ast.walk(top):
+        if isinstance(node, ast.AnnAssign) and any(type_ in ast.unparse(node.annotation) for type_ in _TYPES):
+            value = ast.unparse(node.value) if node.value else "None"
+            if not re.fullmatch(r"None|\[\]|\{\}|\(\)|(\w+\.)?[A-Z_]+|TrustedPath\(.*", value):
+                yield node
 
 
 def privileged_uses(source: str) -> Iterator[tuple[str, str]]:
@@ -63,6 +104,7 @@ def privileged_uses(source: str) -> Iterator[tuple[str, str]]:
         scope = getattr(top, "name", "<module>")
         if "type: ignore[unchecked-path" in "".join(lines[top.lineno - 1 : top.end_lineno]):
             yield scope, "unchecked-path"
+        yield from ((scope, "annotation") for _node in _annotated_paths(top))
         for node in ast.walk(top):
             if isinstance(node, ast.Call) and (use := _privileged_call(node)):
                 yield scope, use
@@ -77,17 +119,32 @@ def privileged_uses(source: str) -> Iterator[tuple[str, str]]:
 
 
 def find_privileged_code() -> set[str]:
+    """Return ``file scope: uses`` for host code, and for the callers of the module that takes any path."""
+    found: dict[str, Counter[str]] = {}
+    for path in HOST_CODE:
+        for scope, use in () if name_of(path) in PRIMITIVES else privileged_uses(path.read_text(encoding="utf-8")):
+            found.setdefault(f"{name_of(path)} {scope}", Counter())[use] += 1
+    for pattern in ("plugins/action/*.py", "plugins/plugin_utils/**/*.py", "roles/**/*.yml", "playbooks/**/*.yml"):
+        for path in PLUGINS.parent.glob(pattern):
+            if calls := re.findall(r'"secret_files"|sequencer_ha\.secret_files\b', path.read_text(encoding="utf-8")):
+                found[f"{path.relative_to(PLUGINS.parent)} <file>"] = Counter(secret_files=len(calls))
     return {
-        f"{name_of(path)} {scope} {use}"
-        for path in HOST_CODE
-        if name_of(path) not in PRIMITIVES
-        for scope, use in privileged_uses(path.read_text(encoding="utf-8"))
+        f"{place}: " + ", ".join(use if count == 1 else f"{use} x{count}" for use, count in sorted(uses.items()))
+        for place, uses in found.items()
     }
 
 
-def test_privileged_code_is_listed() -> None:
+def read_reasons() -> dict[str, str]:
     lines = Path(__file__).with_name("privileged_code.txt").read_text(encoding="utf-8").splitlines()
-    listed = {line for line in lines if line and not line.startswith("#")}
+    return dict(line.partition("  # ")[::2] for line in lines if line and not line.startswith("#"))
+
+
+def test_every_entry_states_its_reason() -> None:
+    assert [entry for entry, reason in read_reasons().items() if not reason.strip()] == []
+
+
+def test_privileged_code_is_listed() -> None:
+    listed = set(read_reasons())
     found = find_privileged_code()
     assert sorted(found - listed) == [], "use _system/files.py and with_account(), or review the code and list it"
     assert sorted(listed - found) == [], "remove these lines"
@@ -97,7 +154,9 @@ def test_privileged_code_is_listed() -> None:
     "statement",
     ["open(p)", "os.chown(p, 1, 1)", "shutil.copy(p, q)", "subprocess.run([p])", "run([p, 'version'])",
      "Path(p).read_text()", "TrustedPath(p)", "t.cast('TrustedPath', p)", "map(require_trusted, p)",
-     "with_client_rights_for(p, a, w)",
+     "with_client_rights_for(p, a, w)", "run(argv)", "run(['tar', '-C', p])", "run_as([p], user, home='/')",
+     "read_file(account(None, None), p)", "own: TrustedPath = profile['home']", "Path(p).open('w')",
+     "functools.partial(files.read_bytes, p)", "files.read_bytes(join(guard_directory(u), 'x'))",
      "with_account(Account(0, 0), p, w)", "f(p)  # type: ignore[unchecked-path]", "from os import chown"],
 )  # fmt: skip
 def test_each_way_around_the_type_is_found(statement: str) -> None:
