@@ -13,6 +13,7 @@ from pkgutil import iter_modules
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import REBUILD_BLOCK_FLAG
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import (
     ExecutionClient,
     ExecutionError,
@@ -894,6 +895,24 @@ def test_existing_environment_file_on_a_joiner(world, own, other, expected):
     assert [(verdict.id, verdict.severity, verdict.member, verdict.expected) for verdict in reported] == wanted
 
 
+@pytest.mark.parametrize(
+    ("on_sequencer", "on_joiner", "expected"),
+    [
+        (("disk", True), ("disk", False), None),
+        (("memory", True), ("memory", True), None),
+        (("memory", False), ("memory", False), None),
+        (("memory", True), ("disk", False), ("secret-in-memory", "block", "node-2")),
+        (("disk", True), ("memory", False), ("secret-in-memory", "block", "node-2")),
+        (("credential", True), ("credential", False), ("secret-credential", "block", "node-1")),
+    ],
+)
+def test_secrets_that_exist_only_at_run_time(world: World, on_sequencer: t.Any, on_joiner: t.Any, expected: t.Any):
+    world["options"]["joining"] = NAMES[1:]
+    for name, (kind, present) in (("node-1", on_sequencer), ("node-2", on_joiner)):
+        world["hosts"][name]["secret_storage"] = {"/run/pass": {"kind": kind, "present": present}}
+    assert found(world) == ({expected} if expected else set())
+
+
 URL, ENGINE = "http://localhost:8545", "http://127.0.0.1:8551"
 
 
@@ -1093,6 +1112,23 @@ def test_reason_why_a_client_cannot_be_installed_is_in_the_remedy(world: World) 
     (verdict,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert verdict.id == "execution-silent"
     assert verdict.remedy.endswith("found docker-ab.scope; start the same image")
+
+
+def test_the_genesis_of_a_pruned_client_comes_from_the_nodes_flag(world: World) -> None:
+    with_clients(world)
+    both(client("node-1", genesis_hash=None), client("node-2", genesis_hash=None, version=None))(world)
+    client("node-3", genesis_hash="other")(world)
+    assert found(world) == {("execution-genesis", "block", "node-3")}
+
+
+@pytest.mark.parametrize(
+    ("binary", "flags", "warns"),
+    [("/opt/ev-reth", [], True), ("/opt/ev-reth", [REBUILD_BLOCK_FLAG], False), ("/reth/geth", [], False)],
+)
+def test_reth_must_be_able_to_replace_a_block(world: World, binary: str, flags: list[str], warns: bool) -> None:
+    with_clients(world)
+    world["options"]["clients"] = Clients({"program": binary}, "", {}, flag_names=["datadir", *flags])
+    assert found(world) == ({("execution-rollback", "warn", "node-1")} if warns else set())
 
 
 def test_a_joiner_that_follows_already_may_have_a_client_with_blocks(world):
