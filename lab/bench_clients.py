@@ -81,7 +81,8 @@ class Bench:
         ages = [failed_at - each.at for each in (*count.errors, *count.lost)] or [0.0]
         print(f"power loss, client on {(outside or others[0]).name}: {count}", flush=True)
         print(f"  these were sent {min(ages):.1f} to {max(ages):.1f} s before the failure", flush=True)
-        power.wait_for_leader(self.lab, self.members, timeout=900)
+        for _round in range(4):  # the chain grows while the member catches up
+            history.wait_for_height(self.lab, history.height(self.lab, others[0]) or 1, [leader], timeout=900)
         self.run("lead-again", "--tags", "lead", "-e", f"evnode_leader={leader.name}")
         print(f"  after {leader.name} has led again: {client.count(leader)}", flush=True)
 
@@ -137,6 +138,7 @@ def main() -> int:
                         bench.measure_full_node(host)
                         machine.shutdown(host)
                 bench.measure_operations()
+                bench.measure_planned("repair", "--tags", "restart", "-e", "evnode_repair_da=true")
                 bench.measure_planned("rollback", "--tags", "rollback")
             return int(bench.failed > 0)
         except LabError as error:

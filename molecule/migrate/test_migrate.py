@@ -346,9 +346,10 @@ def test_rollback_keeps_every_block(
     assert tip and tip > migration.n
     history.wait_for_height(lab, tip)
     blocks = history.blocks(lab, lab.hosts[0], 1, tip)
+    transfer_calls = 0 if history.leaders(lab) == ["node-1"] else 2 * HOSTS + 1  # two readings each, and the transfer
     outcome = controller.run("rollback", "--tags", "rollback", "-vvv")
     assert outcome.code == 0, outcome.errors()
-    assert 0 < len(outcome.module_calls()) <= 24
+    assert 0 < len(outcome.module_calls()) <= 24 + transfer_calls
     assert "The single sequencer is producing blocks on node-1." in outcome.text
     assert history.single_problems(lab, blocks, cluster=True) == []
     downtime = history.max_block_gap_s(lab, lab.hosts[0], tip)

@@ -45,6 +45,7 @@ PROFILE = {
     "signer": {"type": "file", "path": "/srv/n/config/signer.json"},
 }  # fmt: skip
 TYPES = {
+    "da.data_namespace": "string", "rpc.address": "string", "p2p.listen_address": "string", "raft.raft_dir": "string",
     "da.address": "string", "da.auth_token": "string", "da.max_submit_attempts": "int", "da.mempool_ttl": "uint",
     "log.level": "string", "log.format": "string", "node.block_time": "duration", "raft.trailing_logs": "uint",
     "raft.heartbeat_timeout": "duration", "node.catchup_timeout": "duration", "p2p.peers": "string",

@@ -571,3 +571,25 @@ def test_members_get_the_token_that_was_read_under_the_run_lock() -> None:
     cluster.registered["m1"]["provision_material"] = {"material": sequencer.material()}
     cluster.stage()
     assert cluster.hosts["m2"].snapshot("raft").values()["da.auth_token"] == "token-new"
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        ("da.data_namespace", "data "),
+        ("rpc.address", "127.0.0.1:7339"),
+        ("p2p.listen_address", "/ip4/0.0.0.0/tcp/7679"),
+        ("raft.raft_dir", "/srv/n/other"),
+    ],
+)
+def test_a_change_that_others_cannot_follow_is_refused(cluster: Cluster, key: str, value: str) -> None:
+    cluster.set(evnode_config_overrides={key: value})
+    with pytest.raises(HaError, match=f"The inventory changes (the port in )?{key}"):
+        cluster.plan()
+
+
+def test_such_a_value_passes_if_the_members_already_have_it() -> None:
+    cluster = Cluster()
+    cluster.set(evnode_config_overrides={"da.data_namespace": "other"})
+    cluster.migrate().set(evnode_config_overrides={"da.data_namespace": "other", **TOKEN})
+    assert "da.auth_token" in cluster.plan()

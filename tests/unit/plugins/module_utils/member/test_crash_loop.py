@@ -151,3 +151,10 @@ def test_a_damaged_record_is_no_crash_loop(unit: Unit) -> None:
 def test_without_a_record_the_restarts_in_the_journal_count(unit: Unit, restarts: int, expected: int) -> None:
     unit.record.unlink()
     assert count("activating", 1, journal="Scheduled restart job\n" * restarts) == expected
+
+
+@pytest.mark.parametrize(("crashes", "ran_s", "wait_s"), [(1, 5, 0), (5, 5, 17), (5, 60, 0), (5, -999, 20)])
+def test_a_run_waits_until_an_ended_crash_loop_is_no_longer_reported(unit, monkeypatch, crashes, ran_s, wait_s):
+    unit.crash(crashes)
+    monkeypatch.setattr(crash_loop.time, "time", lambda: unit.now + ran_s)
+    assert crash_loop.seconds_until_recovered("chain") == wait_s
