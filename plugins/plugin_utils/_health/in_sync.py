@@ -31,7 +31,7 @@ _REMEDIES = (
     ("passphrase|decrypt|signer", "Restore that file from another member, readable by the node's account."),
     ("permission denied|no such file|Failed at step", "Restore that path, and the access of the node's account to it."),
     ("out of memory|OOM killer", "Give the host or the unit more memory."),
-    ("config|flag|malformed|invalid argument", "Correct that setting in the inventory, and apply it: {restart}."),
+    ("config|flag|malformed|invalid argument", "Make sure that the inventory has a valid value, then run {restart}."),
 )
 NOT_RESPONDING = "does not respond as a Raft member"
 
@@ -173,7 +173,8 @@ def _unit_problem(name: str, status: Status, commands: Mapping[str, str]) -> Fin
         return _finding("cannot-start", name, "cannot start", f"{name} cannot start: {cause.rstrip('.')}.", remedy)
     if status["crashes"]:
         message = f"{name} is in a crash loop: its node has crashed {status['crashes']} times in a row."
-        remedy = f"{_remedy_for_error(status, commands)} If its data is damaged, run {rebuild}"
+        remedy = _remedy_for_error(status, commands)
+        remedy = f"{remedy} If its data is damaged, run {rebuild}" if remedy == CHECK_JOURNAL else remedy.rstrip(".")
         see = "(see docs/troubleshoot/outage.md#crash-loop)"
         return _finding(CRASH_LOOP.id, name, "in a crash loop", message + quote_last_error(status), f"{remedy} {see}")
     if status["unit_active"] is False:

@@ -26,7 +26,7 @@ IN_MAINTENANCE = {"is_on": True, "members": ["node-3"]}
 @pytest.mark.parametrize(
     ("third", "reason", "text"),
     [
-        (stopped("node-3", crashes=4, last_error="Error: unknown flag: --x"), "crash-loop", "Correct that setting"),
+        (stopped("node-3", crashes=4, last_error="Error: unknown flag: --x"), "crash-loop", "has a valid value"),
         (stopped("node-3", last_error="Error: address already in use"), "member-stopped", "Stop the other process"),
         (stopped("node-3", crashes=4, disk={**DISK, "free": 0}), "disk-full", "/data is full"),
         (member("node-3", disk={**DISK, "free": 1 << 30}), "disk-full", "only 1024 MiB"),
@@ -42,6 +42,7 @@ IN_MAINTENANCE = {"is_on": True, "members": ["node-3"]}
 def test_one_cause_gives_one_finding(third, reason, text):
     result = closing({**cluster(), "node-3": third})
     assert findings(result) == [(reason, "node-3")] and text in " ".join(result["lines"])
+    assert "rebuild" not in " ".join(result["lines"])
 
 
 def test_the_others_remember_the_maintenance_of_a_host_that_is_off():
