@@ -222,4 +222,4 @@ def test_net_info_validates_the_file(bench: Bench) -> None:
     node = bench.sequencer()
     for mode, is_rejected in (("All", True), ("disabled", False)):
         node.write_config(rpc={"address": ""}, pruning={"pruning_mode": mode})
-        assert ("failed to validate node config" in str(node.run("net-info", "--home", str(node.home)))) is is_rejected
+        assert ("failed to validate node config" in str(bench.run("net-info", "--home", str(node.home)))) is is_rejected

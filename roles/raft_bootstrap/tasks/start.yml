@@ -1,6 +1,6 @@
 ---
 # The files on disk come first, because an outage is no time for new settings. But they may be what stops the node.
-- name: Start the member
+- name: Start the member # noqa: ignore-errors the next task retries, and reports a failure
   ansible.builtin.import_tasks:
     file: join.yml
   ignore_errors: "{{ (node_config_checked | default({})).states[inventory_hostname].changes | default([]) | length > 0 }}"
