@@ -253,6 +253,7 @@ unit-integration:
 	    $(BIN)/python $(PYTEST) tests/integration
 	else
 	    echo "no sshd, or not root: the one-time ssh server is tested in the lab only"
+	    $(BIN)/python $(PYTEST) tests/integration --ignore=tests/integration/store
 	fi
 
 .PHONY: model
