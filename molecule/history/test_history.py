@@ -61,7 +61,7 @@ def test_orphaned_block_is_reported(lab: Settings, controller: Controller, direc
         prometheus.wait({"EvnodeOtherBlock"}, ["EvnodeLeaderChanges"])
     status = controller.run("status", "--tags", "status")
     assert f"{follower.name} has an orphaned block at height {height}." in status.text, status.tail()
-    assert re.search(rf"da service .*{follower.name}( [\d.]+\+[0-9a-f]{{8}}){{3}}", status.text), status.tail()
+    assert re.search(r"Services:( (watch|guard|da) [\d.]+\+[0-9a-f]{8},?){3}", status.text), status.tail()
     verified = controller.run("verify", "--tags", "verify")
     assert verified.code == 0, verified.errors()
     assert f"WARN {follower.name} [second-history]" in verified.text, verified.tail()
