@@ -97,6 +97,7 @@ def test_a_killed_controller_leaves_a_quorum_and_one_run_repairs_the_rest(lab, c
     assert outcome.code == 0 and "3 of 3 members are in sync" in outcome.text, outcome.errors()
 
 
+@pytest.mark.extended
 def test_services_and_monitoring_follow_a_new_block_time(lab, controller, directory):
     settings = {"evnode_config_overrides": {"node.block_time": "800ms"}, "evnode_monitoring_dir": str(directory)}
     leader = power.wait_for_leader(lab)
