@@ -66,6 +66,8 @@ def member_settings(run: Run) -> FollowedSettings:
 
 def block_timeout_s(run: Run) -> float:
     """Return the timeout for a new block. An idle lazy chain produces one only after its lazy interval."""
+    if not run.chain.get("sequencer"):  # before ansible-core 2.19, a template's unused variables are evaluated too
+        return float(run.settings.get("evnode_health_timeout"))
     profiles: list[Mapping[str, object]] = [run.chain["sequencer"], member_settings(run)]
     with contextlib.suppress(HaError):
         # During a rolling restart, the leader may already have the settings of the inventory.

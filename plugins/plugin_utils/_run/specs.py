@@ -52,7 +52,8 @@ _WITHOUT_EFFECT = {
 PASSED_ON = frozenset(
     {
         "evnode_fault_tolerance", "evnode_health", "evnode_health_reasons", "evnode_health_summary",
-        "evnode_last_backup", "evnode_last_block", "evnode_missing_protections", "evnode_pause_s", "evnode_summary",
+        "evnode_last_backup", "evnode_last_backup_sha256", "evnode_last_block", "evnode_missing_protections",
+        "evnode_pause_s", "evnode_summary",
     }
 )  # fmt: skip
 """Variables that an earlier job of an AWX workflow sets; see ``Statistics`` in ``_output/results.py``."""
