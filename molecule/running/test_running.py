@@ -90,6 +90,7 @@ def test_one_member_is_restarted_on_request(lab: Settings, controller: Controlle
     assert outcome.code == 0, outcome.errors()
     assert [name for name, pids in processes().items() if pids != before[name]] == [follower]
     assert f"Restarted {follower}: requested with evnode_restart." in outcome.text
+    assert not any((machine.root(host) / f"run/evnode-ha/{lab.layout.unit}/lock.json").exists() for host in lab.hosts)
 
 
 def test_a_member_removed_from_the_inventory_still_counts(

@@ -27,6 +27,10 @@
         stage_left: >-
           Members that were not restarted keep their previous binary and settings. Fix the error above and run the same
           command again.
+    - name: Release the run lock
+      ansible.builtin.import_role:
+        name: evnode.sequencer_ha.lock
+        tasks_from: release.yml
 
 - name: Verify block continuity
   ansible.builtin.import_playbook: verify.yml

@@ -112,7 +112,7 @@ def is_local_controller(controller: str, proc: TrustedPath = PROC) -> bool:
 def is_connected(connection: str, proc: TrustedPath = PROC) -> bool:
     """Return whether this SSH connection is still established."""
     fields = connection.split()
-    if len(fields) < 4 or not fields[1].isdigit():
+    if len(fields) != 4 or not fields[1].isdigit():
         return False
     # The client's port identifies the connection well enough. Its address can be written in three forms.
     port = int(fields[1])

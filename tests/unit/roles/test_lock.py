@@ -96,3 +96,11 @@ def test_the_raft_port_is_tested_after_a_new_member_is_admitted(tmp_path: Path, 
     assert len(run.of("member", "firewall_extended")) == 3
     assert (run.calls[-1].host, [peer["name"] for peer in run.calls[-1].arguments["peers"]]) == ("node-3", ["node-1"])
     assert ("TCP port 5001 on node-1 are blocked" in run.shown) is (state == "refused")
+
+
+def test_every_action_that_acquires_the_lock_releases_it_on_success() -> None:
+    """Only the stages of a migration are followed by end.yml."""
+    parts = {path.stem: path.read_text(encoding="utf-8") for path in (CHECKOUT / "playbooks" / "parts").glob("*.yml")}
+    locking = [name for name, text in parts.items() if "stage_role: lock" in text and name != "stages"]
+    assert "restart" in locking
+    assert [name for name in locking if "tasks_from: release.yml" not in parts[name]] == []
