@@ -12,6 +12,7 @@ from collections.abc import Iterable, Sequence
 
 from .._member.da_config import read_da_settings
 from .._node import flags
+from .._node.block_log import COLOUR
 from .._system import unit_file
 from .._system.errors import HaError, printable
 from .._system.files import read_bytes
@@ -24,7 +25,6 @@ _FATAL = r"^(Error:|Fatal:|fatal error:|panic:|SIG[A-Z]+:)|Failed at step|killed
 """ev-node's and the Go runtime's last words, which thousands of lines of a stack trace can follow, and systemd's."""
 _LOGGED = r'(\b|m)(ERR|FTL)\b|"level":"(error|fatal)"'
 _ROUTINE = re.compile("leader lock lost|leadership lost|context canceled|raft-hashicorp")
-_COLOR = re.compile(r"\x1b\[[0-9;]*m")
 _LONG_TOKEN = re.compile(r"[A-Za-z0-9_+=-]{40,}")
 _MIN_SECRET_LENGTH = 6
 
@@ -43,7 +43,7 @@ def quote_error(lines: Sequence[str], secrets: Iterable[str]) -> str | None:
     """Return the last line without secrets, colours and control characters."""
     if not lines:
         return None
-    text = _COLOR.sub("", lines[-1])
+    text = COLOUR.sub("", lines[-1])
     for secret in sorted(secrets, key=len, reverse=True):
         text = text.replace(secret, flags.HIDDEN) if len(secret) >= _MIN_SECRET_LENGTH else text
     words = (flags.mask_setting("", word) for word in _LONG_TOKEN.sub(flags.HIDDEN, text)[:2000].split())

@@ -72,7 +72,7 @@ def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
     state = systemd.active_state(f"{unit}.service", run=run)
     if state == "inactive" or (state == "active" and (since_s or 0) >= RECOVERED_AFTER_S):
         return 0
-    record = read_bytes(join(guard_directory(unit), _RECORD), max_bytes=4096, follow_link=False)
+    record = _read_record(unit)
     if record is None:
         # Without a guard, or with the unit of an earlier release, every recent restart counts.
         match = [f"UNIT={unit}.service", f"MESSAGE_ID={_RESTART_MESSAGE_ID}", "_PID=1"]
@@ -88,9 +88,13 @@ def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
 
 def seconds_until_recovered(unit: str) -> float:
     """Return how much longer a node that has come out of a crash loop must run before it is no longer reported."""
-    record = read_bytes(join(guard_directory(unit), _RECORD), max_bytes=4096, follow_link=False)
+    record = _read_record(unit)
     found = re.match(rb"(\d{1,9}) (\d{1,12})", record or b"")
     if not found or int(found[1]) < MIN_CRASHES:
         return 0.0
     # The record is rounded down to seconds, and written just before the start.
     return min(max(int(found[2]) + 2 + RECOVERED_AFTER_S - time.time(), 0.0), RECOVERED_AFTER_S)
+
+
+def _read_record(unit: str) -> bytes | None:
+    return read_bytes(join(guard_directory(unit), _RECORD), max_bytes=4096, follow_link=False)

@@ -19,8 +19,8 @@ def drop_in_path(unit: str) -> TrustedPath:
     return join(UNITS, f"{unit}.service.d", "evnode-maintenance.conf")
 
 
-def record_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
-    return join(state_dir, unit, "maintenance.json")
+def record_path(unit: str) -> TrustedPath:
+    return join(STATE_DIR, unit, "maintenance.json")
 
 
 def read_maintenance(unit: str) -> Maintenance:

@@ -257,12 +257,11 @@ def wait_until_caught_up(
 
     def keeps_crashing() -> bool:
         nonlocal next_count
-        if clock.monotonic() < next_count:
+        # A node with an execution client also exits while that client is starting.
+        if first or member.profile.get("execution") or clock.monotonic() < next_count:
             return False
         next_count = clock.monotonic() + 1
-        # A node with an execution client also exits while that client is starting.
-        crashes = systemd.restart_count(member.service, run=run) - restarts
-        return not first and not member.profile.get("execution") and crashes >= MIN_CRASHES
+        return systemd.restart_count(member.service, run=run) - restarts >= MIN_CRASHES
 
     result = wait_until(
         probe, lambda progress: is_done(progress) or keeps_crashing(), timeout=member.timeout, interval=0.1, clock=clock

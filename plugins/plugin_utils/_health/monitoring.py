@@ -29,13 +29,15 @@ _NO_BLOCK_S, _BACKLOG_S = 15, 600
 
 def monitoring_files(run: Run, statuses: Mapping[str, Status]) -> dict[str, str]:
     """Return the text of each file by its path; nothing without evnode_monitoring_dir or without a cluster."""
-    directory, profiles = run.settings.get("evnode_monitoring_dir"), profiles_of(statuses)
-    for name, on_disk in cluster_readings(run).items() if directory and run.settings.get("evnode_watch_port") else ():
+    directory, port = run.settings.get("evnode_monitoring_dir"), run.settings.get("evnode_watch_port")
+    if not directory or not port:
+        return {}
+    profiles = profiles_of(statuses)
+    for name, on_disk in cluster_readings(run).items():
         if not on_disk["raft"] or name not in profiles:
             continue
         snapshot = Snapshot.from_texts(on_disk["raft"])
         if timing := followed_settings(snapshot):
-            port = run.settings.get("evnode_watch_port")
             targets = sorted(join_address(host_of(address), port) for address in profiles[name]["membership"].values())
             submit_s = submit_timeout_s(snapshot.settings()) or MIN_SUBMIT_TIMEOUT_S
             alerts = render_alerts(timing["block_time_s"], timing["longest_interval_s"], submit_s)

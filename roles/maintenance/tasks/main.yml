@@ -6,7 +6,7 @@
   vars:
     verification_reads_da: true
 
-- name: Check that the other members are a quorum
+- name: Check that the cluster keeps its quorum without the member
   evnode.sequencer_ha.decide:
     about: maintenance
     needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
@@ -21,7 +21,7 @@
     timeout: "{{ evnode_block_timeout }}"
   when: inventory_hostname == evnode_maintenance and maintenance_gate.successor is defined
 
-- name: Stop the member, and record that on all members
+- name: Stop the member and record the maintenance on all members
   evnode.sequencer_ha.maintenance:
     unit: "{{ evnode_unit }}"
     name: "{{ inventory_hostname }}"

@@ -22,7 +22,7 @@
 - name: Start the member
   when: not ansible_check_mode and discovery_chain.state != 'single'
   block:
-    - name: Start the stopped members that cannot double-sign
+    - name: Start the stopped members that are safe to start
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.raft_bootstrap
         tasks_from: outage.yml

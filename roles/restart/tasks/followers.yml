@@ -4,7 +4,7 @@
   ansible.builtin.import_tasks:
     file: check.yml
 
-- name: Find out what the configuration changes on each member
+- name: Preview each member's configuration changes
   ansible.builtin.import_tasks:
     file: predict.yml
 

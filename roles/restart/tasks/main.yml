@@ -30,7 +30,7 @@
     name: evnode.sequencer_ha.node_config
     tasks_from: prepare.yml
 
-- name: Find out what the configuration changes on each member
+- name: Preview each member's configuration changes
   ansible.builtin.import_tasks:
     file: predict.yml
 

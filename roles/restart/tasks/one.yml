@@ -31,7 +31,7 @@
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   when: restart_reboots
-- name: Give the member its new configuration
+- name: Write the member's new configuration
   ansible.builtin.include_tasks:
     file: write.yml
   vars:

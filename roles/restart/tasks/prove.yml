@@ -25,7 +25,7 @@
   ignore_errors: true
   when: inventory_hostname == restart_gate.leader | default('') and inventory_hostname != restart_member
 
-- name: Check that it produces blocks
+- name: Check that the new leader produces blocks
   evnode.sequencer_ha.member:
     state: leading
     timeout: "{{ evnode_block_timeout }}"

@@ -1,5 +1,5 @@
 ---
-- name: Wait for the other members
+- name: Check the other members before the restart
   ansible.builtin.import_tasks:
     file: gate.yml
 

@@ -24,12 +24,12 @@
   run_once: true
   when: ansible_check_mode or restart_ordered.order | length > 0
 
-- name: Write the files that put no running member at risk
+- name: Write the configuration of members that need no restart or have no quorum
   ansible.builtin.include_tasks:
     file: write.yml
   when: inventory_hostname in restart_ordered.written_first and not ansible_check_mode
 
-- name: Prove the new settings on a follower that already has them
+- name: Test the new settings by making an updated follower the leader
   ansible.builtin.include_tasks:
     file: prove.yml
   vars:
