@@ -127,7 +127,7 @@ def _restart(member: Member, client: Client) -> None:
         systemd.stop(client.service)
         pause.start_client(client)
         return
-    pause.restart_with_client(member.unit, client, is_active=True)
+    pause.restart_with_client(member.unit, client)
 
     def responds() -> bool:
         with contextlib.suppress(RpcError):

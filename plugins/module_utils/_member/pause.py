@@ -67,14 +67,15 @@ def resume(unit: str, *, client: Client | None = None, run: Runner = _run, clock
             systemd.stop(f"{timer_unit(unit)}.{kind}", run=run)
 
 
-def restart_with_client(
-    unit: str, client: Client, *, is_active: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
-) -> None:
-    """Restart client and node. A client may take long to stop, so a timer starts both again if this process dies."""
-    if is_active:
-        pause(unit, _CLIENT_RESTART_TIMEOUT_S, client=client, run=run)
-    else:
-        systemd.stop(client.service, run=run)
+def restart_with_client(unit: str, client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Restart client and node. A client may take long to stop, so a timer starts both again if this process dies.
+
+    The node need not be running: a leader exits when it loses leadership, and systemd is then about to start it.
+    """
+    if not is_paused(unit, run=run):
+        run_after(timer_unit(unit), _CLIENT_RESTART_TIMEOUT_S, _resume_command(unit, client), run=run)
+    for service in (f"{unit}.service", client.service):
+        systemd.stop(service, run=run)
     resume(unit, client=client, run=run, clock=clock)
 
 

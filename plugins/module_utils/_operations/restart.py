@@ -197,7 +197,7 @@ def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) ->
     systemd.reset_failed(member.service, run=run)
     try:
         if outdated := _find_outdated_client(member, run):
-            pause.restart_with_client(member.unit, outdated[0], is_active=active, run=run, clock=clock)
+            pause.restart_with_client(member.unit, outdated[0], run=run, clock=clock)
             return
         (systemd.restart if active else systemd.start)(member.service, run=run)
     except HaError as exc:

@@ -154,6 +154,18 @@ def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart,
     assert host.order == ["systemd-run", f"stop {NODE}", "stop geth.service", "start geth.service", f"start {NODE}"]
 
 
+def test_a_leader_that_exits_at_the_transfer_is_restarted_with_its_client(restart, monkeypatch):
+    host = started(100)
+    host.active.add("geth.service")
+    monkeypatch.setattr(pause, "is_replaced", lambda pid: "start geth.service" not in host.order)
+    monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
+    monkeypatch.setattr(restart_module, "elect_successor", lambda *_which: host.active.remove(NODE))
+    client = Client("geth", "127.0.0.1:8545")
+    restart(Node([10, 11, 12], leader=True), host, client=client, leader_too=True, successor="peer-0:5001")
+    # Without the stop, systemd would start the node while its client is down.
+    assert host.order == ["systemd-run", f"stop {NODE}", "stop geth.service", "start geth.service", f"start {NODE}"]
+
+
 def test_a_unit_that_is_down_is_started_whatever_the_quorum_and_without_its_old_fence(restart, fence):
     host = Host()
     host.active.clear()
