@@ -118,6 +118,7 @@ def plan_words(controller: Controller) -> list[str]:
     text = outcome.log.read_text(encoding="utf-8").replace(str(controller.directory), "")
     text, commands = re.subn(r"(?m)^ +ansible-playbook .*migrate.*$", "", text)
     assert commands == 1, text
+    text = re.sub(r"/\S+/(?=docs/)", "", text)  # links lead to where the collection is installed
     # Compare words, not lines, because the length of a figure changes where the plan wraps.
     return re.sub(r"[0-9][0-9.]*", "0", text).split()
 
