@@ -15,6 +15,7 @@ from __future__ import annotations
 import hashlib
 import http.client
 import json
+import re
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -24,6 +25,7 @@ from typing import Any
 _KNOWN_ATTRIBUTES = ("prevRandao", "suggestedFeeRecipient", "withdrawals", "parentBeaconBlockRoot")
 _NOT_FOUND = {"code": -32601, "message": "the method does not exist"}
 _BATCH = 100
+_FUTURE_NONCE = re.compile(r"nonce too high: address (\w+), tx: (\d+) state: (\d+)")
 
 Headers = dict[str, str]
 
@@ -122,7 +124,7 @@ class Translator:
         # The node often submits transactions again. Trying them one by one would take longer than a block time.
         alone = self.eth.call_each("testing_buildBlockV1", [[parent, attributes, [raw], None] for raw in transactions])
         fit: list[str] = []
-        parts = [[raw for at, raw in enumerate(transactions) if "nonce too low" not in str(alone[at].get("error"))]]
+        parts = [without_wrong_nonces(transactions, [str(each.get("error")) for each in alone])]
         while parts:
             part = parts.pop()
             try:
@@ -132,6 +134,20 @@ class Translator:
                 if half := len(part) // 2:
                     parts += [part[half:], part[:half]]
         return dict(self.eth.call("testing_buildBlockV1", parent, attributes, fit, None))
+
+
+def without_wrong_nonces(transactions: list[str], errors: list[str]) -> list[str]:
+    """Drop used nonces and those after a gap. ``errors``: geth's error for each transaction in a block of its own."""
+    kept, seen = [], set[tuple[str, int]]()
+    for raw, error in zip(transactions, errors, strict=True):
+        if future := _FUTURE_NONCE.search(error):
+            sender, nonce, expected = future[1], int(future[2]), int(future[3])
+            if nonce - 1 != expected and (sender, nonce - 1) not in seen:
+                continue
+            seen.add((sender, nonce))
+        if "nonce too low" not in error:
+            kept.append(raw)
+    return kept
 
 
 def _number(value: int | str) -> int:
