@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.modules import sequencer_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import ACTIONS, STAGES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import STAGES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 
 CHECKOUT = Path(__file__).parents[3]
@@ -49,6 +49,22 @@ def test_links_resolve(page: Path) -> None:
     assert [link for link in links(page) if not resolves(link, page)] == []
 
 
+def test_links_resolve_in_the_installed_collection() -> None:
+    ignored = yaml.safe_load((CHECKOUT / "galaxy.yml").read_text(encoding="utf-8"))["build_ignore"]
+
+    def is_shipped(path: Path) -> bool:
+        top = Path(path.resolve().relative_to(CHECKOUT.resolve()).parts[0])
+        return not any(top.match(pattern) for pattern in ignored)
+
+    files = {(page, link.partition("#")[0]) for page in filter(is_shipped, PAGES) for link in links(page)}
+    assert {(page.name, file) for page, file in files if file and not is_shipped(page.parent / file)} == set()
+
+
+def test_upgrade_page_lists_every_released_commit() -> None:
+    listed = re.findall(r"^\| `(\w+)` \|", TEXTS[DOCS / "operate" / "upgrade-collection.md"], re.MULTILINE)
+    assert sorted(listed) == sorted(path.stem for path in (CHECKOUT / "tests" / "unit" / "released").glob("*.json"))
+
+
 def test_readme_links_to_every_page() -> None:
     linked = {CHECKOUT / link.partition("#")[0] for link in links(CHECKOUT / "README.md")}
     assert set(DOCS.rglob("*.md")) - linked == set()
@@ -81,7 +97,7 @@ def test_commands_use_existing_playbooks_tags_and_settings() -> None:
         playbook = re.match(r"-i inventory evnode\.sequencer_ha\.(\S+)", command)
         assert playbook and playbook[1] in playbooks, command
         tags = {tag for group in re.findall(r"--(?:skip-)?tags ([\w,]+)", command) for tag in group.split(",")}
-        assert tags <= STAGES | set(ACTIONS) | {"prepare"}, command
+        assert tags <= STAGES | {"prepare"}, command  # an action is written as its playbook
         assert set(re.findall(r"-e (\w+)=", command)) <= specs().keys(), command
 
 
