@@ -62,12 +62,12 @@ class Bench:
 
     def measure_operations(self) -> None:
         self.measure_planned("lead", "--tags", "lead", "-e", f"evnode_leader={self.followers()[0].name}")
-        self.measure_planned("restart", "--tags", "restart", "-e", "evnode_restart=all")
+        self.measure_planned("restart", "--tags", "restart", "-e", "evnode_restart=all", "--skip-tags", "verify")
         for host in self.members:  # as if another version of the collection had written them
             root = machine.root(host)
             for path in (*root.glob("etc/systemd/system/evnode-[wg]*.service"), *root.glob("etc/evnode-proxy/*/*.cfg")):
                 path.write_bytes(path.read_bytes() + b"\n")
-        self.measure_planned("upgrade")
+        self.measure_planned("upgrade", "--skip-tags", "verify")
 
     def measure_power_loss(self, outside: Host | None = None) -> None:
         others = self.followers()
@@ -130,7 +130,7 @@ def main() -> int:
             chain.up(lab)
             bench = Bench(lab)
             for turn in range(runs):
-                bench.measure_planned("migration", "--skip-tags", "preflight,plan")
+                bench.measure_planned("migration", "--skip-tags", "preflight,plan,verify")
                 if turn == 0:  # while the chain is short, because geth replays it after a power loss
                     bench.measure_cost()
                     bench.measure_power_loss()
@@ -138,8 +138,7 @@ def main() -> int:
                         bench.measure_full_node(host)
                         machine.shutdown(host)
                 bench.measure_operations()
-                bench.measure_planned("repair", "--tags", "restart", "-e", "evnode_repair_da=true")
-                bench.measure_planned("rollback", "--tags", "rollback")
+                bench.measure_planned("rollback", "--tags", "rollback", "-e", "evnode_repair_da=true")
             return int(bench.failed > 0)
         except LabError as error:
             print(f"bench: {error}", file=sys.stderr)

@@ -47,6 +47,7 @@ options:
       - V(backup) chooses the follower to back up, and checks that the quorum can spare it.
       - V(rollback) checks whether a rollback is possible.
       - V(rollback_lead) checks whether leadership moves to the sequencer's host before a rollback.
+      - V(rollback_repair) plans the repair of that host's DA-included height, and V(rollback_repaired) checks it.
       - V(revert) lists the members to revert after a failed restart, and V(reverted) fails with the outcome.
       - V(maintenance) checks that the quorum can spare a member.
       - V(outage) determines which stopped members may start while another host is down.
@@ -76,6 +77,8 @@ options:
       - revert
       - reverted
       - rollback_lead
+      - rollback_repair
+      - rollback_repaired
       - outage
       - plan
       - preflight

@@ -20,7 +20,6 @@ from .._operations.gates import (
     check_leadership_transfer,
     check_maintenance_stop,
     check_replacement,
-    plan_transfer_before_rollback,
     require_peers_in_sync,
     require_spare_member,
 )
@@ -32,6 +31,7 @@ from .._operations.rebuild import rebuild
 from .._operations.restart import require_access, restart_order, restart_report, restart_scope
 from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_steps, rollback_warnings
+from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
 from .._run.request import request
@@ -61,6 +61,8 @@ DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
     "revert": plan_revert,
     "reverted": report_revert,
     "rollback_lead": plan_transfer_before_rollback,
+    "rollback_repair": plan_repair_before_rollback,
+    "rollback_repaired": require_repaired,
     "outage": recover_from_outage,
     "plan": plan_run,
     "preflight": preflight,

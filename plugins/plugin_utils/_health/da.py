@@ -138,6 +138,13 @@ def rank_successors(names: Sequence[str], statuses: Mapping[str, Status]) -> lis
     return sorted(names, key=lambda name: inclusion_lag_s(statuses.get(name)))
 
 
+def repair_start_heights(statuses: Mapping[str, Status]) -> dict[str, int]:
+    """Return the DA height of each member's last included block. A restart alone may resume after it."""
+    readings = {name: status["da"] for name, status in statuses.items() if status["da"]}
+    first = min(filter(None, (da["first_da_height"] for da in readings.values())), default=0)
+    return {name: da["included_da_height"] or first for name, da in readings.items()}
+
+
 def _exceeds(lag_s: float | None, blocks: int, timeout_s: float) -> bool:
     return blocks > _MAX_LAG_BLOCKS if lag_s is None else lag_s > timeout_s
 

@@ -10,7 +10,7 @@ import typing as t
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
-from .._health.da import inclusion_lag_s, rank_successors
+from .._health.da import rank_successors
 from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
 from .._run.maintenance import in_maintenance
 from .._run.results import UnreadableHost
@@ -155,19 +155,6 @@ def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
 
 def describe_lag(lagging: Mapping[str, str]) -> str:
     return ", ".join(f"{name} ({lag})" for name, lag in lagging.items())
-
-
-def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
-    """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help.
-
-    A single sequencer never reads the DA layer, so it would wait forever for what another leader has submitted last.
-    """
-    lag_s = inclusion_lag_s(run.results.statuses("reference").get(run.sequencer))
-    _in_sync, lagging = split_by_sync(run)
-    leaders = find_leaders(run.results.statuses("current"))
-    if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
-        return {}
-    return {"leader": leaders[0], "successor": run.sequencer}
 
 
 def check_maintenance_stop(run: Run) -> Verbatim[SyncCheck]:

@@ -14,7 +14,7 @@ from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
 from .._discovery.availability import describe_quorum
 from .._findings.finding import BLOCK, format_table
-from .._health.da import da_readings, is_frozen, node_settings, rank_successors
+from .._health.da import da_readings, is_frozen, node_settings, rank_successors, repair_start_heights
 from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
 from .._plan.downtime import leader_restart_downtime
@@ -97,13 +97,11 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
 
 
 def _find_frozen(run: Run, names: Sequence[str], *, is_named: bool) -> dict[str, int]:
-    """Return the DA height of each frozen member's last included block. A restart alone may resume after it."""
+    """Return the DA height from which each frozen member has to read again."""
     statuses, settings = run.results.statuses("before"), node_settings(run, run.find_sequencer_profile())
     readings = {name: da for name in names if name in statuses and (da := statuses[name]["da"])}
-    first = min(filter(None, (each["da"]["first_da_height"] for each in statuses.values() if each["da"])), default=0)
-    return {
-        name: da["included_da_height"] or first for name, da in readings.items() if is_named or is_frozen(da, settings)
-    }
+    heights = repair_start_heights(statuses)
+    return {name: heights[name] for name, da in readings.items() if is_named or is_frozen(da, settings)}
 
 
 def restart_order(run: Run) -> RestartOrder:

@@ -179,11 +179,12 @@ def rollback_warnings(run: Run) -> DaWarnings:
         lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {as_sentence(problem.remedy)}")
     elif reading.get("msg"):
         lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
-    if progress and is_inclusion_behind(progress, node_settings(run, run.find_sequencer_profile())):
+    is_repaired = run.settings.get("evnode_repair_da")
+    if progress and not is_repaired and is_inclusion_behind(progress, node_settings(run, run.find_sequencer_profile())):
         lines.append(
             f"WARNING: {name}: [{DA_INCLUDED_BEHIND.id}] Its {describe_inclusion_lag(progress)}. A "
-            "single sequencer does not catch up, so it will neither prune nor finalize later blocks. See "
-            f"{DA_MANUAL}#frozen-included-height."
+            "single sequencer does not catch up, so it will neither prune nor finalize later blocks. To repair it "
+            f"first, add -e evnode_repair_da=true. See {DA_MANUAL}#frozen-included-height."
         )
     return {"lines": lines}
 

@@ -194,7 +194,8 @@ argument_specs:
         default: []
       evnode_repair_da:
         description: With C(restart), repair the members whose DA-included height is frozen, and restart no others.
-          C(evnode_restart) names members to repair even if they are not reported as frozen.
+          C(evnode_restart) names members to repair even if they are not reported as frozen. With C(rollback), repair
+          the sequencer host first, and roll back only if that has worked.
         type: bool
         default: false
       evnode_maintenance:

@@ -51,7 +51,7 @@ evnode_program_sha256: "" # required for a URL
 evnode_allow_unguarded: false # keep a new binary even if the guard cannot read its Raft log
 evnode_reboot: false # reboot the hosts, one at a time
 evnode_restart: [] # members to restart even if nothing has changed, or all
-evnode_repair_da: false # with restart: restart only the members whose DA-included height is frozen, and repair it
+evnode_repair_da: false # with restart or rollback: repair a frozen DA-included height
 evnode_maintenance: "" # with maintenance and resume: the member to stop, or to start again
 evnode_rebuild: "" # with rebuild: the member whose data is moved aside and synced again
 evnode_leader: "" # with lead: the new leader

@@ -40,11 +40,16 @@
     members: []
   when: evnode_in_maintenance | length > 0
 
+- name: Repair the DA-included height of the sequencer's host
+  ansible.builtin.include_tasks:
+    file: repair_da.yml
+  when: rollback_repairs_da
+
 - name: Keep the single sequencer's DA-included height from freezing
   ansible.builtin.include_tasks:
     file: lead.yml
   when:
-    - "'rollback' in evnode_run_tags and evnode_rollback_trust | length == 0"
+    - "'rollback' in evnode_run_tags and evnode_rollback_trust | length == 0 and not rollback_repairs_da"
     - discovery_chain.state == 'cluster' and discovery_chain.membership_differences | length == 0
     - hostvars[evnode_sequencer_host].rollback_status.status.leader | default(none) is false
 

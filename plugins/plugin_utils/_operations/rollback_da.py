@@ -1,0 +1,65 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keep the DA-included height of the sequencer's host advancing across a rollback.
+
+A single sequencer never reads the DA layer, so it would wait forever for whatever its host has missed as a member.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ...module_utils._system.errors import HaError
+from .._health.da import inclusion_lag_s, rank_successors, repair_start_heights
+from .._run.run import Run
+from .._run.running_nodes import find_leaders
+from .._run.vault import Verbatim
+from .gates import SyncCheck, describe_lag, split_by_sync
+
+
+def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
+    """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help."""
+    lag_s = inclusion_lag_s(run.results.statuses("reference").get(run.sequencer))
+    _in_sync, lagging = split_by_sync(run)
+    leaders = find_leaders(run.results.statuses("current"))
+    if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
+        return {}
+    return {"leader": leaders[0], "successor": run.sequencer}
+
+
+_WITHOUT_REPAIR = "To roll back without the repair, omit evnode_repair_da."
+
+
+class DaRepair(t.TypedDict, total=False):
+    """``start_height``: the DA height from which the host reads again. ``successor``: who takes over if it leads."""
+
+    start_height: int
+    successor: str
+
+
+def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
+    """Return the restart of the sequencer's host, nothing if it needs none. Raises HaError if it is not safe."""
+    statuses, (in_sync, lagging) = run.results.statuses("reference"), split_by_sync(run)
+    if lagging or run.chain["state"] != "cluster" or run.chain["membership_differences"]:
+        reason = f"Not in sync: {describe_lag(lagging)}" if lagging else "A migration or membership change is pending"
+        raise HaError(f"The DA repair needs a cluster with all members in sync. {reason}. {_WITHOUT_REPAIR}")
+    start_height = repair_start_heights(statuses).get(run.sequencer)
+    if start_height is None:
+        raise HaError(f"The DA heights of {run.sequencer} could not be read. Run again. {_WITHOUT_REPAIR}")
+    if not inclusion_lag_s(statuses[run.sequencer]):
+        return {}
+    others = [name for name in in_sync if name != run.sequencer]
+    return {"start_height": start_height, "successor": rank_successors(others, statuses)[0]}
+
+
+def require_repaired(run: Run) -> Verbatim[SyncCheck]:
+    """Raise HaError unless the sequencer's host leads and is up to date. Only then is every submission its own."""
+    if inclusion_lag_s(run.results.statuses("reference").get(run.sequencer)):
+        problem = f"the DA-included height of {run.sequencer} is still behind"
+    elif find_leaders(run.results.statuses("current")) != [run.sequencer]:
+        problem = f"{run.sequencer} did not become the leader"
+    else:
+        return {"leader": run.sequencer}
+    raise HaError(f"The rollback was not started, because {problem}. Run the same command again. {_WITHOUT_REPAIR}")

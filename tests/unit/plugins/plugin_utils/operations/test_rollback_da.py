@@ -1,0 +1,56 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A rollback leaves the single sequencer with a DA-included height that advances."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.unit.plugins.action.test_decide import read_twice, run_decision
+
+CHAIN = {"joining": [], "state": "cluster", "membership_differences": []}
+
+
+def decide(about, leader, frozen=(), down=(), **chain):
+    hosts = {}
+    for name in {"node-1", "node-2", "node-3"} - set(down):
+        hosts[name] = read_twice(leader=name == leader)
+        da = {"include_lag_s": 40 if name in frozen else 2, "included_da_height": 77, "first_da_height": 3}
+        hosts[name]["verification_reference"]["status"]["da"] = da
+    return run_decision(about, hosts, discovery_chain={**CHAIN, **chain})
+
+
+@pytest.mark.parametrize(
+    ("leader", "frozen", "down", "transfers"),
+    [
+        ("node-2", [], [], True),
+        ("node-1", [], [], False),
+        ("node-2", ["node-1"], [], False),
+        ("node-2", [], ["node-3"], False),
+    ],
+)
+def test_leadership_moves_only_if_that_is_safe_and_helps(leader, frozen, down, transfers):
+    result = decide("rollback_lead", leader, frozen, down)
+    assert (result.get("msg"), result.get("successor")) == (None, "node-1" if transfers else None)
+
+
+def test_the_host_is_restarted_only_if_it_lags():
+    result = decide("rollback_repair", "node-1", frozen=["node-1", "node-2"])
+    assert (result["start_height"], result["successor"]) == (77, "node-3")
+    assert not decide("rollback_repair", "node-2", frozen=["node-2"]).keys() & {"start_height", "msg"}
+
+
+@pytest.mark.parametrize(
+    ("state", "cause"), [({"down": ["node-3"]}, "Not in sync: node-3"), ({"membership_differences": ["x"]}, "pending")]
+)
+def test_no_repair_in_an_incomplete_cluster(state, cause):
+    message = decide("rollback_repair", "node-2", frozen=["node-1"], **state)["msg"]
+    assert cause in message and "omit evnode_repair_da" in message
+
+
+def test_the_rollback_starts_only_after_a_successful_repair():
+    assert decide("rollback_repaired", "node-1", frozen=["node-2"])["leader"] == "node-1"
+    assert "still behind" in decide("rollback_repaired", "node-1", frozen=["node-1"])["msg"]
+    assert "did not become the leader" in decide("rollback_repaired", "node-2")["msg"]
