@@ -106,6 +106,7 @@ def test_a_broken_path_is_reported_and_repaired(lab, controller):
     )
 
 
+@pytest.mark.extended
 def test_new_watch_port(lab, run_unnoticed):
     """This restarts every watch service twice, and reloads every proxy."""
     run_unnoticed("port", "--tags", "clients", "-e", "evnode_watch_port=9320")

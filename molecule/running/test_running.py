@@ -119,6 +119,7 @@ def test_leadership_transfer_to_the_named_member(
     note(f"lead: {history.max_block_gap_s(lab, lab.host(successor), begin):.2f} s without a block")
 
 
+@pytest.mark.extended
 def test_rolling_reboot(
     lab: Settings, controller: Controller, last_block: tuple[int, str], note: Callable[[str], None]
 ) -> None:
