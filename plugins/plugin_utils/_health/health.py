@@ -35,7 +35,7 @@ _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
 
 class Health(t.TypedDict):
-    """The health as scripts read it. The keys are described in docs/operate/status.md."""
+    """The health as scripts read it. The keys are described in docs/reference/status.md."""
 
     state: str
     summary: str

@@ -15,7 +15,11 @@ from pathlib import Path
 from ansible import context
 
 _PLAYBOOK = "migrate.yml"
-_TAG = re.compile(r"\b([Rr]un|with) (?:(?:the playbook with )?--tags (\w+)\b(?!,\w)|the playbook without tags)")
+_COMMAND = re.compile(
+    r"\b([Rr]un|[Uu]se|with) "
+    r"(?:(?:the playbook with )?--tags (\w+)\b(?!,\w)|the playbook (?:again )?without (?:tags|--tags adopt))"
+)
+_ACTION = re.compile(r"--tags (\w+)\b(?!,\w)")
 _MANUAL = re.compile(r"(?<![\w/])docs/[\w/-]+\.md")
 _INSTALLED = "evnode.sequencer_ha."
 _PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
@@ -28,7 +32,7 @@ def typed_command(*tags: str) -> str:
     """
     if "ORIGINAL_STDOUT_CALLBACK" in os.environ:  # ansible-runner, as in AWX, which has no command line
         return f"this job with the job tags {','.join(tags)}" if tags else "this job without job tags"
-    if len(tags) == 1 and _names_playbooks() and (_PLAYBOOKS / f"{tags[0]}.yml").is_file():
+    if len(tags) == 1 and _names_playbooks() and _has_playbook(tags[0]):
         before, _migrate, after = _playbook().rpartition("migrate")
         return shlex.join(["ansible-playbook", before + tags[0] + after, *_options()])
     words = ["ansible-playbook", _playbook(), *_options(), *(["--tags", ",".join(tags)] if tags else [])]
@@ -38,7 +42,8 @@ def typed_command(*tags: str) -> str:
 def localize(message: str) -> str:
     """Return a text with commands in the form of this run, and with manual paths that exist from here."""
     if _names_playbooks():
-        message = _TAG.sub(lambda found: f"{found[1]} {typed_command(*filter(None, [found[2]]))}", message)
+        message = _COMMAND.sub(lambda found: f"{found[1]} {typed_command(*filter(None, [found[2]]))}", message)
+        message = _ACTION.sub(lambda found: _INSTALLED + found[1] if _has_playbook(found[1]) else found[0], message)
     # The paths of an execution environment mean nothing to the reader of a job.
     if "ORIGINAL_STDOUT_CALLBACK" in os.environ or not context.CLIARGS.get("args"):
         return message
@@ -49,7 +54,11 @@ def _names_playbooks() -> bool:
     """Return whether the operator chooses actions by the collection's playbooks, and not by tags."""
     named = str((context.CLIARGS.get("args") or [""])[-1])
     is_own = named.startswith(_INSTALLED) or Path(named).resolve().parent == _PLAYBOOKS
-    return is_own and set(context.CLIARGS.get("tags") or ()) <= {"all"}
+    return is_own and not any(map(_has_playbook, context.CLIARGS.get("tags") or ()))
+
+
+def _has_playbook(tag: str) -> bool:
+    return (_PLAYBOOKS / f"{tag}.yml").is_file()
 
 
 def _playbook() -> str:

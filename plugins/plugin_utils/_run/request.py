@@ -131,7 +131,7 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         ("maintenance", "evnode_maintenance"),
     ):
         if not verbs and setting in given and run.settings.get(setting):
-            raise HaError(f"{setting} has no effect in this run. Add --tags {verb}. Nothing was changed.")
+            raise HaError(f"{setting} has no effect in this run. Use --tags {verb}. Nothing was changed.")
     unknown = [name for name in run.settings.get("evnode_restart") if name not in ("all", *run.names)]
     if verbs == ["restart"] and unknown:
         raise HaError(

@@ -94,7 +94,7 @@ def test_commands_use_existing_playbooks_tags_and_settings() -> None:
     playbooks = {path.stem for path in (CHECKOUT / "playbooks").glob("*.yml")} | {"<playbook>"}
     for command in commands:
         # Only the fully qualified name works both in a clone and with the installed collection.
-        playbook = re.match(r"-i inventory evnode\.sequencer_ha\.(\S+)", command)
+        playbook = re.match(r"evnode\.sequencer_ha\.(\S+) -i inventory", command)
         assert playbook and playbook[1] in playbooks, command
         tags = {tag for group in re.findall(r"--(?:skip-)?tags ([\w,]+)", command) for tag in group.split(",")}
         assert tags <= STAGES | {"prepare"}, command  # an action is written as its playbook
