@@ -63,7 +63,7 @@ class ActionModule(ActionBase):
         origin = f"the backup of height {plan.height}" if plan.backup_id else "the member's home"
         summary = [
             f"Restore {node['chain_id']} on {self._run.sequencer} from {origin} in {plan.source}.",
-            f"  Unit          {node['unit']}.service runs {node['binary']} as {node['user']}",
+            f"  Unit          {node['unit']}.service runs {node['binary']} as {node['user']}:{node['group']}",
             f"  Home          {node['home']}",
             f"  DA node       {self._run.settings.hide(describe_node(DaSettings(**plan.da)))}",
         ]

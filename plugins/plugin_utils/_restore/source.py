@@ -17,12 +17,12 @@ import re
 import typing as t
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._backup.manifest import CONFIG, FORMAT, MANIFEST, SECRETS, BackupError
+from ...module_utils._backup.manifest import CHECKSUMS, CONFIG, FORMAT, MANIFEST, SECRETS, BackupError
 from ...module_utils._member.store import member_path
 from ...module_utils._node import flags
 from ...module_utils._system import bundled_libraries, unit_file, unit_writer
 from ...module_utils._system.as_account import is_system_dir
-from ...module_utils._system.expansion import is_expandable
+from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.json_text import parse_json
 from ...module_utils._types.backup import Manifest
 from ...module_utils._types.profile import Profile
@@ -37,6 +37,8 @@ _ACCOUNT = r"[A-Za-z_][A-Za-z0-9_.-]{0,31}"
 _TEXT = r"[^\x00-\x1f\x7f]{0,4096}"
 _SHA256 = r"[0-9a-f]{64}"
 _MAX_ITEMS = 1000
+# Files in these directories grant a login, or name commands to run.
+_ACCOUNT_CONFIG = re.compile(r"/\.(ssh|aws)(/|$)")
 
 
 class _Field(t.NamedTuple):
@@ -53,8 +55,6 @@ class _Field(t.NamedTuple):
             return isinstance(value, (int, float)) and 0 <= value < 2**63
         items = value if isinstance(value, list) else [value]
         is_valid = all(isinstance(item, str) and re.fullmatch(self.pattern, item) for item in items)
-        if is_valid and _PATH in self.pattern and any(map(is_expandable, items)):
-            return False
         return isinstance(value, list) == self.is_list and len(items) <= _MAX_ITEMS and is_valid
 
 
@@ -124,6 +124,8 @@ def from_backup(backup_id: str, files: Mapping[str, bytes], unit: str, overrides
     arguments = manifest["command_line"][1:]
     if "args.env" in secrets:
         arguments = unit_file.read_arguments_file(secrets["args.env"].decode("utf-8", "replace"))
+    if (flags.parse(arguments).subcommand or "start") not in flags.SUBCOMMANDS:  # "keys" can print the signing key
+        raise BackupError("The command line in the backup does not start a node. Use another backup")
     yaml = secrets.get("evnode.yaml", files[f"{CONFIG}/evnode.yaml"])
     return Source(backup_id, manifest, yaml, arguments, {**secrets, GENESIS: genesis})
 
@@ -145,6 +147,11 @@ def _parse_manifest(content: bytes) -> Manifest:
             section = section.get(part) if isinstance(section, dict) else None
         if not isinstance(section, dict) or key not in section or not field.accepts(section[key]):
             raise BackupError(f"{name} in the backup's {MANIFEST} is missing or invalid. Use another backup")
+        if _PATH in (field.pattern or "") and is_expandable(str(section[key])):
+            raise BackupError(
+                f"{name} in the backup's {MANIFEST} is invalid, because it contains {EXPANDABLE}. If the node really "
+                f"had that path, replace it in the backup's manifest and configuration, and update {CHECKSUMS}"
+            )
     return t.cast("Manifest", {**manifest, "node": unit_profile(manifest["node"])})
 
 
@@ -159,6 +166,7 @@ def _require_confirmed_paths(node: Profile, overrides: Mapping[str, str]) -> Non
         "jwt_file": node["jwt_file"],
     }
     unusual = {name: path for name, path in paths.items() if path and not f"{path}/".startswith(f"{home}/")}
+    unusual.update({name: path for name, path in paths.items() if path and _ACCOUNT_CONFIG.search(path)})
     # A hidden directory in the home of another account could hold that account's startup files or SSH keys.
     is_foreign = re.match(rf"/(root|var/lib/evnode-ha)(/|$)|/home/(?!{re.escape(node['user'])}(/|$))", home)
     if is_system_dir(home) or is_foreign:

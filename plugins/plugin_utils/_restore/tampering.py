@@ -19,6 +19,13 @@ from .._config.backup_config import variable_files
 from .._config.node_paths import node_paths
 from .._config.snapshot import Snapshot
 
+# If /bin/sh is bash, SHELLOPTS=xtrace makes the unit's ExecStartPre= run the commands in PS4. The files of the AWS and
+# Google SDKs can name a command that prints credentials.
+_RUNS_CODE = (
+    *CODE_LOADING, "SHELLOPTS", "BASH_ENV", "OPENSSL_CONF", "AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE",
+    "GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES",
+)  # fmt: skip
+
 
 def require_checksum(backup_id: str | None, expected: str) -> None:
     if backup_id is None:
@@ -36,16 +43,22 @@ def require_checksum(backup_id: str | None, expected: str) -> None:
 def refuse_code_loading(node: Profile, files: Mapping[str, bytes]) -> None:
     """The files are searched instead of parsed, so that no difference from systemd's parser can hide a variable."""
     for name in variable_files(node):
-        if found := [variable for variable in CODE_LOADING if variable.encode() in files.get(name, b"")]:
+        if found := [variable for variable in _RUNS_CODE if variable.encode() in files.get(name, b"")]:
             raise BackupError(
                 f"{SECRETS}/{name} in the backup sets {', '.join(found)}, which can load code into the node. If that "
-                "is correct, copy the file to the directory in evnode_restore_secrets"
+                "is correct, copy the file to the directory in evnode_restore_secrets, or set evnode_restore_sha256 to "
+                "the checksum that the backup run printed"
             )
 
 
 def require_checked_paths(node: Profile, generated: Snapshot, inventory_flags: list[str]) -> None:
     """Parse a generated mode again, and refuse any path in it but the checked ones in ``node``."""
     found = node_paths(generated.arguments, generated.file_settings(), node["working_directory"])
+    # A KMS client runs credential helpers, which could read the key file.
+    if node["signer"]["path"] and "signer_path" not in found:
+        raise BackupError(
+            "The backup's manifest has a key file, but its configuration has another signer. Use another backup"
+        )
     found["db_path"] = operator_path(found["db_path"])
     if flags.application_value(inventory_flags, flags.JWT_FLAGS):
         del found["jwt_file"]

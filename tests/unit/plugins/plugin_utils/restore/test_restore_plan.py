@@ -296,3 +296,31 @@ def test_the_key_is_opened_before_anything_changes(build: t.Callable[..., Restor
     with pytest.raises(BackupError, match=r"from evnode_restore_secrets does not decrypt signer.json from the backup"):
         build(manifest=manifest, secrets=secrets)
     build(manifest=manifest, secrets=secrets, evnode_restore_secrets="")
+
+
+@pytest.mark.parametrize(
+    ("case", "message"),
+    [
+        ({"secrets": {"variables.env": b"SHELLOPTS=xtrace\nPS4='$(id)'\n"}}, "sets SHELLOPTS"),
+        ({"secrets": {"variables.env": b"AWS_CONFIG_FILE=data/aws\n"}}, "sets AWS_CONFIG_FILE"),
+        ({"manifest": {"command_line": ["node", "start", "--evnode.signer.signer_type=kms"]}}, "another signer"),
+        ({"manifest": {"command_line": ["node", "keys", "--a=b", "export"]}}, "does not start a node"),
+        ({"node": {"db_path": f"{HOME}/.aws"}}, "evnode_overrides: db_path: "),
+        ({"node": {"jwt_file": f"{HOME}/.ssh/authorized_keys"}, "secrets": {"jwt": b"k"}}, "overrides: jwt_file: "),
+    ],
+)
+def test_a_backup_chooses_no_command_for_the_account_with_the_key(
+    build: t.Callable[..., Restore], case: dict[str, t.Any], message: str
+) -> None:
+    with pytest.raises(BackupError, match=message):
+        build(**case)
+
+
+def test_a_variable_cannot_move_the_store(build: t.Callable[..., Restore]) -> None:
+    files = contents(build(secrets={"variables.env": b"DB_PATH=/etc/other\n"}))
+    assert all(f"--evnode.db_path={HOME}/data" in text for path, text in files.items() if path.endswith("args.env"))
+
+
+def test_a_path_that_ansible_would_expand_is_refused_with_its_reason(build: t.Callable[..., Restore]) -> None:
+    with pytest.raises(BackupError, match=r"node.passphrase_file .* contains '\$'"):
+        build({"passphrase_file": f"{HOME}/pa$$"})
