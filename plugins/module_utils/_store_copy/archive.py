@@ -131,7 +131,7 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(name)
             files.makefile(member, name)
-            os.chmod(name, member.mode & 0o755)
+            os.chmod(name, member.mode & 0o755 | 0o600)  # a backup's storage may have made it read-only
         while stream.read(_BUFFER_BYTES):
             """The rest is padding."""
     for name, size in sizes.items():
