@@ -1,5 +1,8 @@
 ---
 security_fixes:
+  - >-
+    A restore refuses a backup that changes the subcommand or the kind of signer. Variables and paths through which a shell or a
+    KMS client could run a command need the operator's confirmation.
   - A changed backup can no longer make ``restore`` write outside the node home, replace the node's binary or load code into it.
   - A container can no longer add flags, variables or templates to the paths in the unit that ``adopt`` writes.
   - A passphrase rotation refuses a private key that does not match its public key.
@@ -11,6 +14,7 @@ minor_changes:
     cannot replace an uncommitted block (``execution-rollback``).
   - secret_files - add ``root_paths``, which limits the files that are changed as root.
 bugfixes:
+  - A restore makes the chain data writable, even if the backup's storage has made it read-only.
   - The ``restore`` playbook tests the passphrase before it changes anything, ignores extra files outside the chain data, and
     waits up to 60 s for each DA height.
   - Accept pruned execution clients, clients without the ``web3`` API, a genesis of up to 32 MiB, and ``--chain light:`` in ``adopt``.
