@@ -13,7 +13,9 @@ import subprocess
 import pytest
 import yaml
 
-from lab import fleet, machine
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_progress import included_height
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient
+from lab import chain, fleet, machine, network
 from lab.shell import wait_for
 from lab.testkit import history, power
 
@@ -142,3 +144,24 @@ def test_maintenance(lab, controller):
     fleet.power_on(lab, [others[0]])
     power.wait_for_leader(lab)
     assert history.find_double_signing(lab) == []
+
+
+@pytest.mark.extended
+@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="the stand-in does not freeze")
+def test_a_rollback_repairs_a_frozen_sequencer_host(lab, controller):
+    """The host becomes the leader before it has read the last submissions."""
+    host, other = lab.hosts[:2]
+    assert controller.run("away", "--tags", "lead", "-e", f"evnode_leader={other.name}").code == 0
+    rule = f"tcp dport {chain.DA_PORT} reject with tcp reset"
+    sh(host, f"nft 'table inet own {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}'")
+    history.wait_for_height(lab, history.height(lab, other) + 20)
+    controller.run("back", "--tags", "lead", "-e", f"evnode_leader={host.name}")
+    sh(host, "nft delete table inet own")
+    assert power.wait_for_leader(lab) == host
+
+    outcome = controller.run("rollback", "--tags", "rollback", "-e", "evnode_repair_da=true")
+    assert outcome.code == 0, outcome.errors()
+    assert "DA-included height was frozen" in str(history.journal(lab, host))
+    height, node = history.height(lab, host), NodeClient(f"127.0.0.1:{lab.layout.ports['rpc']}")
+    with network.inside(host.netns_path):
+        wait_for("the DA-included height", lambda: None if included_height(node) > height else "behind", timeout=120)

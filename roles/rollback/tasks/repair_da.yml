@@ -14,6 +14,13 @@
   run_once: true
   register: rollback_repair
 
+- name: Query the DA node of each member that could take over
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: da_node.yml
+  any_errors_fatal: true
+  when: rollback_repair.start_height is defined
+
 - name: Read the missed DA heights again
   when: evnode_is_sequencer and rollback_repair.start_height is defined
   any_errors_fatal: true
