@@ -40,7 +40,11 @@ class Bench:
         self.controller.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, self.members)), encoding="utf-8")
 
     def run(self, name: str, *arguments: str) -> str:
-        outcome = self.controller.run(name, *arguments)
+        for _attempt in range(3):
+            outcome = self.controller.run(name, *arguments)
+            if "The rollback was not started" not in outcome.text:
+                break
+            print(f"{name}: the DA repair has to be repeated", flush=True)
         if outcome.code:
             raise LabError(f"{name}: {outcome.errors(12)}")
         return outcome.text
