@@ -178,7 +178,7 @@ def build_settings(params: dict[str, t.Any]) -> Settings:
     settings.update(lazy=idle > 0, intake_required=bool(settings["intake_ports"]))
     settings["intake_ports"] = settings["intake_ports"] or node["client_ports"]
     if node["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S:
-        settings["intake_ports"] = with_proxy_ports(node["unit"], settings["intake_ports"])
+        settings["intake_ports"] = with_proxy_ports(node["unit"], settings["intake_ports"], stops_client=False)
     if params["to"] == "single":
         # Every node restarts before members agree, so allow the time that a node may take to become healthy.
         settings["limits"]["agree"] = params["health"]

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import csv
 import http.client
 import http.server
 import json
@@ -23,8 +24,10 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import listeners, proxy_files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.proxy import _read_version
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.client_path import query_proxy
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, drain
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_peers, client_proxy, drain
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.http_client import request as fetch
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import join_address
 from lab.network import has_ipv6, inside
 from lab.shell import wait_for
 
@@ -80,11 +83,11 @@ class Server(http.server.socketserver.ThreadingTCPServer):
 class World:
     """This thread is on the members' side. The client connects to member a, and c leads."""
 
-    def __init__(self, stack, prefix):
+    def __init__(self, stack, prefix, is_peered):
         self.stack, self.leader, self.received, self.other_address = stack, "c", [], f"{prefix}4"
         members = {name: f"{prefix}{number}" for number, name in enumerate("abc", 1)}
         self.proxy = client_proxy.Proxy(
-            [(members["a"], port) for port in PORTS], 9311, WATCH_PORT, members, members["a"], True
+            [(members["a"], port) for port in PORTS], 9311, WATCH_PORT, members, members["a"], True, is_peered
         )
         self.client_side, member_side = self.namespace(), self.namespace()
         stack.enter_context(inside(member_side))
@@ -115,6 +118,11 @@ class World:
         holder.stdout.readline()
         return Path(f"/proc/{holder.pid}/ns/net")
 
+    def stats(self, backend, server):
+        url = f"http://127.0.0.1:{self.proxy.port}{client_proxy.STATS_PATH};csv"
+        rows = csv.DictReader(fetch(url, timeout=30, max_bytes=1 << 20).body.decode().splitlines())
+        return next(row for row in rows if (row["# pxname"], row["svname"]) == (backend, server))
+
     def elect(self, name):
         self.leader = name
         expected = [name] if name else []
@@ -135,13 +143,18 @@ def post(connection, body=b"tx"):
     return response.status
 
 
+@pytest.fixture
+def is_peered():
+    return False
+
+
 @pytest.fixture(params=["10.87.255.", "fd00:87::"])
-def world(request, tmp_path, monkeypatch):
+def world(request, tmp_path, monkeypatch, is_peered):
     if ":" in request.param and not has_ipv6():
         pytest.skip("no IPv6")
     monkeypatch.setattr(client_proxy, "PROXY_DIR", str(tmp_path))
     with contextlib.ExitStack() as stack:
-        yield World(stack, request.param)
+        yield World(stack, request.param, is_peered)
 
 
 def test_each_port_reaches_only_the_leader_from_the_first_request_on(world):
@@ -157,6 +170,8 @@ def test_a_held_request_is_delivered_once_unless_its_client_has_given_up(world):
         held = pool.submit(post, world.connect(), b"x" * 10**6)
         with contextlib.closing(world.connect(timeout=1)) as impatient, pytest.raises(TimeoutError):
             post(impatient)
+        # HAProxy notices that at its next attempt to connect.
+        wait_for("the abort", lambda: None if world.stats("leader", "BACKEND")["scur"] == "1" else "held", timeout=20)
         world.elect("b")
         assert held.result() == 202
     assert post(world.connect(), b"no reply") == 502
@@ -177,6 +192,41 @@ def test_a_drain_holds_the_clients_of_the_leaders_own_proxy_but_not_its_node(wor
         world.elect("b")
         assert [each.result() for each in held] == [202, 202]
     assert [name for name, _port, _body in world.received] == ["a", "b", "b"]
+
+
+@pytest.mark.parametrize("is_peered", [True])
+def test_the_last_leader_takes_requests_while_there_is_none_unless_it_is_drained(world):
+    def wait_until_c_is(wanted):
+        def differs():
+            status = world.stats("last-leader", world.proxy.members["c"])["status"]
+            return None if status.startswith(wanted) else status
+
+        wait_for(wanted, differs, timeout=20)
+
+    wait_until_c_is("UP")
+    for name in ("c", None):
+        world.elect(name)
+        assert post(world.connect()) == 202
+    drain.close_client_ports(UNIT, PORTS, "")
+    with ThreadPoolExecutor() as pool:
+        held = pool.submit(post, world.connect())
+        wait_until_c_is("DOWN")
+        nftables.open_intake(nftables.intake_table(UNIT))
+        world.elect("b")
+        assert held.result() == 202
+    assert [name for name, _port, _body in world.received] == ["c", "c", "b"]
+
+
+@pytest.mark.parametrize("is_peered", [True])
+def test_a_client_is_drained_unless_it_stays_connected_to_all_peers(world, monkeypatch):
+    members, port = world.proxy.members, PORTS[1]
+    enodes = {name: f"enode://id@{join_address(address, port)}" for name, address in members.items()}
+    monkeypatch.setattr(drain, "read_peers", lambda _unit: client_peers.Peers("geth", enodes, None, None))
+    for source, target in ("ab", "ca"):
+        assert drain.with_proxy_ports(UNIT, [1], stops_client=False) == [1, *PORTS]
+        world.stack.enter_context(socket.create_connection((members[target], port), 30, (members[source], 0)))
+    assert drain.with_proxy_ports(UNIT, [1], stops_client=False) == [1]
+    assert drain.with_proxy_ports(UNIT, [1], stops_client=True) == [1, *PORTS]
 
 
 def test_a_websocket_survives_a_short_gap_in_the_checks_but_not_a_leader_change(world):

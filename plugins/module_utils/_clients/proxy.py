@@ -126,6 +126,7 @@ def _describe(member: Member, spec: ProxySpec) -> Proxy:
         dict(sorted(spec["members"].items())),
         member.me["address"],
         has_execution_client=bool(member.profile["execution"]),
+        is_peered=spec["is_peered"],
     )
 
 

@@ -21,6 +21,8 @@ RESTORE_INTERVAL_S = 5
 _RETRY_MS = 300
 _MAX_OPEN_FILES = 65536  # HAProxy derives its connection limit from it
 _WEBSOCKETS = "websockets"
+_LAST_LEADER = "last-leader"
+_LAST_LEADER_S = 30
 _HAS_KEEPALIVE_OPTIONS = (2, 4, 12)
 # Only root could listen there, so it refuses. Without any server, HAProxy answers 503 and does not retry.
 _HOLD = "    server hold 127.0.0.1:1 backup no-check"
@@ -64,6 +66,17 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
         *servers,
         _HOLD,
     ]
+    last_leader = [
+        "",
+        "# Held requests are released out of order, and a pool drops transactions that are far ahead of their nonce.",
+        "# So between two leaders they go to the last one, which passes them on. Other clients could be behind.",
+        f"backend {_LAST_LEADER}",
+        "    option httpchk GET /leader",
+        f"{check} fall {_LAST_LEADER_S * 1000 // _RETRY_MS} observe layer4 error-limit 1 on-error mark-down",
+        *servers,
+        _HOLD,
+    ]
+    has_leader = " || ".join(f"{{ srv_is_up({BACKEND}/{address}) }}" for address in addresses)
     lines = [
         MARK,
         "global",
@@ -88,6 +101,8 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
         "    http-reuse never",
         "    # Drop a held request if its client gives up, because the client may send it again.",
         "    option abortonclose",
+        "    # HAProxy 2.6 misses that if it starts to connect before the body has arrived.",
+        "    option http-buffer-request",
         "    option tcpka",
         *(newer if version >= _HAS_KEEPALIVE_OPTIONS else []),
         "",
@@ -103,6 +118,7 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
             if proxy.has_execution_client
             else []
         ),
+        *([f"    use_backend {_LAST_LEADER} unless {has_leader}"] if proxy.is_peered else []),
         f"    default_backend {BACKEND}",
         "",
         "backend stats",
@@ -115,6 +131,7 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
         *servers,
         _HOLD,
         *(websockets if proxy.has_execution_client else []),
+        *(last_leader if proxy.is_peered else []),
     ]
     return "\n".join([*lines, ""])
 
@@ -123,7 +140,7 @@ def render_server_state(proxy: Proxy) -> str:
     """Return a state file, in the format of ``show servers state``, in which every member is down."""
     lines = [
         f"{backend_id} {backend} {number} {address} {address} 0 0 1 1 0 1 0 0 6 0 0 0 - 0 -"
-        for backend_id, backend in enumerate((BACKEND, _WEBSOCKETS), 4)
+        for backend_id, backend in enumerate((BACKEND, _WEBSOCKETS, _LAST_LEADER), 4)
         for number, address in enumerate(proxy.members.values(), 1)
     ]
     return "\n".join(["1", *lines, ""])

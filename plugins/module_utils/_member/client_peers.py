@@ -6,15 +6,17 @@
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import typing as t
+from urllib.parse import urlsplit
 
 from .._system import systemd
 from .._system.files import read_bytes
 from .._system.paths import STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import read_variable
+from .._system.procfs import ESTABLISHED, read_variable, tcp_sockets
 from .._system.trusted_path import TrustedPath, join
 
 FLAGS_VARIABLE = "EVNODE_PEER_FLAGS"
@@ -39,6 +41,17 @@ class Peers(t.NamedTuple):
         """Return whether the client is running with other peer settings."""
         pid = int(systemd.show(f"{self.client_unit}.service", ["MainPID"], run=run).get("MainPID") or 0)
         return pid > 0 and read_variable(pid, VERSION_VARIABLE) != self.version
+
+    def is_connected_to_all(self, address: str) -> bool:
+        """Return whether the client of this host, which has ``address``, has a connection with each other client."""
+        ports = {ipaddress.ip_address(str(url.hostname)): url.port for url in map(urlsplit, self.enodes.values())}
+        own_port = ports.pop(ipaddress.ip_address(address), None)
+        connected = {
+            sock.peer_ip
+            for sock in tcp_sockets()
+            if sock.state == ESTABLISHED and (sock.port == own_port or sock.peer_port == ports.get(sock.peer_ip))
+        }
+        return bool(ports) and connected >= ports.keys()
 
 
 def record_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:

@@ -22,6 +22,7 @@ class Proxy(t.NamedTuple):
     """A member's proxy. ``listeners``: the addresses and ports that it intercepts. ``port``: its own, on loopback.
 
     ``members``: the address of each host that may lead, by its name. ``address``: this host's.
+    ``is_peered``: whether the execution clients are peers, so that a former leader can still take transactions.
     """
 
     listeners: t.Sequence[tuple[str, int]]
@@ -30,6 +31,7 @@ class Proxy(t.NamedTuple):
     members: t.Mapping[str, str]
     address: str
     has_execution_client: bool
+    is_peered: bool = False
 
     @property
     def ports(self) -> list[int]:

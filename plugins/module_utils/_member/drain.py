@@ -18,6 +18,7 @@ from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, SYN_RECEIVED, tcp_sockets
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .client_peers import read_peers
 from .client_proxy import Proxy, read_proxy
 
 MAX_HANDOVER_INTERVAL_S = 5.0
@@ -37,7 +38,7 @@ class Drain(t.NamedTuple):
     timeout_s: float
 
 
-def plan_drain(profile: t.Mapping[str, t.Any], intake_ports: t.Sequence[int]) -> Drain:
+def plan_drain(profile: t.Mapping[str, t.Any], intake_ports: t.Sequence[int], *, stops_client: bool = True) -> Drain:
     """Return the drain of a node: of the inventory's ports or else its own, and of those that the proxy intercepts."""
     unit, block_time_s = str(profile["unit"]), float(profile.get("block_time_s") or 1)
     own_ports = profile.get("client_ports", ()) if tools.find("nft") else ()
@@ -45,7 +46,7 @@ def plan_drain(profile: t.Mapping[str, t.Any], intake_ports: t.Sequence[int]) ->
     is_lazy = profile.get("longest_interval_s", 0) > block_time_s
     return Drain(
         unit,
-        with_proxy_ports(unit, intake_ports or own_ports),
+        with_proxy_ports(unit, intake_ports or own_ports, stops_client=stops_client),
         str(profile["rpc_address"]),
         str((profile.get("execution") or {}).get("eth_url") or ""),
         float(profile.get("scrape_interval_s") or 0),
@@ -53,9 +54,13 @@ def plan_drain(profile: t.Mapping[str, t.Any], intake_ports: t.Sequence[int]) ->
     )
 
 
-def with_proxy_ports(unit: str, ports: t.Sequence[int]) -> list[int]:
+def with_proxy_ports(unit: str, ports: t.Sequence[int], *, stops_client: bool) -> list[int]:
+    """Add the proxy's ports, unless the execution client keeps running and passes transactions on to all members."""
     proxy = read_proxy(unit)
-    return list(dict.fromkeys([*ports, *(proxy.ports if proxy else ())]))
+    peers = read_peers(unit) if proxy and proxy.is_peered and not stops_client else None
+    if not proxy or (peers and peers.is_connected_to_all(proxy.address)):
+        return list(ports)
+    return list(dict.fromkeys([*ports, *proxy.ports]))
 
 
 def close_client_ports(

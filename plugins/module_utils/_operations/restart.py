@@ -162,7 +162,9 @@ def restart_if_needed(
             journal.append(member.journal, member.run, "settling", {"reason": reason, "level_peers": len(peer_indexes)})
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
         if reason and is_leader:
-            stack.enter_context(drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock))
+            stops_client = _find_outdated_client(member, run) is not None
+            drain = plan_drain(member.profile, member.intake_ports, stops_client=stops_client)
+            stack.enter_context(drain_clients(drain, node, run, clock))
             if member.successor:
                 with contextlib.suppress(TransferError):  # the node then chooses its successor as it stops
                     elect_successor(member, node, clock)

@@ -40,7 +40,7 @@ def transfer_leadership(
     if check:
         return True
     # Until this node is a follower: it would lose the transactions that it accepts in the meantime.
-    with drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock):
+    with drain_clients(plan_drain(member.profile, member.intake_ports, stops_client=False), node, run, clock):
         index = elect_successor(member, node, clock)
         # A node exits when it loses leadership, and may hang. This restart kills it, and skips the restart delay.
         systemd.reset_failed(member.service, run=run)

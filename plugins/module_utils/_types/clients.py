@@ -17,11 +17,12 @@ class ClientPort(t.TypedDict):
 
 
 class ProxySpec(t.TypedDict):
-    """``members``: the address of each host that may lead, by its name."""
+    """``members``: the address of each host that may lead, by its name. ``is_peered``: see ``Proxy``."""
 
     ports: t.Sequence[int]
     watch_port: int
     members: t.Mapping[str, str]
+    is_peered: bool
 
 
 class ProxyHost(t.TypedDict):

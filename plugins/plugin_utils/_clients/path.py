@@ -100,7 +100,7 @@ def describe_routing(run: Run, future_clients: Collection[str]) -> str:
         lacking = [name for name, host in read_hosts(run).items() if not host["proxy"]["has_haproxy"]]
         sentences += [
             f"A proxy on every member sends clients of TCP port {', '.join(map(str, spec['ports']))} to the leader, "
-            "and holds their requests while it is drained or replaced. Open connections are reset once. Programs on "
+            "and holds their requests while no member can take them. Open connections are reset once. Programs on "
             f"a member, such as nginx, bypass it unless they use 127.0.0.1:{spec['watch_port'] + 1}.",
             *([f"The package haproxy is installed on {', '.join(lacking)}."] if lacking else []),
         ]

@@ -38,6 +38,15 @@ def plan_peers(run: Run) -> PeerSpec | None:
     }
 
 
+def are_all_peered(run: Run) -> bool:
+    """Return whether every pair of execution clients connects with the settings that the collection writes."""
+    peers, clients = plan_peers(run), [host["peer"] for host in read_hosts(run).values() if "peer" in host]
+    if not peers or peers["enodes"].keys() != set(run.names) or any(client["advice"] for client in clients):
+        return False
+    manual = [client for client in clients if not client["is_managed"]]
+    return len(manual) <= 1 and not any(client["is_trusted_only"] for client in manual)
+
+
 def check_peers(run: Run, future_clients: Collection[str] = ()) -> Iterator[Finding]:
     """``future_clients``: the hosts on which this run is about to install a client."""
     hosts = {name: host for name, host in read_hosts(run).items() if name not in future_clients and wants_peers(run)}

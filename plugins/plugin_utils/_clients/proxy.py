@@ -16,6 +16,7 @@ from .._run.addresses import host_and_port
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports
 from .hosts import MANUAL, read_hosts
+from .peers import are_all_peered
 
 PORT_REFUSED = declare_rule(
     "proxy-port-refused",
@@ -112,6 +113,7 @@ def plan_proxy(run: Run) -> ProxyPlan:
         "ports": ports,
         "watch_port": run.settings.get("evnode_watch_port"),
         "members": {**members, **run.addresses},
+        "is_peered": are_all_peered(run),
     }
     return ProxyPlan(spec, list(listening), [*findings, *_check_hosts(hosts)])
 

@@ -15,7 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.path 
     check_client_path,
     describe_routing,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.peers import plan_peers
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.peers import are_all_peered, plan_peers
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.proxy import plan_proxy
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.clients import client_reasons
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
@@ -95,3 +95,19 @@ def test_one_cause_gives_one_finding():
     assert reasons([blocked, {}, blocked], stopped="c") == [("client-proxy", "b")]
     assert reasons([{"peers": {"connected": names}} for names in (["c"], [], [])]) == [("execution-peers", "b")]
     assert reasons([{"peers": {"connected": names}} for names in (["c"], ["a", "c"], [])]) == []
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ({"is_managed": False}, {}, True),
+        ({"is_managed": False}, {"is_managed": False}, False),
+        ({"is_managed": False, "is_trusted_only": True}, {}, False),
+        ({"advice": "set --maxpeers"}, {}, False),
+        ({}, {"enode": None}, False),
+    ],
+)
+def test_the_proxy_relies_only_on_peers_that_are_known_to_connect(first, second, expected):
+    hosts = [{"peer": {"is_managed": True, "enode": "enode://id", **each}} for each in (first, second, {})]
+    assert are_all_peered(make_run(hosts)) is expected
+    assert not are_all_peered(make_run(hosts, evnode_execution_peering=False))
