@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.callback import stages
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from lab.shell import wait_for
 from tests.unit import playbook
 from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.typed_facts import complete
@@ -176,14 +177,17 @@ def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> No
         {"ansible.builtin.set_fact": {"status": status}},
         {"evnode.sequencer_ha.decide": {"about": "health"}},
     ]
-    plays = [{"name": "Read", "tasks": tasks}, {"name": "Wait", "tasks": [{"ansible.builtin.pause": {"seconds": 60}}]}]
+    started = tmp_path / "started"
+    pause = {"ansible.builtin.pause": {"seconds": f"{{{{ lookup('pipe', 'sleep 1; touch {started}; echo 60') }}}}"}}
+    plays = [{"name": "Read", "tasks": tasks}, {"name": "Wait", "tasks": [pause]}]
     text = json.dumps([{"hosts": "all", "gather_facts": False, **play} for play in plays])
     (tmp_path / "run.yml").write_text(text)
     groups = "[evnode_members:children]\nevnode_sequencer\n[evnode_sequencer]\n"
     (tmp_path / "hosts").write_text(f"{groups}node-1 ansible_connection=local\n")
     with playbook.start(tmp_path, "run.yml", "-e", "secret=hunter2") as run:
         assert run.stdout
-        next(line for line in run.stdout if "Read" in line)
+        # Python ignores an interrupt that arrives while it forks the task's worker.
+        wait_for("the last task", lambda: None if started.exists() else "not started", timeout=600)
         run.send_signal(signal.SIGINT)
         shown = run.stdout.read()
     assert "A handover that has started finishes or aborts by itself." in shown
