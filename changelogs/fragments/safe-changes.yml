@@ -3,7 +3,8 @@ minor_changes:
   - A configuration change is validated by the binary, proved on one member, and reverted if a member does not come back.
   - The new playbooks ``maintenance`` and ``resume`` stop one member and bring it back.
   - The playbook ``status`` quotes a failed node's last error, and shows the last leader changes, a full disk and a replaying execution client.
-  - The playbooks ``restart`` and ``rollback`` repair frozen DA-included heights with ``evnode_repair_da``. A height that is catching up no longer degrades the cluster.
+  - The playbooks ``restart`` and ``rollback`` repair frozen DA-included heights with ``evnode_repair_da``.
+    A height that is catching up no longer degrades the cluster.
   - A rollback first transfers leadership to the sequencer host, so that its DA-included height keeps advancing.
   - With ``evnode_monitoring_dir``, runs write a Prometheus scrape job and alert rules that fit the chain.
 bugfixes:

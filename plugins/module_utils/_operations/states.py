@@ -331,7 +331,8 @@ def wait_for_da(member: Member, _check: bool) -> StateResult:
     if lag and not advanced:
         raise HaError(
             f"The DA-included height of {member.name} is still frozen, {lag} blocks behind. Its DA node may no longer "
-            "serve that height. See docs/operate/data-availability.md#frozen-included-height"
+            "serve that height. If it does, rebuild the member. See "
+            "docs/operate/data-availability.md#frozen-included-height"
         )
     return StateResult([], warnings=[f"{member.name} has {lag} more blocks to find on the DA layer."] if lag else [])
 
