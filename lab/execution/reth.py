@@ -9,16 +9,20 @@ needs geth, `proxy.py` in the same directory, and the standard library.
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import os
+import select
 import signal
 import socket
+import socketserver
 import subprocess
 import sys
+import threading
 from typing import Any
 
 _GETH = "/usr/bin/geth"
-_ETH_PORT, _ENGINE_PORT = 18545, 18551
+_ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
 """Internal ports of geth, which only this wrapper connects to."""
 
 
@@ -40,6 +44,21 @@ def listen(address: str, port: int) -> socket.socket:
     return socket.create_server((address, port))
 
 
+class _P2pRelay(socketserver.BaseRequestHandler):
+    def handle(self) -> None:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", _P2P_PORT), 30) as geth:
+            other = {self.request: geth, geth: self.request}
+            while (ready := select.select(list(other), [], [], 60)[0]) and (data := ready[0].recv(1 << 16)):
+                other[ready[0]].sendall(data)
+
+
+def serve_p2p(port: int) -> None:
+    """Relay peers to geth. As with reth, the public ports must belong to this process, or `adopt` refuses it."""
+    socketserver.ThreadingTCPServer.allow_reuse_address = True
+    server = socketserver.ThreadingTCPServer(("0.0.0.0", port), _P2pRelay)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
 def run(options: dict[str, str]) -> int:
     """Run as an execution client until SIGTERM, and exit after geth has exited."""
     proxy = importlib.import_module("proxy")  # only importable inside the image
@@ -54,9 +73,10 @@ def run(options: dict[str, str]) -> int:
     peers = [enode for enode in options.get("trusted-peers", "").split(",") if enode]
     with open(settings, "w", encoding="ascii") as file:
         file.write(f"[Node.P2P]\nStaticNodes = {peers}\nTrustedNodes = {peers}\n")
+        file.write(f'ListenAddr = "127.0.0.1:{_P2P_PORT}"\n')
     command = [
         *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--nat=none"),
-        *(f"--nodekey={key}", f"--port={options.get('port', '30303')}"),
+        f"--nodekey={key}",
         *("--ipcdisable", "--syncmode=full", "--gcmode=archive"),
         *("--http", f"--http.port={_ETH_PORT}", "--http.api=eth,net,web3,txpool,debug,testing"),
         *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),
@@ -71,6 +91,7 @@ def run(options: dict[str, str]) -> int:
             listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
             listen(metrics, int(metrics_port)),
         ]
+        serve_p2p(int(options.get("port", "30303")))
         code = geth.wait()
         del open_ports
     return code
