@@ -6,7 +6,7 @@
   vars:
     node_config_keep_time: true
 
-- name: Wait until the member has seen the submitted blocks included
+- name: Wait for the member's DA-included height to catch up
   evnode.sequencer_ha.member:
     state: da_caught_up
     timeout: "{{ evnode_block_timeout }}"

@@ -7,14 +7,14 @@
   vars:
     verification_reads_da: true
 
-- name: Check that the sequencer's host may restart
+- name: Check that all members are in sync before the DA repair
   evnode.sequencer_ha.decide:
     about: rollback_repair
     needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
   run_once: true
   register: rollback_repair
 
-- name: Query the DA node of each member that could take over
+- name: Check that every member's DA node responds
   ansible.builtin.import_role:
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
@@ -52,7 +52,7 @@
       vars:
         node_config_keep_time: true
 
-    - name: Wait until the member has seen the submitted blocks included
+    - name: Wait for the member's DA-included height to catch up
       evnode.sequencer_ha.member:
         state: da_caught_up
         timeout: "{{ evnode_block_timeout }}"
@@ -61,7 +61,7 @@
   ansible.builtin.import_tasks:
     file: lead.yml
 
-- name: Wait until the new leader has seen its predecessor's blocks included
+- name: Wait for the new leader's DA-included height to catch up
   evnode.sequencer_ha.member:
     state: da_caught_up
     timeout: "{{ evnode_block_timeout }}"
@@ -75,7 +75,7 @@
   vars:
     verification_reads_da: true
 
-- name: Check that the repair has worked
+- name: Check that the sequencer's host leads and its DA-included height is current
   evnode.sequencer_ha.decide:
     about: rollback_repaired
     needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
