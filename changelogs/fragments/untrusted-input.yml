@@ -12,7 +12,7 @@ minor_changes:
   - The ``backup`` playbook prints a checksum, which ``restore`` verifies if it is given in ``evnode_restore_sha256``.
   - Preflight refuses secrets that new members would lack (``secret-credential``, ``secret-in-memory``), and warns if reth
     cannot replace an uncommitted block (``execution-rollback``).
-  - secret_files - add ``root_paths``, which limits the files that are changed as root.
+  - secret_files - add ``root_paths``, which limits the files that are read or changed as root.
 bugfixes:
   - A restore makes the chain data writable, even if the backup's storage has made it read-only.
   - The ``restore`` playbook tests the passphrase before it changes anything, ignores extra files outside the chain data, and

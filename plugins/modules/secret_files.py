@@ -96,8 +96,8 @@ options:
         default: false
   root_paths:
     description:
-      - If set, these are the only files outside C(/etc/evnode-ha) that are changed as root instead of as O(user).
-        Variables in them are not expanded.
+      - If set, these are the only files outside C(/etc/evnode-ha) that are read or changed as root instead of as
+        O(user). Variables in them are not expanded.
     type: list
     elements: str
     version_added: 1.1.0
@@ -129,7 +129,8 @@ options:
   signer:
     description:
       - The sequencer's profile. If it is set, the node's binary then opens the signing key as a test, and
-        RV(signer_problem) is returned.
+        RV(signer_problem) is returned. If the node's unit exists, the test runs with its account and its file system
+        restrictions.
     type: dict
     version_added: 1.1.0
 """
@@ -196,8 +197,8 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._member.secret_files import MAX_FILE_BYTES
-from ..module_utils._node.signer import try_signer
-from ..module_utils._operations.write_files import apply_files
+from ..module_utils._operations.signer_check import try_signer_in_unit
+from ..module_utils._operations.write_files import apply_files, is_root_path
 from ..module_utils._system.as_account import read_file, rights_for
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.service_account import service_account
@@ -243,7 +244,7 @@ def main() -> None:
         files, diffs = apply_files(module.params, adding=module.params["state"] == "present", check=check)
     except HaError as exc:
         module.fail_json(msg=exc.message)
-    signer = try_signer(module.params["signer"]) if module.params["signer"] and not check else {}
+    signer = try_signer_in_unit(module.params["signer"]) if module.params["signer"] and not check else {}
     module.exit_json(changed=any(file["changed"] for file in files), files=files, diff=diffs, **signer)
 
 
@@ -259,7 +260,8 @@ def _read_files(module: AnsibleModule) -> list[dict[str, t.Any]]:
         module.fail_json(msg=exc.message)
     for path in module.params["paths"]:
         try:
-            content = read_file(rights_for(path, service), path, max_bytes=MAX_FILE_BYTES)
+            rights = rights_for(path, service) if is_root_path(path, module.params["root_paths"]) else service
+            content = read_file(rights, path, max_bytes=MAX_FILE_BYTES)
         except HaError as exc:
             errors.append(exc.message)
             continue

@@ -14,7 +14,7 @@ from .._system.process import Runner
 from .._system.process import run as _run
 from .._types.host_facts import SecretStorage
 
-_CREDENTIALS = "/run/credentials/"
+CREDENTIALS_DIR = "/run/credentials/"
 
 
 def read(node: t.Mapping[str, t.Any], *, run: Runner = _run) -> dict[str, SecretStorage]:
@@ -26,7 +26,7 @@ def read(node: t.Mapping[str, t.Any], *, run: Runner = _run) -> dict[str, Secret
 
 def _storage_of(path: str, home: str, run: Runner) -> SecretStorage:
     present = os.path.exists(path)
-    if path.startswith(_CREDENTIALS):
+    if path.startswith(CREDENTIALS_DIR):
         return {"kind": "credential", "present": present}
     # Another check reports a node whose own data is in memory.
     is_separate = disk.device_of(path) != disk.device_of(home)

@@ -106,7 +106,7 @@ def _link_signer(path: str, config: str) -> None:
     os.symlink(path, os.path.join(config, "signer.json"))
 
 
-def try_signer(node: dict[str, t.Any]) -> dict[str, str | None]:
+def try_signer(node: dict[str, t.Any], *, run: UserRunner = run_as) -> dict[str, str | None]:
     """Open the signing key of the node with this profile, and return its address or the problem."""
     key = node["signer"]["path"]
     try:
@@ -118,6 +118,6 @@ def try_signer(node: dict[str, t.Any]) -> dict[str, str | None]:
             node["proposer_address"],
             service_account(node),
         )
-        return {"signer_address": verify_passphrase(signer), "signer_problem": None}
+        return {"signer_address": verify_passphrase(signer, run=run), "signer_problem": None}
     except HaError as exc:
         return {"signer_address": None, "signer_problem": exc.message}

@@ -35,8 +35,17 @@ def apply_files(
     for request, secret_at in zip(requested, secrets):
         path = request["path"]
         rights = rights_for(path, service)
-        if rights.uid != service.uid:
-            _require_root_path(path, params.get("root_paths"))
+        if rights.uid != service.uid and not is_root_path(path, params.get("root_paths")):
+            # The account's home may not exist: in check mode, or on a host that was never provisioned.
+            if os.path.lexists(path) or (adding and not check):
+                raise SecretError(
+                    f"Refusing to change {path} as root, because neither the unit nor the inventory names it. If it is "
+                    "in the node's home, give that directory to the service account. Otherwise, if this path is "
+                    "correct, add it to evnode_overrides"
+                )
+            if not adding:
+                files.append({"path": path, "changed": False})
+                continue
         owned = secret_at if rights.uid == os.geteuid() else functools.partial(secret_at, owner=rights)
         action = put if adding else remove if request["signs"] else remove_leftovers
         change = Change(*with_account(rights, path, functools.partial(_apply, action, owned, check)))
@@ -51,12 +60,9 @@ def apply_files(
     return files, diffs
 
 
-def _require_root_path(path: str, allowed: t.Sequence[str] | None) -> None:
-    if allowed is not None and path not in allowed and not os.path.normpath(path).startswith(f"{CONFIG_DIR}/"):
-        raise SecretError(
-            f"Refusing to change {path} as root, because neither the unit nor the inventory names it. If this path is "
-            "correct, add it to evnode_overrides"
-        )
+def is_root_path(path: str, root_paths: t.Sequence[str] | None) -> bool:
+    """Return whether root may read or change a file. Without ``root_paths``, the task vouches for every path."""
+    return root_paths is None or path in root_paths or os.path.normpath(path).startswith(f"{CONFIG_DIR}/")
 
 
 def _apply(

@@ -17,10 +17,7 @@ from collections.abc import Mapping
 from .as_account import NOBODY, Account, account, group_ids
 from .process import Runner
 from .process import run as _run
-from .systemd import show
-
-# Exists only if systemd is the init system (sd_booted(3)). Otherwise no unit adds any groups.
-_BOOTED = "/run/systemd/system"
+from .systemd import BOOTED, show
 
 
 def service_account(node: Mapping[str, t.Any], *, may_be_missing: bool = False, run: Runner = _run) -> Account:
@@ -28,7 +25,7 @@ def service_account(node: Mapping[str, t.Any], *, may_be_missing: bool = False, 
 
     If the account does not exist, raise AccountError, or return NOBODY with ``may_be_missing``.
     """
-    is_loaded = node["unit"] and os.path.isdir(_BOOTED)
+    is_loaded = node["unit"] and os.path.isdir(BOOTED)
     groups = show(f"{node['unit']}.service", ["SupplementaryGroups"], run=run) if is_loaded else {}
     return with_groups(node["user"], node["group"], groups, may_be_missing=may_be_missing)
 
@@ -36,7 +33,7 @@ def service_account(node: Mapping[str, t.Any], *, may_be_missing: bool = False, 
 def unit_account(unit: str, *, run: Runner = _run) -> Account:
     """Return the account with which systemd starts a unit: root if it has no ``User=``, or does not exist."""
     names = ["User", "Group", "SupplementaryGroups"]
-    properties = show(f"{unit}.service", names, run=run) if os.path.isdir(_BOOTED) else {}
+    properties = show(f"{unit}.service", names, run=run) if os.path.isdir(BOOTED) else {}
     return with_groups(properties.get("User"), properties.get("Group"), properties, may_be_missing=True)
 
 

@@ -20,6 +20,8 @@ from .unit_writer import transient_command, transient_properties
 
 # systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5
+BOOTED = "/run/systemd/system"
+"""Exists only if systemd is the init system (sd_booted(3))."""
 
 
 class UnitError(HaError):

@@ -35,6 +35,17 @@ def sources(profile: Profile) -> list[str]:
     return [source_paths.get(file["path"], file["path"]) for file in secret_files(profile)]
 
 
+def root_paths(profile: Profile) -> list[str]:
+    """Return those of ``sources`` and ``secret_files`` that root may read or write.
+
+    Root's unit names the environment files. A profile has another path outside the home only if that unit or the
+    inventory names it. Inside the home the service account may have chosen the path, so its own rights must suffice.
+    """
+    home = f"{profile.get('home')}/"
+    named = [(profile.get("signer") or {}).get("path"), profile.get("passphrase_file"), profile.get("jwt_file")]
+    return [*(path for path in named if path and not path.startswith(home)), *_paths(profile.get("environment_files"))]
+
+
 def _paths(named: Sequence[str] | None) -> list[str]:
     """Return paths as systemd has them, where a dash marks a file that may be missing."""
     return [item.removeprefix("-") for item in named or []]

@@ -16,7 +16,7 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import join_address
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import EmptyProfile, Profile
-from .._config.secret_files import secret_files, sources
+from .._config.secret_files import root_paths, secret_files, sources
 from .._health import table as _status_table
 from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
@@ -136,6 +136,7 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
         "seed_from": "",
         "execution_rpc": {},
         "secrets": secret_files(profile) if profile else [],
+        "secret_root_paths": root_paths(profile) if profile else [],
         "secret_sources": sources(profile) if profile else [],
         "endpoints": {name: _da_node(run, profile, name) for name in run.names},
     }

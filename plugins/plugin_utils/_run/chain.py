@@ -115,6 +115,7 @@ class ChainFacts(t.TypedDict):
     seed_from: str
     execution_rpc: t.Mapping[str, str]
     secrets: t.Sequence[t.Mapping[str, object]]
+    secret_root_paths: t.Sequence[str]
     secret_sources: t.Sequence[str]
     endpoints: t.Mapping[str, t.Sequence[Endpoint]]
 

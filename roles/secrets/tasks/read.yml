@@ -4,6 +4,7 @@
   evnode.sequencer_ha.secret_files:
     state: read
     paths: "{{ discovery_chain.secret_sources }}"
+    root_paths: "{{ discovery_chain.secret_root_paths }}"
     user: "{{ evnode_node.user }}"
     group: "{{ evnode_node.group }}"
   register: secrets_read

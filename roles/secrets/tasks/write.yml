@@ -3,6 +3,7 @@
 - name: "Signer, passphrase, JWT, genesis and environment files: {{ secrets_state }}"
   evnode.sequencer_ha.secret_files:
     files: "{{ evnode_keys | zip(discovery_chain.secrets) | map('combine') }}"
+    root_paths: "{{ discovery_chain.secret_root_paths }}"
     user: "{{ evnode_node.user }}"
     group: "{{ evnode_node.group }}"
     state: "{{ secrets_state }}"

@@ -95,7 +95,6 @@ BY_AN_ACTION = {
     "da_info.service",
     "da_info.settings",
     "da_info.start_height",
-    "secret_files.root_paths",
     "secret_files.store",
     "secret_files.unit",
     "secret_rotation.member",

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.secret_files import secret_files
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.secret_files import root_paths, secret_files
 
 from .runs import play, role
 
@@ -37,6 +37,7 @@ def test_only_files_of_the_sequencer_are_written_and_root_owns_environment_files
         "passphrase_file": str(passphrase),
         "member_environment_files": [str(path) for path in (fresh, equal, gone, own)],
     }
+    profile["environment_files"] = profile["member_environment_files"]
     contents = [
         file_result(passphrase, "words"),
         file_result(fresh, "TOKEN=1\n"),
@@ -47,6 +48,7 @@ def test_only_files_of_the_sequencer_are_written_and_root_owns_environment_files
     known = {
         "discovery_chain": {
             "secrets": secret_files(profile),
+            "secret_root_paths": root_paths(profile),
             "sequencer": profile,
         },
         "secrets_read": {"files": contents},

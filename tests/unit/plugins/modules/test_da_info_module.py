@@ -41,7 +41,7 @@ def test_root_does_not_send_requests_to_the_da_address(
     run_module: ModuleRun, monkeypatch: pytest.MonkeyPatch, user: str, uid: int
 ) -> None:
     settings = da_client.DaSettings("http://127.0.0.1:1")
-    monkeypatch.setattr(service_account, "_BOOTED", "/")
+    monkeypatch.setattr(service_account, "BOOTED", "/")
     monkeypatch.setattr(service_account, "show", lambda unit, *_args, **_kwargs: {"User": user * (unit == "a.service")})
     monkeypatch.setattr(da, "read_da_settings", lambda _unit: settings)
     monkeypatch.setattr(da_client, "probe", lambda *_args, **_kwargs: {"result": "unreachable", "uid": os.geteuid()})

@@ -256,3 +256,17 @@ def test_root_writes_only_at_the_listed_paths(run_module, public_dir, monkeypatc
     assert run_module(secret_files, {**arguments, "root_paths": ["$PLACE/secret"]})["failed"]
     assert not (public_dir / "secret").exists()
     assert run_module(secret_files, {**arguments, "root_paths": [f"{public_dir}/secret"]})["changed"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_root_reads_and_removes_only_at_the_listed_paths(run_module, public_dir):
+    path, confined = public_dir / "secret", {"user": CHAIN_USER, "group": CHAIN_USER, "root_paths": []}
+    write, read = {**confined, **file_arguments(path)}, {**confined, "state": "read", "paths": [str(path)]}
+    # As on a host that has not been provisioned.
+    assert run_module(secret_files, write, check=True)["changed"]
+    assert run_module(secret_files, {**write, "state": "absent"})["changed"] is False
+    path.write_text(CANARY)
+    path.chmod(0o600)
+    assert "Refusing to change" in run_module(secret_files, {**write, "state": "absent"})["msg"]
+    assert "Permission denied" in run_module(secret_files, read, no_log=True)["msg"]
+    assert run_module(secret_files, {**read, "root_paths": [str(path)]}, no_log=True)["files"][0]["content"] == CONTENT

@@ -27,7 +27,7 @@ NODE = {"unit": "chain", "user": CHAIN_USER, "group": CHAIN_USER}
 
 def account_of_unit(commands: Commands, groups: str, monkeypatch: pytest.MonkeyPatch, **node: str) -> Account:
     """Return the account of a unit with these ``SupplementaryGroups=``, on a systemd host."""
-    monkeypatch.setattr(service_account, "_BOOTED", "/")
+    monkeypatch.setattr(service_account, "BOOTED", "/")
     commands.answer(["systemctl", "show"], f"SupplementaryGroups={groups}\n")
     return service_account.service_account({**NODE, **node}, may_be_missing=True, run=commands)
 

@@ -39,3 +39,13 @@ def test_owner_mode_and_policy_of_each_secret_file():
     assert [file["if_held"] for file in (signer, jwt, environment)] == ["replace", "keep_closed", "keep"]
     assert [file["signs"] for file in (signer, jwt, environment)] == [True, False, False]
     assert {file["mode"] for file in (signer, jwt, environment)} == {"0600"}
+
+
+def test_in_the_home_root_uses_only_the_environment_files_of_the_unit() -> None:
+    profile = {
+        "home": "/srv/node",
+        "signer": {"path": "/srv/node/keys/signer.json"},
+        "passphrase_file": "/srv/node-passphrase",
+        "environment_files": ["-/srv/node/env"],
+    }
+    assert _secret_files.root_paths(profile) == ["/srv/node-passphrase", "/srv/node/env"]
