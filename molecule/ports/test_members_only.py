@@ -100,6 +100,7 @@ def test_other_hosts_are_refused(
 ) -> None:
     assert problems(lab, lab.hosts[:3], lab.hosts[4]) == []
     assert "is open to every host" not in cluster.text
+    assert "can reach the members' Raft port" not in cluster.text
     for arguments in ((), ("--check",)):
         again = controller.run("again", *arguments, inventory=inventory(3))
         assert (again.code, again.count("changed")) == (0, 0), again.tail()

@@ -19,7 +19,7 @@ import yaml
 from lab import chain, fleet, machine
 from lab.bench import export_tree
 from lab.settings import CHECKOUT, Host, Settings
-from lab.testkit import archive, history
+from lab.testkit import archive, history, power, raft_access
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
@@ -138,7 +138,7 @@ def node_pids(lab: Settings) -> dict[str, set[int]]:
 def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
     """Run without tags. Only a member whose generated settings are outdated may be restarted."""
     settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
-    pids = node_pids(lab)
+    pids, term = node_pids(lab), raft_access.read_term(lab)
     outcome = cluster.today.run("no-tags")
     assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
@@ -147,6 +147,8 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
     assert cluster.release not in (NEWEST, UNRECORDED) or restarted == []
+    assert restarted or raft_access.read_term(lab) == term, "the upgrade caused an election"
+    assert "can reach the members' Raft port" not in outcome.text, outcome.tail()
     warns = "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
     assert warns == (cluster.release != NEWEST)
     for host in lab.hosts:
@@ -188,6 +190,24 @@ def test_commands_of_today_run_the_cluster(
         assert problems(lab) == []
         gap = history.max_block_gap_s(lab, lab.hosts[0], before)
         note(f"{cluster.release}, {command.__name__}: {gap:.2f} s longest block interval")
+
+
+@pytest.mark.extended
+def test_the_rules_for_local_accounts_survive_a_reboot_and_a_failover(lab: Settings, cluster: Cluster) -> None:
+    if cluster.release != NEWEST:
+        pytest.skip("the rules do not depend on the release")
+    assert raft_access.find_problems(lab) == []
+    leader = power.wait_for_leader(lab)
+    follower = next(host for host in lab.hosts if host != leader)
+    # The failover needs the vote of the follower that was rebooted.
+    for host in (follower, leader):
+        machine.power_cut(host)
+        power.wait_for_leader(lab, [other for other in lab.hosts if other != host])
+        fleet.power_on(lab, [host])
+        assert problems(lab) == []
+        assert raft_access.find_problems(lab) == []
+    again = cluster.today.run("after-the-reboots")
+    assert (again.code, again.count("changed")) == (0, 0), again.tail()
 
 
 def test_every_member_has_the_original_configuration(lab: Settings, cluster: Cluster) -> None:

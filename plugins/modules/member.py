@@ -259,6 +259,10 @@ addresses:
       the one that the kernel currently selects. The others belong to the same interface.
   returned: if O(state=firewall_read)
   type: dict
+has_outdated_accounts:
+  description: Whether the Raft firewall's rules for local accounts are missing or outdated.
+  returned: if O(state=firewall_read)
+  type: bool
 accepted:
   description:
     - The addresses that this host's Raft firewall accepts, in the format of O(addresses). Empty if the port is not

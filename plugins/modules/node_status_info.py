@@ -188,7 +188,8 @@ status:
     - If O(da=true), C(da) has the keys of RV(evnode.sequencer_ha.da_info#module:progress), and on a cluster member
       C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
-      C(protection) (V(raft-firewall), V(store-link), V(dead-connections), V(guard), V(guard-raft-log), V(store-flush)
+      C(protection) (V(raft-firewall), V(raft-accounts), V(store-link), V(dead-connections), V(guard),
+      V(guard-raft-log), V(store-flush)
       or V(watch)), C(reason) and C(remedy).
     - If O(details=true), C(services) has the version of each of the collection's services that runs on a member.
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If

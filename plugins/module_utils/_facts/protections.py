@@ -38,8 +38,10 @@ def find_missing(
     unit: str, *, run: Runner = _run, config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR
 ) -> list[dict[str, str]]:
     """Return ``protection``, ``reason`` and ``remedy`` for each protection that this member lacks."""
+    firewall = nft_problem(run) or _raft_rules_problem(unit, config_dir, run)
     problems = {
-        "raft-firewall": nft_problem(run) or _raft_rules_problem(unit, config_dir, run),
+        "raft-firewall": firewall,
+        "raft-accounts": None if firewall else _raft_accounts_problem(unit, run),
         "store-link": _store_link_problem(unit, config_dir, state_dir),
         "dead-connections": _socket_destroy_problem(run),
         "guard": _service_problem(service_unit(GUARD, unit), run),
@@ -71,6 +73,11 @@ def raft_table(unit: str) -> str:
     return table_name("evnode_raft_", unit)
 
 
+def raft_accounts_table(unit: str) -> str:
+    """Return the name of the nftables table that closes the members' Raft ports to a host's other accounts."""
+    return f"{raft_table(unit)}_accounts"
+
+
 def raft_rules_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedPath:
     return join(config_dir, unit, "raft-port.nft")
 
@@ -91,6 +98,12 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
             "its nftables rules are not loaded", f"check that {timer} is active, which reloads them within 30 s"
         )
     return None
+
+
+def _raft_accounts_problem(unit: str, run: Runner) -> Problem | None:
+    if "reject" in run(["nft", "list", "table", "inet", raft_accounts_table(unit)]).stdout:
+        return None
+    return Problem("its nftables rules are not loaded", f"{RERUN}, and read its warnings")
 
 
 def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:

@@ -13,7 +13,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import re
 import socket
 import sys
 import typing as t
@@ -23,15 +22,16 @@ from .._member.mode import current, link_path
 from .._node.raft_probe import RaftProbeError, query_member
 from .._system import files as _files
 from .._system import systemd, unit_writer
-from .._system.errors import HaError, printable
-from .._system.host_port import host_of, port_number
-from .._system.nftables import delete_table, delete_table_command, load_rules, replace_table_script
+from .._system.errors import HaError
+from .._system.host_port import host_of, join_address, port_number
+from .._system.nftables import address_sets, delete_table, delete_table_command, load_rules, replace_table_script
 from .._system.paths import CONFIG_DIR, MARK, UNITS, connection_test_unit
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, PROC, tcp_sockets
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command, Units
 from .._system.wait import SYSTEM_CLOCK, wait_until
+from . import raft_accounts
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -46,7 +46,6 @@ _UNDO_DELAY_S = 90
 """Seconds after which a timer opens the port again if this process has died meanwhile."""
 _RESTORE_INTERVAL_S = 30
 _TEST_CONNECTIONS_TIMEOUT_S = 600
-_ADDRESS = re.compile(r"[0-9A-Fa-f:.]+")
 # Restores the table if another tool has removed it, and removes it from a host that has left its cluster.
 _RESTORE_SCRIPT = (
     '[ "$(readlink "$2")" = raft ] || { nft delete table inet "$1" 2>/dev/null; exit 0; }; '
@@ -135,7 +134,7 @@ class Rules(t.NamedTuple):
 
 
 class CloseResult(t.NamedTuple):
-    """The changes, and a warning if the port is still open to other hosts."""
+    """The changes, and a warning if the port is still open to other hosts or accounts."""
 
     changes: Sequence[str] = ()
     warning: str = ""
@@ -255,6 +254,17 @@ def close_port(
     return CloseResult(removed, _open_port_warning(me, error))
 
 
+def restrict_accounts(port: RaftPort, me: Peer, *, check: bool = False, run: Runner = _run) -> CloseResult:
+    """Close the Raft ports to the other accounts of this host, if its port is closed to other hosts."""
+    rules = _read_rules(port)
+    if rules is None:
+        return CloseResult()
+    # During a membership change, ``me`` already has the port of the next cluster.
+    me = me._replace(raft_address=join_address(me.host, str(rules.port)))
+    changes, warning = raft_accounts.restrict(port, me, rules, check=check, run=run)
+    return CloseResult(changes, warning or "")
+
+
 def _test_rules(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
     """Load the rules, and return what they have broken, empty if nothing. A timer removes them unless it is stopped."""
     systemd.stop(f"{_undo_unit(port)}.timer", run=run)  # left by a killed run
@@ -287,8 +297,9 @@ def _install(port: RaftPort, rules: Rules, run: Runner) -> None:
 def open_port(port: RaftPort, *, check: bool = False, run: Runner = _run) -> list[str]:
     """Remove the Raft firewall permanently, and return the changes."""
     existing = [path for path in port.paths if os.path.exists(path)]
+    changes = [*raft_accounts.remove(port, check=check, run=run), *(f"remove {path}" for path in existing)]
     if check:
-        return [f"remove {path}" for path in existing]
+        return changes
     if existing:
         systemd.stop(f"{_undo_unit(port)}.timer", run=run)
         units = (port.timer, f"{port.name}.service")
@@ -296,7 +307,7 @@ def open_port(port: RaftPort, *, check: bool = False, run: Runner = _run) -> lis
         _files.remove_files(existing)
         systemd.daemon_reload(run=run)
     delete_table(port.table, run=run)
-    return [f"remove {path}" for path in existing]
+    return changes
 
 
 def admit(port: RaftPort, peers: Iterable[Peer], *, check: bool = False, run: Runner = _run) -> list[str]:
@@ -356,16 +367,7 @@ def _open_port_warning(
 def _nft_script(port: RaftPort, rules: Rules) -> str:
     """Return the nft script of the rules."""
     lines = ['iifname "lo" accept']
-    for address in rules.accepted:
-        # Other members report them, and nft would run anything else as commands.
-        if not _ADDRESS.fullmatch(address):
-            raise HaError(f"A member reported '{printable(address)}' as its IP address. Check the network of that host")
-    for family, addresses in (
-        ("ip", [address for address in rules.accepted if ":" not in address]),
-        ("ip6", [address for address in rules.accepted if ":" in address]),
-    ):
-        if addresses:
-            lines.append(f"tcp dport {rules.port} {family} saddr {{ {', '.join(addresses)} }} accept")
+    lines += [f"tcp dport {rules.port} {family} saddr {hosts} accept" for family, hosts in address_sets(rules.accepted)]
     return replace_table_script(port.table, [*lines, f"tcp dport {rules.port} reject with tcp reset"])
 
 

@@ -104,6 +104,8 @@ def install_unit(member: Member, check: bool) -> StateResult:
 
 def write_config(member: Member, check: bool) -> StateResult:
     """Write the member's configuration files, or return the ``config`` from which they have to be built."""
+    from .._member.store import yaml_copy_path
+    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
     from .write_files import apply_files
 
     request: WriteRequest | None = json.loads(base64.b64decode(member.files)) if member.files else None
@@ -115,6 +117,8 @@ def write_config(member: Member, check: bool) -> StateResult:
             return StateResult([], returned={"config": on_disk})
     # The store's path in these files has to exist before a node starts with them.
     params = {**member.profile, "store": member.profile["db_path"], "files": request["files"]}
+    records = [join(member.state, name) for name in (APPLIED_CONFIG, ORIGINAL_CONFIG)]
+    params["root_paths"] = [*records, yaml_copy_path(member.profile["home"])]
     files, _diffs = apply_files(params, adding=True, check=check)
     return StateResult([f"write {file['path']}" for file in files if file["changed"]], returned={"files": files})
 
@@ -339,7 +343,7 @@ def wait_for_da(member: Member, _check: bool) -> StateResult:
 
 def read_firewall(member: Member, check: bool) -> StateResult:
     """Return this member's source addresses, and the addresses that its Raft firewall accepts."""
-    from . import raft_firewall
+    from . import raft_accounts, raft_firewall
 
     port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
     rules = raft_firewall.installed_rules(port)
@@ -349,6 +353,7 @@ def read_firewall(member: Member, check: bool) -> StateResult:
         returned={
             "addresses": raft_firewall.find_source_addresses(peers),
             "accepted": {peer.name: list(peer.sources) for peer in accepted},
+            "has_outdated_accounts": rules is not None and not raft_accounts.is_current(port, me, rules),
             "is_member": raft_firewall.is_member(port),
         },
     )
@@ -368,14 +373,26 @@ def close_raft_port(member: Member, check: bool) -> StateResult:
     from . import raft_firewall
 
     changes, warning = raft_firewall.close_port(_raft_port_of(member), *raft_firewall.peers_of(member), check=check)
-    return StateResult(changes, warnings=[warning] if warning else [])
+    return StateResult(changes, warnings=[warning]) if warning else _restrict_accounts(member, check, changes)
 
 
 def admit_new_members(member: Member, check: bool) -> StateResult:
     """Allow hosts that are about to become members in the Raft firewall."""
-    from . import raft_firewall
+    from . import raft_accounts, raft_firewall
 
-    return StateResult(raft_firewall.admit(_raft_port_of(member), raft_firewall.peers_of(member)[1], check=check))
+    port = _raft_port_of(member)
+    changes = raft_firewall.admit(port, raft_firewall.peers_of(member)[1], check=check)
+    # The rules for accounts list the hosts whose connections this one may route.
+    if changes and raft_accounts.is_installed(port):
+        return _restrict_accounts(member, check, changes)
+    return StateResult(changes)
+
+
+def _restrict_accounts(member: Member, check: bool, earlier_changes: t.Sequence[str]) -> StateResult:
+    from .raft_firewall import peers_of, restrict_accounts
+
+    changes, warning = restrict_accounts(_raft_port_of(member), peers_of(member)[0], check=check)
+    return StateResult([*earlier_changes, *changes], warnings=[warning] if warning else [])
 
 
 def open_raft_port(member: Member, check: bool) -> StateResult:

@@ -22,14 +22,15 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-_ALWAYS = (watch_service, gone_peer_service, guard_service)
+_ALWAYS = (gone_peer_service, guard_service)
 _FOR_METRICS = (da_monitor_service,)
 
 
 def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
     """Install and start the services, wait until the watch service responds, and return the changes."""
     used, unused = ((*_ALWAYS, *_FOR_METRICS), ()) if member.watch_port else (_ALWAYS, _FOR_METRICS)
-    installed = install_services([service.build_spec(member) for service in used], check=check, run=run)
+    watch = watch_service.build_spec(member, user=watch_service.ensure_account(member, check=check))
+    installed = install_services([watch, *(service.build_spec(member) for service in used)], check=check, run=run)
     removed = remove_services([service.locate(member) for service in unused], check=check, run=run)
     is_predicted = check and installed.changes
     if member.watch_port and watch_service.locate(member).name in installed.running and not is_predicted:
@@ -39,7 +40,8 @@ def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = S
 
 def install_watch(member: Member, *, is_passive: bool, check: bool) -> list[str]:
     """Install only the watch service, for its ``/leader``."""
-    installed = install_services([watch_service.build_spec(member, is_passive=is_passive)], check=check)
+    user = watch_service.ensure_account(member, check=check)
+    installed = install_services([watch_service.build_spec(member, user=user, is_passive=is_passive)], check=check)
     if member.watch_port and installed.running and not check:
         watch_service.wait_for_http(member, _run, SYSTEM_CLOCK)
     return installed.changes
@@ -52,6 +54,6 @@ def is_guard_active(member: Member, *, run: Runner = _run) -> bool:
 def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
     """Remove the services, except a watch service on which the client proxy depends."""
     kept = watch_service if read_proxy(member.unit) else None
-    services = [service.locate(member) for service in (*_ALWAYS, *_FOR_METRICS) if service is not kept]
+    services = [service.locate(member) for service in (watch_service, *_ALWAYS, *_FOR_METRICS) if service is not kept]
     records = (record_path(member.unit), history_path(member.unit))
     return remove_services(services, records=records, check=check, run=run)

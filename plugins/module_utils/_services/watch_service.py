@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The unit of the watch service, which runs as a dynamic user."""
+"""The unit of the watch service, which has an account of its own."""
 
 from __future__ import annotations
 
@@ -16,12 +16,13 @@ from .._member.raft_record import state_directory
 from .._node.flags import HIDDEN
 from .._node.http_client import HttpError, request
 from .._system import systemd
+from .._system.accounts import create_account
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.packed import pack
 from .._system.paths import FIRST_DROP_IN
 from .._system.procfs import listening_sockets
-from .._system.service_names import WATCH
+from .._system.service_names import WATCH, watch_user
 from .._system.trusted_path import join, parent
 from .._system.wait import wait_until
 from . import install
@@ -39,7 +40,18 @@ def locate(member: Member) -> install.Service:
     return install.locate_service(WATCH, member)
 
 
-def build_spec(member: Member, *, is_passive: bool = False) -> install.ServiceSpec:
+def ensure_account(member: Member, *, check: bool) -> str | None:
+    """Create the account by which the Raft firewall recognizes the service. Return its name, None if that fails."""
+    user = watch_user(member.unit)
+    try:
+        create_account(user, user, "/nonexistent", check=check)
+    except HaError:
+        # The cluster needs its services anyway. This one then gets a dynamic user, and the Raft firewall warns.
+        return None
+    return user
+
+
+def build_spec(member: Member, *, user: str | None = None, is_passive: bool = False) -> install.ServiceSpec:
     """``is_passive``: the service only serves HTTP, because its cluster does not exist yet or is not finalized."""
     service, node = locate(member), member.profile
     client = (node["execution"] or {}).get("eth_url")
@@ -64,7 +76,8 @@ def build_spec(member: Member, *, is_passive: bool = False) -> install.ServiceSp
     if (proxy := read_proxy(member.unit)) and proxy.watch_port != member.watch_port:
         config["previous_port"] = proxy.watch_port
     settings = [
-        ("DynamicUser", "yes"),
+        *([("User", user)] if user else []),
+        ("DynamicUser", "yes"),  # also with a fixed account, for its sandbox and the path of the state directory
         ("StateDirectory", state_directory(member.unit)),
         ("RestartSec", "2"),
         ("MemoryMax", "256M"),

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from urllib.parse import urlsplit
 
-from .errors import HaError
+from .errors import HaError, printable
 from .process import ProcessError, Runner
 from .process import run as _run
 
 _PREFIX = "evnode_ha_"
+_ADDRESS = re.compile(r"[0-9A-Fa-f:.]+")
 # What nft prints if the table does not exist, or if the kernel has no nftables.
 _NO_TABLE_ERRORS = ("No such file or directory", "not supported")
 
@@ -39,11 +40,29 @@ def replace_table_script(table: str, rules: Sequence[str]) -> str:
 
     The script is a single transaction, so no packet is matched against a partial rule set.
     """
-    return (
-        f"add table inet {table}\ndelete table inet {table}\nadd table inet {table}\n"
-        f"add chain inet {table} input {{ type filter hook input priority -150; policy accept; }}\n"
-        + "".join(f"add rule inet {table} input {rule}\n" for rule in rules)
-    )
+    return table_script(table) + chain_script(table, "input", rules)
+
+
+def table_script(table: str) -> str:
+    """Return the nft commands that create an empty table, or replace a table with one."""
+    return f"add table inet {table}\ndelete table inet {table}\nadd table inet {table}\n"
+
+
+def chain_script(table: str, hook: str, rules: Sequence[str]) -> str:
+    """Return the nft commands that add a filter chain, which is named after its hook."""
+    chain = f"add chain inet {table} {hook} {{ type filter hook {hook} priority -150; policy accept; }}\n"
+    return chain + "".join(f"add rule inet {table} {hook} {rule}\n" for rule in rules)
+
+
+def address_sets(addresses: Iterable[str]) -> list[tuple[str, str]]:
+    """Return ``ip`` or ``ip6`` and an anonymous set, for each address family among the members' addresses."""
+    families: dict[str, list[str]] = {"ip": [], "ip6": []}
+    for address in sorted(set(addresses)):
+        # Other members report them, and nft would run anything else as commands.
+        if not _ADDRESS.fullmatch(address):
+            raise HaError(f"A member reported '{printable(address)}' as its IP address. Check the network of that host")
+        families["ip6" if ":" in address else "ip"].append(address)
+    return [(family, f"{{ {', '.join(found)} }}") for family, found in families.items() if found]
 
 
 def load_rules(script: str, *, run: Runner = _run) -> None:

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import hashlib
+
 from .trusted_path import TrustedPath, join
 
 WATCH, GUARD, DA_MONITOR, GONE_PEERS = "watch", "guard", "da", "gone"
@@ -26,3 +28,11 @@ def service_unit(kind: str, unit: str) -> str:
 def runtime_directory(kind: str, unit: str) -> TrustedPath:
     """Return the service's ``RuntimeDirectory=``, which belongs to the node's account."""
     return join(TrustedPath("/run"), service_name(kind, unit))
+
+
+def watch_user(unit: str) -> str:
+    """Return the account of the watch service.
+
+    The service's own name may be too long, and is taken by its dynamic user while an earlier version runs.
+    """
+    return service_name(WATCH, hashlib.sha256(unit.encode()).hexdigest()[:8])

@@ -15,6 +15,10 @@ from .._run.run import Run
 # By id: the name for the operator, and what can happen without it.
 _PROTECTIONS = {
     "raft-firewall": ("Raft firewall", "Any host can reach the Raft port, which has no authentication."),
+    "raft-accounts": (
+        "Raft firewall for local accounts",
+        "Any account or container on this host can reach the Raft ports, which have no authentication.",
+    ),
     "store-link": ("store link", "An old configuration could open the block store and double-sign."),
     "dead-connections": (
         "way to close connections to a dead leader",
@@ -50,7 +54,7 @@ def missing_protections(run: Run, statuses: Mapping[str, Status]) -> list[Missin
         }
         for name, status in statuses.items()
         for entry in status["missing_protections"] or []
-        if wants_firewall or entry["protection"] != "raft-firewall"
+        if wants_firewall or entry["protection"] not in ("raft-firewall", "raft-accounts")
     ]
 
 

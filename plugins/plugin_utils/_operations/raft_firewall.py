@@ -29,15 +29,19 @@ class RaftPorts(t.TypedDict):
 def raft_ports(run: Run) -> Verbatim[RaftPorts]:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
     reading = "services" if any(run.results.parts("services", "addresses").values()) else "ports"
-    connecting, accepted, is_member = (
-        run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member")
+    connecting, accepted, is_member, is_outdated = (
+        run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member", "has_outdated_accounts")
     )
     addresses = {
         name: {other: connecting[other].get(name) or [] for other in run.names if other != name} for name in run.names
     }
     return {
         "addresses": addresses,
-        "differ": [name for name in run.names if is_member[name] and _differ(accepted[name], addresses[name])],
+        "differ": [
+            name
+            for name in run.names
+            if is_member[name] and (is_outdated[name] or _differ(accepted[name], addresses[name]))
+        ],
     }
 
 

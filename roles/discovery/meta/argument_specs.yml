@@ -32,8 +32,9 @@ argument_specs:
         type: int
         default: 5001
       evnode_close_raft_ports:
-        description: Whether to block access to the Raft port from non-members. Anyone who can reach that port can act
-          as a member. V(false) removes the rules and leaves this to your own firewall.
+        description: Whether to block access to the Raft port from non-members, and from other accounts and containers
+          on the members. Anyone who can reach that port can act as a member.
+          V(false) removes the rules and leaves this to your own firewall.
         type: bool
         default: true
       evnode_config_overrides:

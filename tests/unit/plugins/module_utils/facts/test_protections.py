@@ -36,6 +36,7 @@ class Host:
             state_dir=str(root / "state"), profile={"db_path": str(self.data), "home": str(self.data.parent)},
         )  # fmt: skip
         self.tools, self.nft = {"nft", "ss"}, Result(0, "reject with tcp reset", "")
+        self.restricts_accounts = True
         self.destroys, self.start_commands, self.enabled = True, [], "enabled"
         self.services = {"evnode-guard-node.service": "active", "evnode-watch-node.service": "active"}
         monkeypatch.setattr(protections.tools, "find", lambda tool: tool if tool in self.tools else None)
@@ -51,6 +52,8 @@ class Host:
         if argv[:2] == ["systemctl", "show"] and argv[-1] in self.services:
             state = f"LoadState=loaded\nActiveState={self.services[argv[-1]]}\nUnitFileState={self.enabled}"
             return Result(0, state, "")
+        if argv[-1] == protections.raft_accounts_table("node") and not self.restricts_accounts:
+            return Result(1, "", "No such file or directory")
         return self.nft if argv[0] == "nft" else Result(0, "", "")
 
     def link(self) -> store_link.LinkResult:
@@ -74,6 +77,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
         (lambda host: setattr(host, "nft", Result(1, "", "not supported")), "raft-firewall", "CONFIG_NF_TABLES"),
         (lambda host: host.rules.unlink(), "raft-firewall", "not installed"),
         (lambda host: setattr(host, "nft", Result(0, "", "")), "raft-firewall", "evnode-raft-port-node.timer"),
+        (lambda host: setattr(host, "restricts_accounts", False), "raft-accounts", "without tags"),
         (lambda host: host.services.update({"evnode-guard-node.service": "inactive"}), "guard", "--now evnode-guard"),
         (lambda host: host.services.update({"evnode-watch-node.service": "failed"}), "watch", "service is failed"),
         (lambda host: host.tools.remove("ss"), "dead-connections", "dnf install iproute"),

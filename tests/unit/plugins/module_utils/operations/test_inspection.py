@@ -21,7 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations im
 @pytest.fixture
 def member(tmp_path):
     (tmp_path / "chain").mkdir()
-    profile = {"unit": "chain", "db_path": "/srv/data", "rpc_address": "127.0.0.1:1"}
+    profile = {"unit": "chain", "home": "/home/chain", "db_path": "/srv/data", "rpc_address": "127.0.0.1:1"}
     return Member(profile, {}, "node-1", state_dir=str(tmp_path), run_dir=str(tmp_path))
 
 

@@ -24,6 +24,7 @@ _pack_once = functools.lru_cache(pack)
 @pytest.fixture
 def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeHost:
     monkeypatch.setattr(install, "LIBRARY_DIR", str(tmp_path))
+    monkeypatch.setattr(watch_service, "create_account", lambda *_arguments, check: {})
     for module in (da_monitor_service, guard_service, watch_service):
         monkeypatch.setattr(module, "pack", _pack_once)
     return FakeHost(tmp_path)

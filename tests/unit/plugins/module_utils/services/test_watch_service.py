@@ -92,3 +92,15 @@ def test_a_port_that_is_in_use_is_reported(
     port = int(serve().address.rpartition(":")[2])  # it closes every connection
     with pytest.raises(HaError, match=f"port {port} is in use by another process"):
         watch_service.wait_for_http(host.member._replace(watch_port=port), host, fake_clock)
+
+
+def test_the_service_has_a_dynamic_user_until_its_account_can_be_created(host, monkeypatch):
+    def fail(*_arguments, check):
+        raise HaError("useradd failed")
+
+    with monkeypatch.context() as locked:
+        locked.setattr(watch_service, "create_account", fail)
+        host.install()
+    assert b"\nUser=" not in host.path("watch").read_bytes() and "evnode-guard-chain.service" in host.running
+    host.install()
+    assert b"\nUser=evnode-watch-" in host.running["evnode-watch-chain.service"]

@@ -24,7 +24,9 @@ def inspect(third, **settings):
 
 
 @pytest.mark.parametrize(
-    "third", [{"pending": ["a fence"]}, {"pending": None, "failed": True}, {"accepted": {}}], ids=str
+    "third",
+    [{"pending": ["a fence"]}, {"pending": None, "failed": True}, {"accepted": {}}, {"has_outdated_accounts": True}],
+    ids=str,
 )
 def test_one_member_with_pending_work_makes_every_stage_run(third):
     assert inspect({})["is_up_to_date"]
