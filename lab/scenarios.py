@@ -38,6 +38,7 @@ _EXTENDED = (
     "evm",
     "hosts",
     "images",
+    "large_data",
     "member_down",
     "ports",
     "setups",

@@ -51,7 +51,7 @@ COPYING = [
         "Generate a one-time SSH key for the copy",
         "Start a temporary SSH server for the new members",
         "Copy the live block store (no downtime)",
-        "Stop the source briefly to checkpoint the changed files",
+        "Stop the source to checkpoint the changed files",
         "Copy the checkpoint (no downtime)",
         "Clean up the copy source",
     )

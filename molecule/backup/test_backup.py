@@ -189,9 +189,9 @@ def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Se
 def test_an_interrupted_backup_is_finished_by_the_same_command(cluster: Settings, controller: Controller) -> None:
     follower = next(host for host in reversed(cluster.hosts) if host.name not in history.leaders(cluster))
     arguments = ["--tags", "backup", "-e", f"evnode_backup_from={follower.name}"]
-    kill_at(controller, "Stop the follower briefly to copy the changed files", *arguments, host=follower)
+    kill_at(controller, "Stop the follower to copy the changed files", *arguments, host=follower)
     history.wait_for_height(cluster, (history.height(cluster, cluster.hosts[0]) or 0) + 3)
-    kill_at(controller, "Stop the follower briefly to copy the changed files", *arguments)
+    kill_at(controller, "Stop the follower to copy the changed files", *arguments)
     history.wait_for_height(cluster, (history.height(cluster, cluster.hosts[0]) or 0) + 10)
     outcome = controller.run("backup", *arguments)
     assert outcome.code == 0, outcome.errors()

@@ -37,7 +37,8 @@ class ActionModule(ActionBase):
             if arguments["state"] == "finished":
                 arguments["manifest"], arguments["files"] = self._describe(run, name, variables)
             answer = call(self, "backup", arguments, variables)
-        result.update({key: answer[key] for key in ("changed", "seconds", "path", "height", "sha256") if key in answer})
+        returned = ("changed", "estimate", "seconds", "path", "height", "sha256")
+        result.update({key: answer[key] for key in returned if key in answer})
         if "path" in answer:
             contents = (
                 "It contains the signing key and other secrets, so encrypt every copy."

@@ -29,11 +29,12 @@ attributes:
 options:
   state:
     description:
+      - V(estimated) changes nothing, and fails if the disk space or the stop limit would not suffice.
       - V(copied) copies the live data, V(checkpoint) stops the node to copy the changes, and V(finished) adds the
         configuration, the manifest and the checksums.
     type: str
     required: true
-    choices: [copied, checkpoint, finished]
+    choices: [estimated, copied, checkpoint, finished]
   directory:
     description: The directory in which the backup gets a subdirectory.
     type: path
@@ -46,6 +47,9 @@ options:
     description: Timeout in seconds for each copy. V(0) selects the maximum of eleven days.
     type: int
     default: 0
+  stop:
+    description: How long the node may stay stopped, and whether that causes downtime. The role computes it.
+    type: dict
   manifest:
     description: The member's description for the manifest. Set by the action plugin.
     type: dict
@@ -64,6 +68,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+estimate:
+  description: The expected size and stop, as text.
+  returned: if O(state=estimated)
+  type: str
 seconds:
   description: How long the node was stopped, in seconds.
   returned: if O(state=checkpoint)
@@ -93,6 +101,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._backup import create
 from ..module_utils._member.member import Client
 from ..module_utils._system.errors import HaError
+from ..module_utils._types.copy_stop import StopPolicy, default_limit_s
 
 # Eleven days. Socket timeouts overflow at a little more than twice that.
 _MAX_TIMEOUT_S = 10**6
@@ -101,12 +110,13 @@ _MAX_TIMEOUT_S = 10**6
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": ["copied", "checkpoint", "finished"]},
+            "state": {"type": "str", "required": True, "choices": ["estimated", "copied", "checkpoint", "finished"]},
             "profile": {"type": "dict", "required": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
             "directory": {"type": "path", "required": True},
             "run": {"type": "str", "required": True},
             "timeout": {"type": "int", "default": 0},
+            "stop": {"type": "dict"},
             "manifest": {"type": "dict", "default": {}},
             "files": {"type": "dict", "default": {}, "no_log": True},
         },
@@ -116,11 +126,17 @@ def main() -> None:
     client = Client(**params["client"]) if params["client"] else None
     timeout = min(params["timeout"] or _MAX_TIMEOUT_S, _MAX_TIMEOUT_S)
     job = create.Backup(params["profile"], client, params["directory"], params["run"], timeout)
+    stop = StopPolicy(**params["stop"]) if params["stop"] else StopPolicy(default_limit_s(has_client=bool(client)))
     try:
-        if params["state"] == "copied":
-            create.copy_live(job, check=module.check_mode)
+        if params["state"] == "estimated":
+            module.exit_json(changed=False, estimate=create.check_feasible(job, stop))
+        elif params["state"] == "copied":
+            if not params["stop"]:  # a caller that predates the state "estimated"
+                create.check_feasible(job, stop)
+            if not module.check_mode:
+                create.copy_live(job)
         elif params["state"] == "checkpoint" and not module.check_mode:
-            module.exit_json(changed=True, seconds=create.add_checkpoint(job))
+            module.exit_json(changed=True, seconds=create.add_checkpoint(job, stop))
         elif not module.check_mode:
             files = {name: base64.b64decode(content) for name, content in params["files"].items()}
             module.exit_json(changed=True, **create.finish(job, params["manifest"], files))

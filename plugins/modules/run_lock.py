@@ -33,9 +33,12 @@ attributes:
       - The lock only lasts for one run and is never reported as a change.
 options:
   state:
-    description: V(present) acquires the lock. V(absent) releases it if this run holds it, and does nothing otherwise.
+    description:
+      - V(present) acquires the lock. V(absent) releases it if this run holds it, and does nothing otherwise.
+      - V(interruptible) lets a run with O(urgent) take the lock over, and V(exclusive) ends that. Both fail if this run
+        no longer holds the lock.
     type: str
-    choices: [present, absent]
+    choices: [present, absent, interruptible, exclusive]
     default: present
     version_added: 1.1.0
   unit:
@@ -58,6 +61,11 @@ options:
         connection still appears to be open.
     type: bool
     default: false
+  urgent:
+    description: Whether to take the lock from a run that is only copying chain data, and to abort that copy.
+    type: bool
+    default: false
+    version_added: 1.1.0
   controller:
     description: Set by the action plugin. Do not set it yourself.
     type: dict
@@ -87,7 +95,7 @@ from ..module_utils._handover.settings import busy
 from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
 from ..module_utils._system.errors import HaError
-from ..module_utils._system.lock import acquire, is_local_controller, release
+from ..module_utils._system.lock import acquire, is_local_controller, release, set_interruptible
 from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, connection_test_unit, lock_path
 from ..module_utils._system.process import run
 from ..module_utils._system.trusted_path import join
@@ -104,11 +112,16 @@ def _find_conflict(unit: str, mode: str) -> str | None:
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+            "state": {
+                "type": "str",
+                "choices": ["present", "absent", "interruptible", "exclusive"],
+                "default": "present",
+            },
             "unit": {"type": "str", "required": True},
             "run": {"type": "str", "required": True},
             "mode": {"type": "str"},
             "take_over": {"type": "bool", "default": False},
+            "urgent": {"type": "bool", "default": False},
             "controller": {"type": "dict", "default": {}},
         },
         supports_check_mode=True,
@@ -132,7 +145,14 @@ def main() -> None:
                 with contextlib.suppress(HaError):
                     run(["systemctl", "stop", connection_test_unit(params["unit"])])
             module.exit_json(**result)
-        lock = acquire(path, this_run, over=params["take_over"])
+        if params["state"] != "present":
+            if not set_interruptible(path, this_run, is_interruptible=params["state"] == "interruptible"):
+                module.fail_json(
+                    msg="Another run, such as a rollback or an outage recovery, has taken over the run lock. Run "
+                    "again when it has finished."
+                )
+            module.exit_json(**result)
+        lock = acquire(path, this_run, over=params["take_over"], is_urgent=params["urgent"])
         if lock.mine:
             clean_up(join(STATE_DIR, params["unit"]), params["unit"])
         conflict = _find_conflict(params["unit"], params["mode"]) if lock.mine and params["mode"] else None

@@ -24,7 +24,9 @@ extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.client
 attributes:
   check_mode:
-    support: none
+    support: partial
+    details:
+      - Only O(state=estimated) and O(state=fits) run, which change nothing.
   idempotent:
     support: none
 options:
@@ -35,10 +37,12 @@ options:
       - On the sequencer, V(served) starts the SSH servers, V(checkpoint) creates the checkpoint, and V(closed) stops
         the servers and removes the checkpoint. The host restarts the node by itself, even if the controller or the
         connection is lost.
+      - V(estimated) fails if the checkpoint would exceed the stop limit or the free disk space of the source. V(fits)
+        fails if a member has no room for O(client_bytes).
       - If the data of an execution client is copied too, the client is stopped and started together with its node.
     type: str
     required: true
-    choices: [key, served, copied, checkpoint, completed, closed]
+    choices: [estimated, fits, key, served, copied, checkpoint, completed, closed]
   readers:
     description: The public one-time keys that may read the data, keyed by the IP address from which each may connect.
     type: dict
@@ -63,6 +67,15 @@ options:
       - The servers stop automatically once all copies should have finished.
     type: int
     default: 0
+  stop:
+    description: How long the node may stay stopped, and whether that causes downtime. The role computes it.
+    type: dict
+    version_added: 1.1.0
+  client_bytes:
+    description: The value of RV(client_bytes) that was returned on the source.
+    type: int
+    default: 0
+    version_added: 1.1.0
   bandwidth:
     description: Bandwidth limit in bytes per second. V(0) means no limit.
     type: int
@@ -84,6 +97,14 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+estimate:
+  description: The expected size and stop, as text.
+  returned: if O(state=estimated), or if O(state=served) and O(stop) is set
+  type: str
+client_bytes:
+  description: The size of the execution client's data.
+  returned: if O(state=estimated)
+  type: int
 public_key:
   description: The public one-time key.
   returned: if O(state=key)
@@ -106,16 +127,34 @@ from ..module_utils._facts.status import StatusQuery, find_addresses
 from ..module_utils._member import incomplete_copy, pause
 from ..module_utils._member.drain import plan_drain
 from ..module_utils._member.member import Client
-from ..module_utils._store_copy import checkpoint, transfer
+from ..module_utils._store_copy import checkpoint, estimate, transfer
+from ..module_utils._store_copy.archive import Directory
 from ..module_utils._system import systemd
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import RUNTIME_DIR, STATE_DIR
 from ..module_utils._system.trusted_path import join
+from ..module_utils._types.copy_stop import StopPolicy
 
 # Eleven days. Socket timeouts overflow at a little more than twice that.
 _MAX_TIMEOUT_S = 10**6
-# The servers also have to outlive the checkpoint, which takes less than this.
-_MAX_CHECKPOINT_S = 7200
+# The servers also have to outlive the checkpoint.
+_MIN_CHECKPOINT_S = 7200
+_READ_ONLY = ("estimated", "fits")
+
+
+def _serve(params: dict[str, t.Any], stores: list[Directory], limit: int) -> dict[str, t.Any]:
+    result: dict[str, t.Any] = {}
+    # A joiner copies one store after the other, and all of them twice.
+    lifetime = 2 * len(stores) * limit + _MIN_CHECKPOINT_S
+    if params["stop"]:
+        stop = StopPolicy(**params["stop"])
+        result["estimate"] = estimate.describe(estimate.check_source(stores, stop), stop)
+        lifetime += checkpoint.max_duration_s(stop.limit)
+    readers = [(str(public), str(address)) for address, public in params["readers"].items()]
+    address, ports = params["address"], [params["port"] and params["port"] + number for number in range(2)]
+    state_dir = join(STATE_DIR, stores[0].unit)
+    served = [transfer.serve(store, readers, address, port, lifetime, state_dir) for store, port in zip(stores, ports)]
+    return {**result, "sources": {store.unit: source._asdict() for store, source in zip(stores, served)}}
 
 
 def _run_step(params: dict[str, t.Any]) -> dict[str, t.Any]:
@@ -133,15 +172,16 @@ def _run_step(params: dict[str, t.Any]) -> dict[str, t.Any]:
         if state == "closed":
             return {}
     stores = transfer.directories(node, client.unit if client else "")
+    stop = StopPolicy(**params["stop"]) if params["stop"] else StopPolicy(limit)
+    if state == "estimated":
+        estimates = estimate.check_source(stores, stop)
+        client_bytes = estimates[-1].total_bytes if client else 0
+        return {"estimate": estimate.describe(estimates, stop), "client_bytes": client_bytes}
+    if state == "fits":
+        estimate.check_target(stores[-1], params["client_bytes"])
+        return {}
     if state == "served":
-        readers = [(str(public), str(address)) for address, public in params["readers"].items()]
-        address, ports = params["address"], [params["port"] and params["port"] + number for number in range(2)]
-        # A joiner copies one store after the other, and all of them twice.
-        lifetime = 2 * len(stores) * limit + _MAX_CHECKPOINT_S
-        served = [
-            transfer.serve(store, readers, address, port, lifetime, state_dir) for store, port in zip(stores, ports)
-        ]
-        return {"sources": {store.unit: source._asdict() for store, source in zip(stores, served)}}
+        return _serve(params, stores, limit)
     if state == "checkpoint":
         drain = None
         if params["intake_ports"] is not None:
@@ -150,7 +190,7 @@ def _run_step(params: dict[str, t.Any]) -> dict[str, t.Any]:
             drain = plan_drain({**node, "rpc_address": rpc_address}, params["intake_ports"])
         return {
             "seconds": checkpoint.take(
-                stores, limit, client=client, drain=drain, directory=transfer.server_directory(unit)
+                stores, stop, client=client, drain=drain, directory=transfer.server_directory(unit)
             )
         }
     if client:
@@ -174,7 +214,7 @@ def main() -> None:
             "state": {
                 "type": "str",
                 "required": True,
-                "choices": ["key", "served", "copied", "checkpoint", "completed", "closed"],
+                "choices": ["estimated", "fits", "key", "served", "copied", "checkpoint", "completed", "closed"],
             },
             "profile": {"type": "dict", "required": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
@@ -183,12 +223,18 @@ def main() -> None:
             "port": {"type": "int", "default": 0},
             "sources": {"type": "dict", "default": {}},
             "limit": {"type": "int", "default": 0},
+            "stop": {"type": "dict"},
+            "client_bytes": {"type": "int", "default": 0},
             "bandwidth": {"type": "int", "default": 0},
             "intake_ports": {"type": "list", "elements": "int"},
         },
+        supports_check_mode=True,
     )
+    is_changing = module.params["state"] not in _READ_ONLY
+    if module.check_mode and is_changing:
+        module.exit_json(skipped=True, msg="Check mode copies nothing.")
     try:
-        module.exit_json(changed=True, **_run_step(module.params))
+        module.exit_json(changed=is_changing, **_run_step(module.params))
     except (HaError, OSError, ValueError) as exc:
         module.fail_json(msg=str(exc))
 

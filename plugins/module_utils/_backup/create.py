@@ -27,7 +27,7 @@ from .._member import incomplete_copy, pause
 from .._member.isolated_node import recorded_data_in_home
 from .._member.store import locate
 from .._node import version
-from .._store_copy import archive, checkpoint, transfer
+from .._store_copy import archive, checkpoint, estimate, transfer
 from .._system import disk
 from .._system.as_account import as_account
 from .._system.files import fsync_dir, make_dirs, read_bytes, write_atomic
@@ -43,9 +43,8 @@ if t.TYPE_CHECKING:
 
     from .._member.member import Client
     from .._store_copy.archive import Directory
+    from .._types.copy_stop import StopPolicy
 
-# Maximum time for which the follower is stopped. An execution client takes long to close its database.
-_MAX_STOP_S, _MAX_STOP_WITH_CLIENT_S = 60, 180
 # The exit code of tar if files changed or vanished while it read them.
 _FILES_CHANGED = 1
 _MAX_MESSAGE = 4096
@@ -77,14 +76,20 @@ class Backup(t.NamedTuple):
         return transfer.directories(self.profile, self.client.unit if self.client else "")
 
 
-def copy_live(backup: Backup, *, check: bool = False) -> None:
-    """Copy the data while the node runs. What an interrupted backup has left is removed first."""
+def check_feasible(backup: Backup, stop: StopPolicy) -> str:
+    """Return the expected size and stop as text. Raises HaError if the backup would fail for time or space."""
     stores = backup.stores()
     _refuse_data_outside_the_store(backup)
-    size = sum(_size(store) for store in stores)
-    backup_files.require_space({backup.directory: size - (disk.allocated_bytes(backup.partial) or 0)})
-    if check:
-        return
+    estimates = estimate.check_source(stores, stop)
+    size = sum(part.total_bytes for part in estimates) - (disk.allocated_bytes(backup.partial) or 0)
+    checkpoints = {store.path: part.checkpoint_bytes for store, part in zip(stores, estimates) if part.checkpoint_bytes}
+    backup_files.require_space({backup.directory: size, **checkpoints})
+    return estimate.describe(estimates, stop)
+
+
+def copy_live(backup: Backup) -> None:
+    """Copy the data while the node runs. What an interrupted backup has left is removed first."""
+    stores = backup.stores()
     make_dirs(require_trusted(backup.directory), mode=0o700)
     with _exclusive(backup):
         _remove_tree(backup.partial)
@@ -97,7 +102,7 @@ def copy_live(backup: Backup, *, check: bool = False) -> None:
             copy_store(store, join(backup.partial, name), backup.timeout, changed=False)
 
 
-def add_checkpoint(backup: Backup) -> float:
+def add_checkpoint(backup: Backup, stop: StopPolicy) -> float:
     """Stop the node, copy what has changed, and start it again. Return the seconds for which it was stopped."""
     stores, state_dir = backup.stores(), join(STATE_DIR, backup.unit)
     with _exclusive(backup):
@@ -109,8 +114,7 @@ def add_checkpoint(backup: Backup) -> float:
         try:
             for store in stores:
                 transfer.write_cleanup(store, state_dir)
-            limit = _MAX_STOP_WITH_CLIENT_S if backup.client else _MAX_STOP_S
-            seconds = checkpoint.take(stores, limit, client=backup.client, directory=backup.work_dir)
+            seconds = checkpoint.take(stores, stop, client=backup.client, directory=backup.work_dir)
             for store, name in zip(stores, DATA):
                 copy_store(store, join(backup.partial, name), backup.timeout, changed=True)
         finally:
@@ -178,10 +182,6 @@ def _copy_into(target: int, store: Directory, timeout: float, changed: bool) -> 
             log.seek(0)
             reason = log.read(_MAX_MESSAGE).decode(errors="replace").strip() or "the archive is incomplete"
             raise BackupError(f"Cannot read {store.path}: {reason}")
-
-
-def _size(store: Directory) -> int:
-    return as_account(store.account, lambda: disk.allocated_bytes(store.path)) or 0
 
 
 def _newest_block(backup: Backup) -> dict[str, t.Any]:

@@ -27,8 +27,6 @@ CONFIG, SECRETS = "config", "secrets"
 DATA = ("store", "client")
 """The directories with the node's block store and with the execution client's data."""
 
-# Disk space that stays free for the node.
-_RESERVE = 256 << 20
 _MAX_FILE_SIZE = 1 << 60
 _MAX_DEPTH = 100  # far below Python's recursion limit
 
@@ -48,15 +46,8 @@ def write_manifest(backup: TrustedPath, manifest: Mapping[str, t.Any]) -> None:
 
 def require_space(sizes: Mapping[str, int]) -> None:
     """Raise BackupError unless data of these sizes fits at these paths, which may share a file system."""
-    devices = {path: disk.device_of(path) for path in sizes}
-    for path, device in devices.items():
-        needed = _RESERVE + sum(size for other, size in sizes.items() if devices[other] == device)
-        free = disk.free_bytes(path) or 0
-        if needed > free:
-            raise BackupError(
-                f"{path} needs {needed >> 20} MiB of free disk space, but only {free >> 20} MiB are free. Free some "
-                "disk space, and run again"
-            )
+    if shortage := disk.find_shortage(sizes):
+        raise BackupError(f"{shortage}. Free some disk space, and run again")
 
 
 def file_names(

@@ -33,10 +33,7 @@ def wait_for_reference(
     """
     if not peers:
         return 0
-    with concurrent.futures.ThreadPoolExecutor(len(peers)) as pool:
-        members = list(pool.map(_query, peers.values()))
-    # A host that was restored from a snapshot may run an earlier cluster, which has other node IDs.
-    responses = [(peer.term, peer.last_index) for peer in members if peer and peer.node_id in peers]
+    responses = [(peer.term, peer.last_index) for peer in query_peers(peers)]
     if not responses:
         return None
     # The log of a deposed leader may be longer, with entries that will never be committed.
@@ -49,6 +46,14 @@ def wait_for_reference(
         clock=clock,
     )
     return index
+
+
+def query_peers(peers: t.Mapping[str, str]) -> list[RaftMember]:
+    """Return the peers that respond."""
+    with concurrent.futures.ThreadPoolExecutor(len(peers) or 1) as pool:
+        members = list(pool.map(_query, peers.values()))
+    # A host that was restored from a snapshot may run an earlier cluster, which has other node IDs.
+    return [peer for peer in members if peer and peer.node_id in peers]
 
 
 def _query(address: str) -> RaftMember | None:

@@ -17,6 +17,7 @@ from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
 
 _MARKER = ".copying"
+_REMOVE_TIMEOUT_S = 600  # deleting a large checkpoint takes a while
 CLEANUP = ".cleanup"
 """Suffix of the scripts that clean up after a copy on its source host. The stem is the server's unit name."""
 
@@ -61,9 +62,9 @@ def clean_up(state_dir: TrustedPath, unit: str, *, run: Runner = _run) -> None:
     """Stop an earlier copy from this host, and remove its leftovers."""
     for script in Path(state_dir).glob(f"*{CLEANUP}"):
         for service in (checkpoint_service(unit), script.stem):
-            systemd.stop_and_reset(service, run=run)
+            systemd.stop_and_reset(service, timeout=_REMOVE_TIMEOUT_S, run=run)
         # The server runs the script when it stops, but not after a power loss.
-        run(["/bin/sh", str(script)], timeout=600)
+        run(["/bin/sh", str(script)], timeout=_REMOVE_TIMEOUT_S)
 
 
 def _write_marker(state_dir: TrustedPath, paths: set[str]) -> None:

@@ -80,14 +80,16 @@ def restart_with_client(unit: str, client: Client, *, run: Runner = _run, clock:
 
 
 def _resume_command(unit: str, client: Client | None) -> list[str]:
-    service = f"{unit}.service"
+    quoted = shlex.quote(f"{unit}.service")
+    # The command also runs ahead of its timer, which must not start the node again hours later.
+    cancel = f"systemctl stop {shlex.quote(timer_unit(unit))}.timer"
     if client is None:
-        return ["systemctl", "start", service]
-    quoted = shlex.quote(service)
-    # Avoid dollar signs: systemd would expand them as its own variables.
-    retry_loop = f"until systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}; do sleep 1; done"
+        return ["/bin/sh", "-c", f"systemctl start {quoted} && {cancel}"]
     first = f"systemctl start {shlex.quote(client.service)}"
-    return ["/bin/sh", "-c", f"{first}; exec timeout {_RESUME_TIMEOUT_S} sh -c {shlex.quote(retry_loop)}"]
+    is_running = f"systemctl start {quoted} && sleep 2 && systemctl is-active --quiet {quoted}"
+    # Avoid dollar signs: systemd would expand them as its own variables. The client's stop may come after ``first``.
+    retry_loop = f"until {is_running}; do {first}; sleep 1; done"
+    return ["/bin/sh", "-c", f"{first}; timeout {_RESUME_TIMEOUT_S} sh -c {shlex.quote(retry_loop)} && {cancel}"]
 
 
 def is_outdated(client: Client, *, run: Runner = _run) -> bool:

@@ -10,6 +10,7 @@ import contextlib
 import fcntl
 import os
 import time
+from collections.abc import Mapping
 
 from .process import Runner
 from .process import run as _run
@@ -17,6 +18,8 @@ from .process import run as _run
 # ioctl_ficlone(2)
 _FICLONE = 0x40049409
 _PAGE = b"\0" * 4096
+RESERVED_BYTES = 256 << 20
+"""Disk space that a copy leaves free for the node, which keeps writing."""
 
 
 def free_bytes(path: str) -> int | None:
@@ -32,6 +35,17 @@ def free_bytes_if_separate(path: str, other: str) -> int | None:
     except OSError:
         return None
     return free_bytes(path) if is_separate else None
+
+
+def find_shortage(sizes: Mapping[str, int]) -> str | None:
+    """Return why data of these sizes does not fit at these paths, which may share a file system; None if it fits."""
+    devices = {path: device_of(path) for path in sizes}
+    for path, device in devices.items():
+        needed = RESERVED_BYTES + sum(size for other, size in sizes.items() if devices[other] == device)
+        free = free_bytes(path) or 0
+        if needed > free:
+            return f"{path} needs {needed >> 20} MiB of free disk space, but only {free >> 20} MiB are free"
+    return None
 
 
 def free_inodes(path: str) -> int | None:

@@ -43,24 +43,41 @@ def acquire(
     requester: Mapping[str, t.Any],
     *,
     over: bool = False,
+    is_urgent: bool = False,
     proc: TrustedPath = PROC,
     clock: Clock = SYSTEM_CLOCK,
 ) -> LockResult:
     """Acquire the lock for a run, unless another run holds it and its controller is still connected to this host.
 
     ``requester`` has ``run``, ``controller`` (an identifier that is unique to one process on one controller), ``user``
-    and ``host``. With ``over``, the lock is taken over even if the other run's controller is still connected.
+    and ``host``. With ``over``, the lock is taken over even if the other run's controller is still connected. With
+    ``is_urgent``, that applies only to a run that has marked itself as interruptible.
     """
     with _flock(path, clock):
         holder = read(path)
         if _is_same_run(holder, requester):
             return LockResult(True, {})
-        if holder and not over and _is_holder_active(holder, proc):
+        may_take_over = over or (is_urgent and holder.get("interruptible"))
+        if holder and not may_take_over and _is_holder_active(holder, proc):
             return LockResult(False, holder)
         now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
         record = {**requester, "since": now, "connection": connection_of(os.getpid(), proc)}
-        write_atomic(path, (json.dumps(record, sort_keys=True) + "\n").encode(), mode=0o600)
+        _write(path, record)
         return LockResult(True, holder)
+
+
+def set_interruptible(path: TrustedPath, requester: Mapping[str, t.Any], *, is_interruptible: bool) -> bool:
+    """Set whether an urgent run may take the lock over. Return False if the caller does not hold it."""
+    with _flock(path):
+        holder = read(path)
+        if not _is_same_run(holder, requester):
+            return False
+        _write(path, {**holder, "interruptible": is_interruptible})
+        return True
+
+
+def _write(path: TrustedPath, record: Mapping[str, t.Any]) -> None:
+    write_atomic(path, (json.dumps(record, sort_keys=True) + "\n").encode(), mode=0o600)
 
 
 def release(path: TrustedPath, requester: Mapping[str, t.Any]) -> bool:

@@ -14,6 +14,7 @@ from .._config.dependencies import block_timeout_s
 from .._config.timings import max_rtt_ms
 from .._operations import rotation
 from .._operations.revert import rollout_error
+from .._plan.copy_stop import plan_seed_stop
 from .._preflight import probed_ports
 from .._run.chain import MemberFacts
 from .._run.maintenance import in_maintenance
@@ -98,6 +99,7 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "preflight_ports": probed_ports.preflight_ports,
     "copy_endpoints": probed_ports.copy_endpoints,
     "listening_members": probed_ports.listening_members,
+    "copy_stop": lambda run: plan_seed_stop(run)._asdict(),
     "joiners_without_data": joiners_without_data,
     "unlinked_heights": unlinked_heights,
     "restarted_controllers": restarted_controllers,

@@ -9,12 +9,18 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._system.errors import HaError
+from .._plan.copy_stop import plan_member_stop
 from .._run.run import Run
 from .._run.vault import Verbatim
 from .gates import describe_lag, find_leader, split_by_sync
 
 
-def backup_member(run: Run) -> Verbatim[dict[str, str]]:
+class BackupChoice(t.TypedDict):
+    member: str
+    stop: t.Mapping[str, object]
+
+
+def backup_member(run: Run) -> Verbatim[BackupChoice]:
     """Return the ``member`` to back up: a follower without which a quorum is still in sync.
 
     The value ``member`` repeats the check for the follower that this run has already chosen.
@@ -49,7 +55,7 @@ def backup_member(run: Run) -> Verbatim[dict[str, str]]:
             f"Cannot take the backup: {reasons}. Fix this, or set evnode_backup_from to another follower. No node was "
             "stopped."
         )
-    return {"member": suitable[-1]}
+    return {"member": suitable[-1], "stop": plan_member_stop(run, suitable[-1], in_sync)._asdict()}
 
 
 def _why_unsuitable(run: Run, name: str, leader: str, in_sync: t.Collection[str]) -> str | None:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
+from .._plan.copy_stop import plan_member_stop
 from .._run.run import Run
 from .._run.running_nodes import height_of
 from .._run.vault import Verbatim
@@ -27,6 +28,7 @@ class RebuildPlan(t.TypedDict):
     height: int
     hash: Verbatim[str]
     steps: t.Sequence[str]
+    stop: Verbatim[t.Mapping[str, object]]
 
 
 def rebuild(run: Run) -> RebuildPlan:
@@ -54,7 +56,8 @@ def rebuild(run: Run) -> RebuildPlan:
     _check_copy(run, member, in_sync)
     status = run.results.statuses("current")[leader]
     steps = list(_steps(run, member, is_quorum_kept=len(in_sync) > quorum))
-    return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps}
+    stop = plan_member_stop(run, run.chain["seed_from"], in_sync)._asdict()
+    return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps, "stop": stop}
 
 
 def _refuse_during_fork(run: Run, member: str) -> None:

@@ -26,6 +26,7 @@ from .._run.rules import RULES
 from .._run.run import Run
 from .._run.specs import specs
 from .._run.vault import Verbatim
+from .copy_stop import plan_seed_stop
 from .plan import Plan, PlanInputs, build_plan, changed_parts, expand, shorten
 from .text import format_next_command, format_plan, wrap_sentences
 
@@ -95,6 +96,7 @@ def plan_run(run: Run) -> PlanResult:
         "seed_from": chain["seed_from"],
         "checkpoint_bytes": sum(int(part.get("checkpoint_bytes") or 0) for part in copied),
         "changing_bytes": sum(int(part.get("changing_bytes") or 0) for part in copied),
+        "stop": plan_seed_stop(run) if chain["seed"] == "copy" else None,
         "bandwidth": run.settings.get("evnode_copy_bandwidth"),
         "free_disk": free_disk,
         "free_memory": free_memory,

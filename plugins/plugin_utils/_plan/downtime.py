@@ -16,8 +16,8 @@ from .._run.running_nodes import is_lazy
 # Seconds from the last block until the new producer leads, min and max, as measured on two cores (make bench).
 TO_CLUSTER = (0.7, 2.5)
 TO_SINGLE = (0.8, 4.0)
-# Seconds for which the node stops for a small checkpoint, and bytes per second that a slow disk copies.
-CHECKPOINT, SLOW_DISK_BYTES_PER_S = (0.3, 3.0), 100e6
+# Seconds for which the node stops for a small checkpoint.
+CHECKPOINT = (0.3, 3.0)
 # If the journal does not show the last block, the node has to start once more to report it.
 TO_CLUSTER_UNLOGGED = (1.2, 5.0)
 

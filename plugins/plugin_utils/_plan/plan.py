@@ -16,6 +16,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._node.flags import mask_arguments, mask_settings
 from ...module_utils._system.paths import CONFIG_DIR
+from ...module_utils._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from ...module_utils._types.profile import Profile
 from .._config.raft_log import RaftLogEstimate
 from .._config.secret_files import secret_files
@@ -25,7 +26,6 @@ from .._run.members import quorum
 from .._run.running_nodes import is_lazy
 from .downtime import (
     CHECKPOINT,
-    SLOW_DISK_BYTES_PER_S,
     TO_CLUSTER,
     TO_CLUSTER_UNLOGGED,
     TO_SINGLE,
@@ -73,6 +73,7 @@ class PlanInputs(t.TypedDict):
     client_bytes: int | None
     checkpoint_bytes: int
     changing_bytes: int
+    stop: StopPolicy | None
     bandwidth: float | None
     free_disk: int | None
     free_memory: int | None
@@ -143,9 +144,7 @@ def build_plan(profile: Profile, members: Sequence[MemberFacts], options: PlanIn
     source = next((member["name"] for member in members if member["sequencer"]), None)
     stops = options["seed"] == "copy" and options["seed_from"] == source
     if stops and options["state"] in ("regroup", "single") and not _is_prepared(options):
-        low, high = CHECKPOINT
-        slowest = high + float(options["changing_bytes"]) / SLOW_DISK_BYTES_PER_S
-        pauses["to a checkpoint of the store"] = expected_downtime(profile, (low, slowest))
+        pauses["to a checkpoint of the store"] = expected_downtime(profile, (CHECKPOINT[0], _stop_s(options)))
     if options["state"] in ("regroup", "single"):
         takes, starts = (TO_CLUSTER, 1) if profile["logs_blocks"] else (TO_CLUSTER_UNLOGGED, 2)
         pauses["to the cluster"] = expected_downtime(profile, takes, float(options["rtt_max_ms"]), starts)
@@ -291,6 +290,11 @@ def _headline(members: Sequence[MemberFacts], options: PlanInputs, pauses: Mappi
                 f"Expect a short downtime only if {options['seed_from'] or source}, which stops briefly for the "
                 "copy, is the leader or is needed for a quorum."
             )
+            if (stop := options["stop"]) and stop.causes_downtime:
+                downtime = (
+                    f"Expected downtime: up to {_duration(_stop_s(options))}, because {options['seed_from'] or source} "
+                    "stops for the copy and is needed for a quorum."
+                )
         return [f"Replace the lost host of {', '.join(options['joining'])}.", downtime]
     action = f"Migrate {source} to a {len(members)}-member Raft cluster."
     if state == "regroup":
@@ -361,6 +365,7 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs)
             "Sync": f"copy the block store{store_size}{client_data}, {copying}",
             "Checkpoint": f"{size(float(options['checkpoint_bytes']))} of disk on "
             f"{options['seed_from'] or source}, until all new members have the data",
+            "Stop": _describe_stop(options),
             "Alternative": f"fetch all blocks, {following} (evnode_seed: follow)",
         }
         if pruned_height(profile):
@@ -380,6 +385,23 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs)
             f"{size(used)} of memory"
         )
     return rows
+
+
+def _stop_s(options: PlanInputs) -> float:
+    """Return how long the source of a copy is stopped if its disk is slow."""
+    return CHECKPOINT[1] + float(options["changing_bytes"]) / SLOW_DISK_BYTES_PER_S
+
+
+def _describe_stop(options: PlanInputs) -> str:
+    stop, seconds = options["stop"], _stop_s(options)
+    if stop is None:
+        return ""
+    text = (
+        f"about {_duration(seconds)} for the checkpoint at {SLOW_DISK_BYTES_PER_S / 1e6:g} MB/s (limit: {stop.limit} s)"
+    )
+    if stop.allows(seconds):
+        return text
+    return f"{text}. Unless the disk is faster, the run refuses to copy. {stop.describe_remedy(seconds)}"
 
 
 def _cluster_steps(options: PlanInputs) -> list[str]:

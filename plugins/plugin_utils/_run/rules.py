@@ -9,6 +9,8 @@ from __future__ import annotations
 import math
 import typing as t
 
+from ...module_utils._types.copy_stop import MAX_STOP_S
+
 
 class Rules(t.NamedTuple):
     """Rules of one setting; a test expects an entry for every setting."""
@@ -38,7 +40,9 @@ RULES = {
     "evnode_client_proxy": Rules(alike=True),
     "evnode_close_raft_ports": Rules(alike=True),
     "evnode_config_overrides": Rules(planned="config"),  # only some keys may differ, see _config/overrides.py
+    "evnode_copy_accept_downtime": Rules(alike=True, once=True, limits=(0, MAX_STOP_S)),
     "evnode_copy_bandwidth": Rules(limits=_NOT_NEGATIVE),
+    "evnode_copy_max_stop": Rules(alike=True, limits=(0, MAX_STOP_S)),
     "evnode_copy_port": Rules(limits=_PORT),
     "evnode_copy_timeout": Rules(limits=_NOT_NEGATIVE),
     "evnode_drill_budget": Rules(),

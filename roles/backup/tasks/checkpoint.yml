@@ -25,13 +25,32 @@
   changed_when: false
   when: backup_is_source
 
-- name: Stop the follower briefly to copy the changed files
+- name: Let a rollback or an outage recovery abort the copy
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: copy.yml
+    rolespec_validate: false
+  vars:
+    lock_state: interruptible
+    lock_is_required: "{{ backup_is_source }}"
+
+- name: Stop the follower to copy the changed files
   evnode.sequencer_ha.backup:
     state: checkpoint
     directory: "{{ evnode_backup_dir }}"
     client: "{{ backup_client }}"
+    stop: "{{ backup_choice.stop }}"
     timeout: "{{ evnode_copy_timeout }}"
   when: backup_is_source
+
+- name: Check that this run still holds the run lock
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: copy.yml
+    rolespec_validate: false
+  vars:
+    lock_state: exclusive
+    lock_is_required: "{{ backup_is_source }}"
 
 - name: Wait for the follower to catch up
   evnode.sequencer_ha.member:

@@ -11,11 +11,25 @@
   run_once: true
   register: backup_choice
 
+- name: Estimate the stop and the disk space
+  evnode.sequencer_ha.backup:
+    state: estimated
+    directory: "{{ evnode_backup_dir }}"
+    client: "{{ backup_client }}"
+    stop: "{{ backup_choice.stop }}"
+  register: backup_estimated
+  when: backup_is_source
+- name: Show the estimate
+  ansible.builtin.debug:
+    msg: "{{ inventory_hostname }}: {{ backup_estimated.estimate }}"
+  when: backup_is_source
+
 - name: Copy the live data (no restart)
   evnode.sequencer_ha.backup:
     state: copied
     directory: "{{ evnode_backup_dir }}"
     client: "{{ backup_client }}"
+    stop: "{{ backup_choice.stop }}"
     timeout: "{{ evnode_copy_timeout }}"
   when: backup_is_source
 

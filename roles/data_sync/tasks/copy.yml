@@ -10,6 +10,15 @@
       empty to copy from the sequencer.
     quiet: true
   run_once: true
+- name: Let a rollback or an outage recovery abort the copy
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: copy.yml
+    rolespec_validate: false
+  vars:
+    lock_state: interruptible
+    lock_is_required: "{{ data_sync_serves or data_sync_takes }}"
+  when: discovery_chain.state != 'single'
 - name: Copy the block store
   module_defaults:
     evnode.sequencer_ha.store_copy:
@@ -32,18 +41,23 @@
           {{ dict(data_sync_to | map(attribute='address')
              | zip(data_sync_to | map(attribute='name') | map('extract', hostvars, ['data_sync_key', 'public_key']))) }}
         port: "{{ evnode_copy_port }}"
+        stop: "{{ data_sync_stop }}"
       register: data_sync_share
       changed_when: false # it is removed when the copy ends
+      when: data_sync_serves
+    - name: Show the estimate
+      ansible.builtin.debug:
+        msg: "{{ inventory_hostname }}: {{ data_sync_share.estimate }}"
       when: data_sync_serves
     - name: Copy the live block store (no downtime)
       evnode.sequencer_ha.store_copy:
         state: copied
         sources: "{{ hostvars[data_sync_source].data_sync_share.sources }}"
       when: data_sync_takes
-    - name: Stop the source briefly to checkpoint the changed files
+    - name: Stop the source to checkpoint the changed files
       evnode.sequencer_ha.store_copy:
         state: checkpoint
-        limit: "{{ data_sync_pause }}"
+        stop: "{{ data_sync_stop }}"
         intake_ports: "{{ evnode_intake_ports }}"
       when: data_sync_serves
     - name: Copy the checkpoint (no downtime)
@@ -56,3 +70,12 @@
       evnode.sequencer_ha.store_copy:
         state: closed
       when: data_sync_serves
+- name: Check that this run still holds the run lock
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: copy.yml
+    rolespec_validate: false
+  vars:
+    lock_state: exclusive
+    lock_is_required: "{{ data_sync_serves or data_sync_takes }}"
+  when: discovery_chain.state != 'single'

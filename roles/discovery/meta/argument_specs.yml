@@ -87,6 +87,16 @@ argument_specs:
           when all passes should have finished. A pass that receives no data for ten minutes always fails.
         type: int
         default: 86400
+      evnode_copy_max_stop:
+        description: Maximum seconds for which the source of a copy or a backup stays stopped, up to 86400. V(0) means 60, or
+          180 with an execution client. A higher value applies only if block production continues without the source.
+        type: int
+        default: 0
+      evnode_copy_accept_downtime:
+        description: Seconds for which a copy may stop a source without which no block is produced, up to 86400. That is the
+          single sequencer, or a member that the quorum needs, as in a rebuild with three members. V(0) keeps the default limit.
+        type: int
+        default: 0
       evnode_copy_port:
         description: TCP port on the source of a copy, open only during the copy. V(0) picks a free port.
         type: int

@@ -23,6 +23,8 @@ evnode_seed_from: "" # copy from this member instead, so that the sequencer does
 evnode_follow_timeout: 0 # for a joiner to catch up; 0 waits as long as it makes progress
 evnode_copy_bandwidth: 0 # bytes per second per joiner; 0 is unlimited
 evnode_copy_timeout: 86400 # for each of the two passes of a copy
+evnode_copy_max_stop: 0 # for the follower that stops for a copy or a backup; 0 is 60, or 180 with an execution client
+evnode_copy_accept_downtime: 0 # confirms a longer stop of a source without which no block is produced
 evnode_copy_port: 0 # TCP port on the source of a copy; 0 picks a free one
 evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade
 

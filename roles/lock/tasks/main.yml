@@ -16,6 +16,7 @@
     run: "{{ discovery_chain.run }}"
     mode: "{{ (discovery_self.sequencer | default({})).mode | default(omit) }}"
     take_over: "{{ evnode_take_over }}"
+    urgent: "{{ 'rollback' in evnode_run_tags or (discovery_chain.changes and discovery_chain.lacks_quorum) }}"
   register: lock_taken
 
 # A host may have been replaced, or its maintenance was ended by hand or while this member was down.

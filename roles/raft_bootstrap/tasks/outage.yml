@@ -6,6 +6,7 @@
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
     take_over: "{{ evnode_take_over }}"
+    urgent: true
 
 # Read twice, because the hosts' records must be older than the Raft logs that are compared with them.
 - name: Read the watch service's records

@@ -29,6 +29,11 @@
   run_once: true
   register: rebuild_plan
 
+- name: Check the copy before the member stops
+  ansible.builtin.include_tasks:
+    file: estimate.yml
+  when: evnode_copies and lookup('evnode.sequencer_ha.run_value', 'joiners_without_data') | length > 0
+
 - name: Stop the member and move its data aside
   evnode.sequencer_ha.member:
     state: data_moved

@@ -12,6 +12,7 @@
     tasks_from: copy.yml
   vars:
     data_sync_to: "{{ evnode_cluster.members | selectattr('name', 'in', discovery_chain.joining) | list }}"
+    data_sync_stop: "{{ rebuild_plan.stop }}"
   when: evnode_copies and hostvars[discovery_chain.joining[0]].rebuild_emptied.is_empty
 
 - name: Start the node as a full node

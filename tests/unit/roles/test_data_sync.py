@@ -34,7 +34,7 @@ def test_a_stopped_follower_gets_a_new_copy_and_a_running_one_does_not(tmp_path:
         "copy", {"mode": "follower", "active_state": "active"}, {"mode": "follower", "active_state": "inactive"}
     )
     run = run_with_stubs(
-        tmp_path, [role("data_sync", "copy")], hosts, {"store_copy": {"public_key": "k", "sources": {}}}
+        tmp_path, [role("data_sync", "copy")], hosts, {"store_copy": {"public_key": "k", "sources": {}, "estimate": ""}}
     )
     assert [call.host for call in run.of("store_copy", "completed")] == ["node-3"]
 

@@ -91,7 +91,7 @@ def test_a_secret_in_a_store_stays_on_its_host(written: Path, tmp_path: Path, na
     node = {**store_at(data)._asdict(), "db_path": str(data), "passphrase_file": str(data / name)}
     (store,) = transfer.directories(node, "")
     create.copy_store(store, t.cast("t.Any", str(second)), 600, changed=False)
-    assert set(contents(second)) == set(dict(checkpoint._walk_files(store))) == set(contents(written / "store"))
+    assert set(contents(second)) == set(dict(checkpoint.walk_files(store))) == set(contents(written / "store"))
     # Backups of earlier versions contain it.
     (second / name).write_text("old secret")
     restore._copy_store(t.cast("t.Any", str(second)), store, 600)

@@ -130,7 +130,10 @@ def test_a_client_is_stopped_after_its_node_and_answers_before_its_node_starts(m
 def test_without_a_client_only_the_node_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     units = Units(monkeypatch, "chain.service")
     pause.pause("chain", 60, run=units)
-    assert units.done == ["systemctl start chain.service", "stop chain.service"]
+    assert units.done == [
+        "/bin/sh -c systemctl start chain.service && systemctl stop evnode-pause-chain.timer",
+        "stop chain.service",
+    ]
     for _again in range(2):
         pause.resume("chain", run=units)
     assert units.done.count("start chain.service") == 1

@@ -47,7 +47,7 @@ if sys.argv[1] == "checkpoint":
     store_copy.write_cleanup(store, "/var/lib/evnode-ha/chain")
     os.makedirs(store_copy.server_directory("chain"))
     open(store_copy.server_directory("chain") + "/send", "w").close()
-    print(checkpoint.take([store], 600, directory=store_copy.server_directory("chain")))
+    print(checkpoint.take([store], checkpoint.StopPolicy(600), directory=store_copy.server_directory("chain")))
 else:
     incomplete_copy.clean_up("/var/lib/evnode-ha/chain", "chain")
     if pause.is_paused("chain"):

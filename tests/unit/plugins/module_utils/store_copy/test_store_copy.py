@@ -35,6 +35,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.tr
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import disk
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as run_command
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.copy_stop import StopPolicy
 from tests.unit.plugins.conftest import CHAIN_USER, Commands
 from tests.unit.plugins.module_utils.execution_client.test_client import CLIENT, Units
 
@@ -135,7 +136,7 @@ class Pair:
         """Copy the changed files, with one stop of the node."""
         node = node or Node(self.there)
         try:
-            checkpoint.make([self.source], self._served, limit, run=node)
+            checkpoint.make([self.source], self._served, StopPolicy(limit), run=node)
         finally:
             assert node.runs()
             node(["systemctl", "stop", "--", "chain.service"])
@@ -283,7 +284,7 @@ def test_node_and_client_are_copied_with_one_stop(pair: Pair, monkeypatch: pytes
     client.mkdir()
     (client / "mdbx.dat").write_bytes(b"state")
     units = Units(monkeypatch, "chain.service", CLIENT.service)
-    checkpoint.make([pair.source, Directory("reth", str(client), USER, GROUP)], 0, 60, CLIENT, run=units)
+    checkpoint.make([pair.source, Directory("reth", str(client), USER, GROUP)], 0, StopPolicy(60), CLIENT, run=units)
     stops = ["stop chain.service", "stop reth.service"]
     ends = ["stop evnode-pause-chain.timer", "stop evnode-pause-chain.service"]
     assert units.done[1:] == [*stops, "start reth.service", "start chain.service", *ends]
@@ -304,19 +305,19 @@ def test_checkpoint_process_reports_why_it_failed(tmp_path: Path) -> None:
 
     (tmp_path / "run").mkdir()
     (tmp_path / "run/send").touch()
-    store = Directory("chain", str(tmp_path), "no-such-user", GROUP)
+    store = Directory("chain", str(tmp_path), USER, GROUP)
     client = Client("reth", "http://account:password@127.0.0.1:8545")
-    with pytest.raises(StoreError, match="The user no-such-user does not exist on this host"):
-        checkpoint.take([store], 60, client=client, directory=str(tmp_path / "run"), run=run)
+    with pytest.raises(StoreError, match="half of the stop limit of 0 s"):
+        checkpoint.take([store], StopPolicy(0), client=client, directory=str(tmp_path / "run"), run=run)
     assert started and not any("password" in word for word in started)
-    assert sorted(os.listdir(tmp_path / "run")) == ["checkpoint", "send"]
+    assert sorted(os.listdir(tmp_path / "run")) == ["checkpoint", "checkpoint.exit", "send"]
 
 
 @pytest.mark.parametrize(
     ("limit", "free", "message"),
     [
         (60, 0, "checkpoint needs [0-9]+ bytes free at .*, but only 0 are free. The node was not stopped"),
-        (0, 1 << 40, r"keeps changing took .* more than the limit of 0 s, so the node was not stopped"),
+        (0, 1 << 40, r"takes about .* half of the stop limit of 0 s, so the node was not stopped"),
     ],
 )
 def test_node_is_not_stopped_for_a_checkpoint_that_would_fail(

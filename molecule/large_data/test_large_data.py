@@ -1,0 +1,187 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Five members. One execution client has a large file that changes with every block, like reth's database.
+
+LAB_STATE_GIB sets its size. The lab needs three times that much disk space, on a file system without reflinks.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from lab import execution, machine
+from lab.settings import Host, Settings
+from lab.shell import wait_for
+from lab.testkit import history, power
+from lab.testkit.playbook import Controller, PlaybookRun
+
+EXECUTION = "geth"
+SETTINGS = {"evnode_execution_service": execution.UNIT, "evnode_copy_max_stop": 1800}
+SIZE = int(os.environ.get("LAB_STATE_GIB", "4")) << 30
+STATE = f"{execution.HOME}/mdbx.dat"
+# Scaled down, so that this file exceeds the limit as a real database exceeds the default.
+SHORT_LIMIT = ("-e", "evnode_copy_max_stop=1")
+# Writes a counter to both ends of the file, so a copy from a running client has two different values.
+WRITER = f"""\
+import mmap, signal, time
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+with open("{STATE}", "r+b") as file, mmap.mmap(file.fileno(), 0) as state:
+    while not signal.sigtimedwait([signal.SIGTERM], 0.2):
+        counter = b"%020d" % time.time_ns()
+        state[-20:] = counter
+        file.seek(0)
+        file.write(counter)
+        file.flush()
+"""
+WRITER_UNIT = f"""\
+[Unit]
+PartOf={execution.UNIT}.service
+After={execution.UNIT}.service
+[Service]
+ExecStart=/usr/bin/python3 /usr/local/lib/state-writer.py
+[Install]
+WantedBy={execution.UNIT}.service
+"""
+
+
+def shell(host: Host, script: str) -> str:
+    return machine.execute(host, ["sh", "-ec", script], timeout=900).stdout
+
+
+def assert_consistent(host: Host, path: str) -> None:
+    first, last, size = shell(host, f"head -c20 {path}; echo; tail -c20 {path}; echo; stat -c%s {path}").split()
+    assert (first, int(size)) == (last, SIZE) and first.isdigit()
+
+
+def wait_for_all(lab: Settings) -> None:
+    history.wait_for_height(lab, max(history.height(lab, host) or 0 for host in lab.hosts) + 3, timeout=300)
+
+
+def wait_for_cleanup(host: Host) -> None:
+    script = (
+        f"find {execution.HOME} -maxdepth 1 -name .evnode-checkpoint; "
+        "systemctl list-units --all --no-legend 'evnode-checkpoint-*' 'evnode-pause-*'"
+    )
+    wait_for("the removal of checkpoint and timer", lambda: shell(host, script) or None, timeout=120, interval=1)
+
+
+def followers(lab: Settings) -> list[Host]:
+    leader = power.wait_for_leader(lab)
+    return [host for host in lab.hosts[1:] if host != leader]
+
+
+def backup_of(source: Host) -> list[str]:
+    return ["--tags", "backup", "-e", f"evnode_backup_from={source.name}"]
+
+
+def rebuild_of(target: Host, source: Host) -> list[str]:
+    return ["--tags", "rebuild", "-e", f"evnode_rebuild={target.name} evnode_seed_from={source.name}"]
+
+
+@contextlib.contextmanager
+def endless_stop(lab: Settings, controller: Controller, source: Host, arguments: list[str]) -> Iterator[PlaybookRun]:
+    """Start a run whose copy does not finish once node and client have stopped."""
+    slow_copy = f'#!/bin/sh\npgrep -x {execution.UNIT} >/dev/null || exec sleep 3001\nexec /bin/cp "$@"\n'
+    machine.execute(source, ["install", "/dev/stdin", "/usr/local/bin/cp"], stdin=slow_copy)
+    with controller.start("interrupted", arguments) as run:
+
+        def running() -> str | None:
+            assert not run.has_exited(), run.wait().errors()
+            return None if shell(source, "pgrep -fx 'sleep 3001' || true") else "it runs"
+
+        try:
+            wait_for("the stop of the source", running, timeout=600, interval=1)
+        finally:
+            shell(source, "rm /usr/local/bin/cp")
+        assert history.height(lab, source) is None
+        yield run
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Settings, controller: Controller) -> Settings:
+    outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
+    assert outcome.code == 0, outcome.errors()
+    return lab
+
+
+class TestLargeFile:
+    @pytest.fixture(scope="class")
+    def source(self, cluster: Settings) -> Iterator[Host]:
+        host = followers(cluster)[-1]
+        machine.execute(host, ["tee", "/usr/local/lib/state-writer.py"], stdin=WRITER)
+        machine.execute(host, ["tee", "/etc/systemd/system/state-writer.service"], stdin=WRITER_UNIT)
+        shell(host, f"yes | head -c {SIZE} > {STATE}; chown {execution.USER}: {STATE}")
+        shell(host, "systemctl enable --quiet --now state-writer")
+        yield host
+        shell(host, "systemctl disable --quiet --now state-writer")
+        for member in cluster.hosts:
+            shell(member, f"rm -rf {STATE} /var/backups/evnode")
+
+    def test_a_backup_needs_a_longer_stop(
+        self, cluster: Settings, controller: Controller, source: Host, note: Callable[[str], None]
+    ) -> None:
+        refused = controller.run("refused", *backup_of(source), *SHORT_LIMIT)
+        assert refused.code != 0 and "set evnode_copy_max_stop: " in refused.text, refused.errors()
+        shell(source, "test ! -e /var/backups/evnode")
+        begin = history.height(cluster, cluster.hosts[0]) or 0
+        outcome = controller.run("backup", *backup_of(source))
+        assert outcome.code == 0, outcome.errors()
+        assert_consistent(source, "/var/backups/evnode/*/client/mdbx.dat")
+        shell(source, "rm -r /var/backups/evnode")
+        gap = history.max_block_gap_s(cluster, cluster.hosts[0], begin)
+        estimate = re.findall(r"stops the node for (about \d+ s)", outcome.text)[0]
+        note(f"backup: {outcome.seconds:.0f} s, estimated stop {estimate}, longest block interval {gap:.1f} s")
+
+    def test_a_rebuild_needs_a_confirmation_only_for_downtime(
+        self, cluster: Settings, controller: Controller, source: Host, note: Callable[[str], None]
+    ) -> None:
+        target, other = [host for host in followers(cluster) if host != source][:2]
+        shell(other, f"systemctl stop {cluster.layout.unit}")
+        refused = controller.run("refused", *rebuild_of(target, source), *SHORT_LIMIT)
+        shell(other, f"systemctl start {cluster.layout.unit}")
+        assert refused.code != 0 and "-e evnode_copy_accept_downtime=" in refused.text, refused.errors()
+        assert refused.count("changed") == 0
+        wait_for_all(cluster)
+        begin = history.height(cluster, cluster.hosts[0]) or 0
+        outcome = controller.run("rebuild", *rebuild_of(target, source))
+        assert outcome.code == 0, outcome.errors()
+        assert_consistent(target, STATE)
+        gap = history.max_block_gap_s(cluster, cluster.hosts[0], begin)
+        note(f"rebuild: {outcome.seconds:.0f} s, longest block interval {gap:.1f} s")
+
+
+def test_the_source_returns_by_itself_when_blocks_stop(
+    cluster: Settings, controller: Controller, note: Callable[[str], None]
+) -> None:
+    source, *lost = followers(cluster)[:3]
+    with endless_stop(cluster, controller, source, backup_of(source)) as run:
+        run.kill()
+    begin = history.height(cluster, cluster.hosts[0]) or 0
+    try:
+        for host in lost:
+            shell(host, f"systemctl stop {cluster.layout.unit}")
+        history.wait_for_height(cluster, begin + 20, [source, cluster.hosts[0]], timeout=180)
+    finally:
+        for host in lost:
+            shell(host, f"systemctl start {cluster.layout.unit}")
+    wait_for_cleanup(source)
+    wait_for_all(cluster)
+    note(f"quorum lost during the stop: downtime {history.max_block_gap_s(cluster, cluster.hosts[0], begin):.1f} s")
+
+
+def test_a_rollback_aborts_the_copy(cluster: Settings, controller: Controller) -> None:
+    source, target = followers(cluster)[:2]
+    with endless_stop(cluster, controller, source, rebuild_of(target, source)) as run:
+        outcome = controller.run("rollback", "--tags", "rollback")
+        assert outcome.code == 0, outcome.errors()
+        assert "stopped before the checkpoint was complete" in run.wait().text
+    wait_for_cleanup(source)
+    history.wait_for_height(cluster, (history.height(cluster, cluster.hosts[0]) or 0) + 3, [source], timeout=180)
+    assert history.find_double_signing(cluster) == []

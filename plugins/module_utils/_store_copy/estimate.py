@@ -1,0 +1,101 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Estimate the stop and the disk space that a checkpoint needs, before anything is copied."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import math
+import os
+import time
+import typing as t
+
+from .._system import disk
+from .._system.as_account import as_account
+from .._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
+from .archive import Directory, StoreError
+from .checkpoint import require_short_copy, walk_files
+
+if t.TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+# Files that have changed within this time are assumed to change with every block.
+_CHANGING_S = 60
+# Less than this is copied in time on any disk, so the node is spared the measurement.
+_MEASURE_FROM_BYTES = 1 << 30
+_SAMPLES, _SAMPLE_BYTES = 4, 64 << 20
+_TIMEOUT_S = 600
+
+
+class Estimate(t.NamedTuple):
+    """The size of a store, and the size and copy time of its checkpoint. With reflinks, these two are 0."""
+
+    total_bytes: int
+    checkpoint_bytes: int
+    copy_s: float
+
+
+def check_source(stores: Sequence[Directory], stop: StopPolicy) -> list[Estimate]:
+    """Return the estimate for each store. Raises StoreError if the checkpoint would take too long, or would not fit."""
+    since = time.time_ns() - int(max(_CHANGING_S, 2 * stop.block_interval_s) * 1e9)
+    estimates = [
+        Estimate(*as_account(store.account, functools.partial(_estimate, store, since), limit=_TIMEOUT_S))
+        for store in stores
+    ]
+    _require_space({store.path: estimate.checkpoint_bytes for store, estimate in zip(stores, estimates)})
+    require_short_copy(sum(estimate.copy_s for estimate in estimates), stop)
+    return estimates
+
+
+def check_target(client: Directory, size: int) -> None:
+    """Raise StoreError unless ``size`` bytes fit in place of an execution client's present data."""
+    present = as_account(client.account, lambda: _total_bytes(client), limit=_TIMEOUT_S)
+    _require_space({client.path: size - present})
+
+
+def describe(estimates: Sequence[Estimate], stop: StopPolicy) -> str:
+    total, checkpoint, copy_s = map(sum, zip(*estimates))
+    consequence = "No block is produced meanwhile." if stop.causes_downtime else "Block production continues."
+    return (
+        f"{total >> 20} MiB to copy. The checkpoint needs {checkpoint >> 20} MiB of disk, and stops the node for about "
+        f"{max(1, math.ceil(copy_s))} s plus its restart (limit: {stop.limit} s). {consequence}"
+    )
+
+
+def _require_space(sizes: Mapping[str, int]) -> None:
+    if shortage := disk.find_shortage({path: size for path, size in sizes.items() if size > 0}):
+        raise StoreError(f"Cannot copy the chain data: {shortage}. No node was stopped. Free some disk space.")
+
+
+def _total_bytes(store: Directory) -> int:
+    return sum(status.st_blocks * 512 for _name, status in walk_files(store))
+
+
+def _estimate(store: Directory, since: int) -> Estimate:
+    changing = {name: status.st_blocks * 512 for name, status in walk_files(store, since)}
+    size = 0 if disk.supports_reflinks(store.path) else sum(changing.values())
+    speed = None
+    # The measurement must not fill the node's disk.
+    if size >= _MEASURE_FROM_BYTES and not disk.find_shortage({store.path: _SAMPLE_BYTES}):
+        speed = _measure_speed(store.path, max(changing, key=changing.__getitem__))
+    return Estimate(_total_bytes(store), size, size / (speed or SLOW_DISK_BYTES_PER_S))
+
+
+def _measure_speed(directory: str, name: str) -> float | None:
+    """Return the bytes per second at which parts of a file are copied to disk, None if that cannot be measured.
+
+    The fastest sample counts: one slow write must not fail a backup, and the checkpoint times a whole copy later.
+    """
+    speeds = []
+    with contextlib.suppress(OSError), open(os.path.join(directory, name), "rb") as source:
+        size = os.fstat(source.fileno()).st_size
+        for number in range(_SAMPLES):
+            with open(os.open(directory, os.O_TMPFILE | os.O_WRONLY, 0o600), "wb") as target:
+                begin = time.monotonic()
+                count = os.sendfile(target.fileno(), source.fileno(), size * number // _SAMPLES, _SAMPLE_BYTES)
+                os.fdatasync(target.fileno())
+                speeds.append(count / (time.monotonic() - begin))
+    return max(speeds, default=None)
