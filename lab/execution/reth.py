@@ -5,6 +5,8 @@
 
 A Python interpreter named ev-reth loads this file as `sitecustomize`, before it looks for a script called `node`. It
 needs geth, `proxy.py` in the same directory, and the standard library.
+
+Where reth differs from geth, it behaves as reth's source describes. That was not compared with a running reth.
 """
 
 from __future__ import annotations
@@ -19,11 +21,15 @@ import socketserver
 import subprocess
 import sys
 import threading
+from http.server import ThreadingHTTPServer
 from typing import Any
 
 _GETH = "/usr/bin/geth"
 _ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
 """Internal ports of geth, which only this wrapper connects to."""
+_BUILD_ON_ANCESTOR = "engine.always-process-payload-attributes-on-canonical-head"
+_UNWIND = "engine.allow-unwind-canonical-header"
+_MINIMAL_DISTANCE = "10064"
 
 
 def flags(arguments: list[str]) -> dict[str, str]:
@@ -59,14 +65,64 @@ def serve_p2p(port: int) -> None:
     threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
+class RethApi:
+    """Wraps the translator of `proxy.py` with the responses in which reth differs. `fault` is that file's error."""
+
+    def __init__(self, options: dict[str, str], translator: Any, fault: type[Exception]) -> None:
+        self._options, self._translator, self._fault = options, translator, fault
+
+    def handle(self, method: str, params: list[Any], headers: dict[str, str]) -> Any:
+        if method.startswith("web3_") and not {"web3", "all"} & {*self._options.get("http.api", "web3").split(",")}:
+            raise self._fault({"code": -32601, "message": "Method not found"})
+        if method == "eth_getBlockByNumber" and self._is_pruned(params[0]):
+            raise self._fault({"code": 4444, "message": "pruned history unavailable"})
+        if method.startswith("engine_forkchoiceUpdated"):
+            needed = {_BUILD_ON_ANCESTOR} if any(params[1:]) else {_BUILD_ON_ANCESTOR, _UNWIND}
+            head = params[0]["headBlockHash"]
+            if not needed <= self._options.keys() and self._is_ancestor(head):
+                return {"payloadStatus": {"status": "VALID", "latestValidHash": head}, "payloadId": None}
+        return self._translator.handle(method, params, headers)
+
+    def _height(self) -> int:
+        return int(self._translator.eth.call("eth_blockNumber"), 16)
+
+    def _is_pruned(self, number: str) -> bool:
+        distance = self._options.get("prune.bodies.distance", _MINIMAL_DISTANCE if "minimal" in self._options else "")
+        return bool(distance) and number.startswith("0x") and int(number, 16) < self._height() - int(distance)
+
+    def _is_ancestor(self, block_hash: str) -> bool:
+        block = self._translator.eth.call("eth_getBlockByHash", block_hash, False)
+        if not block or int(block["number"], 16) >= self._height():
+            return False
+        return bool(self._translator.eth.call("eth_getBlockByNumber", block["number"], False)["hash"] == block_hash)
+
+
+def initialize(data: str, chain: str) -> None:
+    """Write the genesis to an empty data directory. A `light:` file has no state, so it needs an initialized one."""
+    if not os.path.isfile(chain.removeprefix("light:")):
+        raise SystemExit(f"Error: the chain file {chain} does not exist")
+    if not os.path.exists(f"{data}/geth/chaindata"):
+        if chain.startswith("light:"):
+            raise SystemExit(f"Error: {chain} cannot initialize {data}")
+        subprocess.run([_GETH, "--datadir", data, "init", chain], check=True)
+
+
+def serve(options: dict[str, str]) -> None:
+    """Serve the JSON-RPC and the Engine API in threads."""
+    proxy = importlib.import_module("proxy")  # only importable inside the image
+    eth, engine = proxy.Geth(_ETH_PORT), proxy.Geth(_ENGINE_PORT)
+    api = RethApi(options, proxy.Translator(eth, engine), proxy.RpcFault)
+    for name, port, backend in (("http", "8545", eth), ("authrpc", "8551", engine)):
+        address = options.get(f"{name}.addr", "127.0.0.1"), int(options.get(f"{name}.port", port))
+        server = ThreadingHTTPServer(address, proxy.handler(api, backend))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
 def run(options: dict[str, str]) -> int:
     """Run as an execution client until SIGTERM, and exit after geth has exited."""
-    proxy = importlib.import_module("proxy")  # only importable inside the image
-
     data, secret = options["datadir"], options["authrpc.jwtsecret"]
-    if not os.path.exists(f"{data}/geth/chaindata"):
-        subprocess.run([_GETH, "--datadir", data, "init", options["chain"]], check=True)
-    key, settings = f"{data}/discovery-secret", f"{data}/geth.toml"
+    initialize(data, options["chain"])
+    key, settings = options.get("p2p-secret-key", f"{data}/discovery-secret"), f"{data}/geth.toml"
     if not os.path.exists(key):
         with open(key, "w", encoding="ascii") as file:
             file.write(os.urandom(32).hex())
@@ -83,11 +139,9 @@ def run(options: dict[str, str]) -> int:
     ]
     with open(f"{data}/lock", "w", encoding="ascii") as _lock, subprocess.Popen(command) as geth:
         signal.signal(signal.SIGTERM, lambda *_signal: geth.terminate())
-        ports = int(options.get("http.port", "8545")), int(options.get("authrpc.port", "8551"))
-        addresses = options.get("http.addr", "127.0.0.1"), options.get("authrpc.addr", "127.0.0.1")
+        serve(options)
         metrics, _colon, metrics_port = options.get("metrics", "127.0.0.1:9001").rpartition(":")
         open_ports: list[Any] = [
-            *proxy.serve(_ETH_PORT, _ENGINE_PORT, *ports, addresses=addresses),
             listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
             listen(metrics, int(metrics_port)),
         ]

@@ -123,7 +123,8 @@ _RETH = """\
       - |
         ev-reth node --chain /chain/genesis.json --datadir /data --metrics 0.0.0.0:9001 --disable-discovery \\
           --authrpc.addr 0.0.0.0 --authrpc.port 8551 --authrpc.jwtsecret /jwt/jwt.hex --http --http.addr 0.0.0.0 \\
-          --http.port 8545 --http.api eth,net,web3,txpool --ws --ws.addr 0.0.0.0 --ws.port 8546 \\
+          --http.port 8545 --http.api eth,net,txpool --p2p-secret-key /data/p2p.key \\
+          --ws --ws.addr 0.0.0.0 --ws.port 8546 \\
           --engine.always-process-payload-attributes-on-canonical-head --log.file.directory /root/logs
     ports: ["9001:9001", "30303:30303", "@eth_port@:8545", "@engine_port@:8551", "8546:8546"]
     volumes:
@@ -140,6 +141,8 @@ def into_compose(lab: Settings) -> None:
 def into_compose_with_reth(lab: Settings) -> None:
     """Run the sequencer in a Compose project with a client that takes reth's flags. Both binaries need their image."""
     machine.install_binary(lab.hosts[0], _build_dynamic_node(lab), "/root/evnode")
+    # Real genesis files are larger than the 4 MiB that a secret file may have.
+    machine.execute(lab.hosts[0], ["sh", "-c", f"printf '%5000000s' '' >> {execution.HOME}/genesis.json"])
     _into_project(lab, _RETH, (execution.ETH_PORT, execution.ENGINE_PORT), _IMAGE + _NODE)
 
 
