@@ -259,7 +259,7 @@ def _changed_bytes(store: Directory, since: int) -> int:
     return sum(status.st_blocks * 512 for _name, status in walk_files(store, since))
 
 
-def _missing_bytes(store: Directory, since: int) -> int:
+def missing_bytes(store: Directory, since: int) -> int:
     """Return by how much the checkpoint grows. A file's new copy takes the place of its earlier one."""
     copies = store._replace(path=os.path.join(store.path, CHECKPOINT_DIR, "files"))
     blocks = {name: status.st_blocks for name, status in walk_files(copies)}
@@ -268,7 +268,7 @@ def _missing_bytes(store: Directory, since: int) -> int:
 
 def _copy_while_running(store: Directory, since: int, timeout: float) -> float:
     """Copy the changed files, which may change or vanish meanwhile, and return how many seconds that took."""
-    needed = _missing_bytes(store, since) + disk.RESERVED_BYTES
+    needed = missing_bytes(store, since) + disk.RESERVED_BYTES
     free = disk.free_bytes(store.path) or 0
     if needed > free and not disk.supports_reflinks(store.path):
         raise StoreError(

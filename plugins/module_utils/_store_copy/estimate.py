@@ -17,7 +17,7 @@ from .._system import disk
 from .._system.as_account import as_account
 from .._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from .archive import Directory, StoreError
-from .checkpoint import require_short_copy, walk_files
+from .checkpoint import missing_bytes, require_short_copy, walk_files
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -81,7 +81,10 @@ def _estimate(store: Directory, since: int) -> Estimate:
     # The measurement must not fill the node's disk.
     if size >= _MEASURE_FROM_BYTES and not disk.find_shortage({store.path: _SAMPLE_BYTES}):
         speed = _measure_speed(store.path, max(changing, key=changing.__getitem__))
-    return Estimate(_total_bytes(store), size, size / (speed or SLOW_DISK_BYTES_PER_S))
+    # A checkpoint that a power loss has left is removed later, and must not count against the free space.
+    return Estimate(
+        _total_bytes(store), min(size, missing_bytes(store, since)), size / (speed or SLOW_DISK_BYTES_PER_S)
+    )
 
 
 def _measure_speed(directory: str, name: str) -> float | None:

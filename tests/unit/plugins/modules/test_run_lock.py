@@ -72,3 +72,15 @@ def test_refused_run_of_the_same_name_does_not_release_the_lock(lock, run_module
     assert call("second", "present")["failed"]
     assert "failed" not in call("first", "absent")
     assert "failed" not in call("second", "present")
+
+
+def test_only_an_urgent_run_takes_the_lock_and_only_from_a_copy(lock, run_module):
+    def succeeds(run, **options):
+        return "failed" not in run_module(run_lock, {"unit": "ev-node", "run": run, **options})
+
+    assert succeeds("backup") and not succeeds("rollback", urgent=True)
+    assert succeeds("backup", state="interruptible") and not succeeds("restart")
+    assert succeeds("backup", state="exclusive") and not succeeds("rollback", urgent=True)
+    assert succeeds("backup", state="interruptible") and succeeds("rollback", urgent=True)
+    assert not succeeds("outage", urgent=True)
+    assert succeeds("rollback", state="absent") and not succeeds("backup", state="exclusive")
