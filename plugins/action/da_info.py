@@ -17,7 +17,7 @@ from ..module_utils._node.da_client import DaSettings
 from ..module_utils._system.errors import HaError
 from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden
-from ..plugin_utils._config.sources import desired_settings, rollback_settings
+from ..plugin_utils._config.sources import desired_settings, desired_variables, rollback_settings
 from ..plugin_utils._run.run import Run
 
 _RETURNED = ("access", "current_access", "progress", "submission")
@@ -49,7 +49,7 @@ class ActionModule(ActionBase):
 def _probe_arguments(run: Run, name: str, mode: str) -> dict[str, object]:
     chain = run.chain
     settings = rollback_settings(run) if mode == Mode.SINGLE else desired_settings(run, name)
-    da_settings = DaSettings.from_node_settings(settings)
+    da_settings = DaSettings.from_node_settings(settings).with_proxy(desired_variables(run, name))
     arguments: dict[str, object] = {}
     if da_settings.address:  # another check reports a missing address
         arguments["settings"] = base64.b64encode(json.dumps(da_settings._asdict()).encode()).decode()

@@ -17,6 +17,7 @@ import os
 import subprocess
 import typing as t
 
+from .._facts.da import request_unprivileged
 from .._member import incomplete_copy, mode
 from .._member.pause import start_client
 from .._member.store import Store, locate
@@ -27,7 +28,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._operations import binary_export, states
 from .._store_copy import transfer
 from .._system import systemd
-from .._system.as_account import NOBODY, Account, as_account, with_account
+from .._system.as_account import Account, as_account, with_account
 from .._system.files import sha256_file
 from .._system.process import run
 from .._system.procfs import boot_id
@@ -190,9 +191,7 @@ def _scan_da_layer(plan: Plan, namespace: str, start: published.Scan) -> publish
     """Not as root, because the backup chooses the address."""
     account, settings = service_account(plan.node), DaSettings(**plan.da)
     scan = functools.partial(published.scan, settings, namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
-    "".encode("idna")  # load the codec now: the account may be unable to read this Python's library
-    limit = _SCAN_S + 2 * published.BLOB_TIMEOUT_S
-    return published.Scan(*as_account(account if account.uid else NOBODY, scan, limit=limit))
+    return published.Scan(*request_unprivileged(account, scan, _SCAN_S + 2 * published.BLOB_TIMEOUT_S))
 
 
 def start_sequencer(plan: Plan, height: int) -> tuple[bool, int]:

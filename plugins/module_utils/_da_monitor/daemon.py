@@ -15,7 +15,7 @@ import logging
 import time
 import typing as t
 
-from .._member.da_config import read_da_settings
+from .._member.da_config import read_da_settings, read_proxy_variables
 from .._node import da_client
 from .._system import service_names
 from .._system.daemon import VERSION, Watchdog, start_logging
@@ -64,10 +64,12 @@ def main(arguments: t.Sequence[str]) -> int:
     watchdog = Watchdog(_HANG_TIMEOUT_S)
     watchdog.start()
     unit, previous = arguments[0], None
+    variables: dict[str, str | None] = {}
     while True:
         watchdog.heartbeat("DA probe")
+        variables = read_proxy_variables(unit) or variables
         try:
-            access = da_client.probe(read_da_settings(unit))
+            access = da_client.probe(read_da_settings(unit).with_proxy(variables))
         except HaError as exc:
             access = da_client.unchecked(exc.message)
         record(runtime_directory(unit), access)

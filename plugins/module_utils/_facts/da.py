@@ -9,14 +9,16 @@ from __future__ import annotations
 import os
 import typing as t
 
-from .._member.da_config import read_da_settings
+from .._member.da_config import read_da_settings, read_proxy_variables
 from .._node import da_client
 from .._node.da_progress import included_height, read_progress, submitted_height
 from .._node.rpc import NodeClient, RpcError
-from .._system.as_account import NOBODY, as_account
+from .._system.as_account import NOBODY, Account, as_account
 from .._system.errors import HaError
 from .._system.service_account import unit_account
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+
+_T = t.TypeVar("_T")
 
 _NODE_TIMEOUT_S = 10.0
 _NORMAL_LAG_S = 120.0  # the lowest limit of the health check
@@ -42,7 +44,7 @@ def read_da_status(rpc_address: str, member_unit: str | None, *, measures: bool 
 def probe_member(unit: str) -> dict[str, t.Any]:
     """Probe the DA node with the address and token in the configuration of this cluster member."""
     try:
-        return probe_unprivileged(read_da_settings(unit), unit)
+        return probe_unprivileged(read_da_settings(unit).with_proxy(read_proxy_variables(unit)), unit)
     except HaError as exc:
         return da_client.unchecked(exc.message)
 
@@ -57,16 +59,19 @@ def probe_unprivileged(
     """
     if os.geteuid() != 0:
         return da_client.probe(settings, start_height=start_height)
-    "".encode("idna")  # load the codec now: the account may be unable to read this Python's library
     try:
         account = unit_account(unit) if unit else NOBODY
-        return as_account(
-            account if account.uid != 0 else NOBODY,
-            lambda: da_client.probe(settings, start_height=start_height),
-            limit=_PROBE_TIMEOUT_S,
+        return request_unprivileged(
+            account, lambda: da_client.probe(settings, start_height=start_height), _PROBE_TIMEOUT_S
         )
     except (HaError, OSError) as exc:
         return da_client.unchecked(f"the test could not run as the node's account ({exc})")
+
+
+def request_unprivileged(account: Account, requests: t.Callable[[], _T], timeout: float) -> _T:
+    """Send requests to a DA node as the node's account, or as nobody if that is root."""
+    "".encode("idna")  # load the codec now: the account may be unable to read this Python's library
+    return as_account(account if account.uid else NOBODY, requests, limit=timeout)
 
 
 def wait_for_submission(rpc_address: str, timeout: float, clock: Clock = SYSTEM_CLOCK) -> dict[str, t.Any]:

@@ -14,9 +14,12 @@ import json
 import re
 
 from .._node.da_client import DaSettings
+from .._node.egress_proxy import VARIABLES
+from .._system import systemd
 from .._system.errors import HaError
 from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR
+from .._system.procfs import read_variable
 from .._system.trusted_path import TrustedPath, join
 
 _SECTION = re.compile(r"^da:[ \t]*\n((?:[ #].*\n|\n)*)", re.MULTILINE)
@@ -35,6 +38,15 @@ def read_da_settings(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> DaSetti
         return DaSettings.from_node_settings(_parse(section[1]))
     except ValueError:
         raise HaError(f"the section da of {path} is not in the format that the collection writes") from None
+
+
+def read_proxy_variables(unit: str) -> dict[str, str | None]:
+    """Return those of the running node, nothing if it is stopped. Its account cannot read the environment files."""
+    try:
+        pid = int(systemd.show(f"{unit}.service", ["MainPID"]).get("MainPID") or 0)
+    except HaError:
+        return {}
+    return {name: read_variable(pid, name) for name in VARIABLES} if pid else {}
 
 
 def _parse(section: str) -> dict[str, object]:

@@ -21,6 +21,7 @@ from .._system.errors import HaError, printable
 from .._system.host_port import join_address
 from .._system.json_text import parse_json
 from . import http_client
+from .egress_proxy import select_proxy
 from .flags import HIDDEN
 
 OK = "ok"
@@ -58,6 +59,11 @@ class DaSettings(t.NamedTuple):
     signers: Sequence[str] = ()
     fee_granter: str = ""
     key_name: str = ""
+    proxy: str | None = None
+
+    def with_proxy(self, variables: Mapping[str, str | None]) -> DaSettings:
+        """Add the proxy that a node with this environment uses."""
+        return self._replace(proxy=select_proxy(self.address, variables))
 
     @classmethod
     def from_node_settings(cls, settings: Mapping[str, object]) -> DaSettings:
@@ -88,6 +94,15 @@ class _ProbeError(Exception):
         self.result, self.reason = result, reason
 
 
+def _parse_proxy(url: str) -> urllib.parse.SplitResult | None:
+    """Return None for a SOCKS or TLS proxy. These are not supported, so the DA node is tried directly."""
+    with contextlib.suppress(ValueError):  # its message may quote the password
+        parts = urllib.parse.urlsplit(url)
+        if parts.scheme == "http" and parts.hostname and parts.port != 0:
+            return parts
+    return None
+
+
 class _Client:
     def __init__(self, settings: DaSettings, timeout: float | None = None) -> None:
         try:
@@ -100,10 +115,16 @@ class _Client:
         self.node = printable(join_address(url.hostname, port))
         self._token = settings.token
         secrets = [settings.token.strip(), url.username, url.password, url.query, *url.path.split("/")]
+        proxy = None
+        if settings.proxy and (via := _parse_proxy(settings.proxy)):
+            proxy = http_client.Proxy(settings.proxy, tunnels=url.scheme != "http")
+            self.node += f" (through the proxy {printable(join_address(via.hostname or '', via.port or 80))})"
+            secrets += [via.username, via.password]
         self._secrets = sorted((text for text in secrets if text and len(text) >= _MIN_SECRET_LENGTH), key=len)
+        self.is_proxied = proxy is not None
         http_url = url._replace(scheme=_HTTP_SCHEMES[url.scheme]).geturl()
         self._server = http_client.Server(
-            http_url, timeout=timeout or _REQUEST_TIMEOUT_S, total=timeout or _TOTAL_TIMEOUT_S
+            http_url, timeout=timeout or _REQUEST_TIMEOUT_S, total=timeout or _TOTAL_TIMEOUT_S, proxy=proxy
         )
 
     def call(self, method: str, *params: object) -> t.Any:
@@ -111,7 +132,7 @@ class _Client:
         status, body = self._request({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}, {})
         if status in (401, 403):
             raise _ProbeError(TOKEN_REJECTED, f"HTTP {status}")
-        if status in (502, 503, 504):
+        if status in (407, 502, 503, 504):
             raise _ProbeError(UNREACHABLE, f"HTTP {status} from a proxy")
         try:
             reply = parse_json(body)
@@ -173,6 +194,8 @@ def probe(settings: DaSettings, *, start_height: int | None = None) -> dict[str,
     try:
         client = _Client(settings)
         access["node"] = client.node
+        if client.is_proxied:
+            access["is_proxied"] = True
         _identify(client, access)
         if start_height is not None:
             _test_reading(client, start_height, access)

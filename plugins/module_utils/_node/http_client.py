@@ -25,6 +25,7 @@ import urllib.parse
 from collections.abc import Callable, Iterator, Mapping
 
 from .._system.errors import HaError, printable
+from .._system.host_port import join_address
 from .flags import mask_setting as without_secrets
 
 MAX_BYTES = 32 << 20
@@ -51,11 +52,18 @@ class Reply(t.NamedTuple):
     body: bytes
 
 
+class Proxy(t.NamedTuple):
+    """An ``http://`` proxy. With ``tunnels`` it gets a CONNECT request, which TLS and WebSockets need."""
+
+    url: str
+    tunnels: bool
+
+
 class Server:
     """Sends requests to one server. ``timeout`` limits each request, and ``total`` all of them together."""
 
-    def __init__(self, url: str, *, timeout: float, total: float) -> None:
-        self._url, self._timeout, self._total = url, timeout, total
+    def __init__(self, url: str, *, timeout: float, total: float, proxy: Proxy | None = None) -> None:
+        self._url, self._timeout, self._total, self._proxy = url, timeout, total, proxy
         self._deadline = time.monotonic() + total
 
     def request(
@@ -68,7 +76,8 @@ class Server:
         url, seconds = f"{self._url}{path}", self._deadline - time.monotonic()
         if seconds <= 0:
             raise HttpError("timeout", url, f"earlier requests used up the timeout of {self._total:g} s")
-        return request(url, json_body=json_body, timeout=min(times * self._timeout, seconds), headers=headers)
+        timeout = min(times * self._timeout, seconds)
+        return request(url, json_body=json_body, timeout=timeout, headers=headers, proxy=self._proxy)
 
 
 def request(
@@ -79,6 +88,7 @@ def request(
     max_bytes: int = MAX_BYTES,
     headers: Mapping[str, str] | None = None,
     keep: Callable[[socket.socket], None] | None = None,
+    proxy: Proxy | None = None,
 ) -> Reply:
     """Send a GET, or a POST if there is a body, and return the reply. ``timeout`` limits the whole request.
 
@@ -91,11 +101,14 @@ def request(
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError("expected an http or https URL with a host")
         port = parts.port or (443 if parts.scheme == "https" else 80)
-        with _connection(parts.hostname, port, deadline, encrypted=parts.scheme == "https") as sock:
+        with _connection(parts.hostname, port, deadline, proxy, encrypted=parts.scheme == "https") as sock:
             connection = http.client.HTTPConnection(parts.hostname, port)
             connection.sock = t.cast("socket.socket", _Stream(sock, deadline, max_bytes))
             target = urllib.parse.urlunsplit(("", "", parts.path or "/", parts.query, ""))
             all_headers = {"Connection": "keep-alive" if keep else "close", **_authorization(parts), **(headers or {})}
+            if proxy and not proxy.tunnels:
+                target = f"http://{join_address(parts.hostname, port)}{target}"
+                all_headers.update(_proxy_authorization(proxy))
             if json_body is None:
                 connection.request("GET", target, headers=all_headers)
             else:
@@ -162,14 +175,33 @@ def _remaining_s(deadline: float) -> float:
 
 
 @contextlib.contextmanager
-def _connection(host: str, port: int, deadline: float, *, encrypted: bool) -> Iterator[socket.socket]:
-    with _connect(host, port, deadline) as sock:
+def _connection(
+    host: str, port: int, deadline: float, proxy: Proxy | None, *, encrypted: bool
+) -> Iterator[socket.socket]:
+    via = urllib.parse.urlsplit(proxy.url) if proxy else None
+    first_hop = (via.hostname or "", via.port or 80) if via else (host, port)
+    with _connect(*first_hop, deadline) as sock:
+        if proxy and proxy.tunnels:
+            _open_tunnel(sock, host, port, proxy, deadline)
         if not encrypted:
             yield sock
             return
         sock.settimeout(_remaining_s(deadline))
         with ssl.create_default_context().wrap_socket(sock, server_hostname=host) as wrapped:
             yield wrapped
+
+
+def _open_tunnel(sock: socket.socket, host: str, port: int, proxy: Proxy, deadline: float) -> None:
+    connection = http.client.HTTPConnection(host, port)
+    connection.sock = t.cast("socket.socket", _Stream(sock, deadline, _CHUNK_BYTES))
+    connection.request("CONNECT", join_address(host, port), headers=_proxy_authorization(proxy))
+    status = connection.getresponse().status
+    if status != 200:
+        raise OSError(f"the proxy refused the connection with HTTP {status}")
+
+
+def _proxy_authorization(proxy: Proxy) -> dict[str, str]:
+    return {f"Proxy-{name}": value for name, value in _authorization(urllib.parse.urlsplit(proxy.url)).items()}
 
 
 def _connect(host: str, port: int, deadline: float) -> socket.socket:

@@ -23,6 +23,7 @@ class DaAccess(_DaAccessRequired, total=False):
     """
 
     has_token: bool
+    is_proxied: bool
     network: str
     account: str
     signers: t.Sequence[str]

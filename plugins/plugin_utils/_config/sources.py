@@ -145,6 +145,13 @@ def desired_settings(run: Run, name: str) -> dict[str, object]:
     return desired(original, inputs_of(run, name, original), run.addresses[name]).settings()
 
 
+def desired_variables(run: Run, name: str) -> dict[str, str]:
+    """Return the environment of a member's node. That of a host which has a node may include its own drop-ins."""
+    original, on_disk = original_of(run), readings_of(run).get(name)
+    own = on_disk["variables"] if on_disk and on_disk["mode"] != Mode.ABSENT else original.variables
+    return {**own, **inputs_of(run, name, original).environment}
+
+
 def yaml_to_validate(run: Run, name: str) -> bytes:
     """Return a member's new settings, without the DA token and without an RPC address to connect to."""
     inputs = inventory_inputs(run, name)

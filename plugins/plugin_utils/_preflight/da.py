@@ -174,6 +174,8 @@ def _is_joining(evidence: Evidence, name: str) -> bool:
 
 
 def _connection_state(evidence: Evidence, name: str) -> str | None:
+    if evidence.has_da_proxy(name):
+        return None
     return next((answer["state"] for answer in evidence.ports.get(name) or [] if answer["peer"] == DA), None)
 
 

@@ -131,6 +131,11 @@ class Evidence(t.NamedTuple):
         """The ids of the problems in the sequencer's profile."""
         return {finding.id for finding in findings_of(self.sequencer)}
 
+    def has_da_proxy(self, name: str) -> bool:
+        """Return whether a member reaches its DA node through a proxy, so that a direct connection proves nothing."""
+        access = self.da[name].get("access") if name in self.da else None
+        return bool(access and access.get("is_proxied"))
+
     def node_port(self, name: str) -> int | None:
         """Return the sequencer's ``p2p`` or ``rpc`` port, None if it is unknown."""
         return self.sequencer["ports"][name] if self.sequencer else None

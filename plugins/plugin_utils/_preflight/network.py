@@ -161,7 +161,8 @@ def check_port_probes(evidence: Evidence) -> Iterator[Finding]:
         for answer in answers or []:
             target = str(answer["peer"])
             if target == DA:
-                yield _check_da_port(evidence, name, answer)
+                if not evidence.has_da_proxy(name):
+                    yield _check_da_port(evidence, name, answer)
             elif target in targets and _is_reached(evidence, name, answer):
                 pair, port = f"{name} -> {target}", answer["port"]
                 yield PORT_REACHED(pair, f"a connection to port {port}", str(answer["state"]))

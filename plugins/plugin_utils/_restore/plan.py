@@ -26,7 +26,7 @@ from ...module_utils._system.json_text import parse_json
 from ...module_utils._system.paths import CONFIG_DIR, MARK
 from ...module_utils._types.profile import Profile
 from .._config import effective, member_files, signer_file
-from .._config.backup_config import GENESIS, SIGNER, VARIABLES, file_names
+from .._config.backup_config import GENESIS, SIGNER, VARIABLES, file_names, variable_files
 from .._config.desired import carried_overrides
 from .._config.original import Original, without_generated
 from .._config.secret_files import SecretFile, secret_files
@@ -75,6 +75,7 @@ def build_restore(run: Run, source: Source) -> Restore:
     node["application_flags"] = flags.parse(single.arguments).application
     variables = unit_file.parse_environment_file(contents.get(VARIABLES, b"").decode("utf-8", "replace"))
     node["environment"] = list(variables)
+    da = DaSettings.from_node_settings(settings).with_proxy({**_unit_variables(node, contents), **single.environment})
     files = _secret_files(node, contents, is_backup=bool(source.backup_id))
     files += [file for mode, snapshot in modes.items() for file in _mode_files(node, mode, snapshot)]
 
@@ -96,12 +97,17 @@ def build_restore(run: Run, source: Source) -> Restore:
         old_members=effective.raft_members(old_settings, _MAX_MEMBERS),
         client=_execution_client(run, node),
         client_kind=manifest.get("execution_client"),
-        da=DaSettings.from_node_settings(settings)._asdict(),
+        da=da._asdict(),
         full_nodes=run.settings.get("evnode_restore_full_nodes"),
         timeout=run.settings.get("evnode_health_timeout") + node["longest_interval_s"],
         copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
     )
     return Restore(plan, files, _root_paths(source, overrides), signer_address)
+
+
+def _unit_variables(node: Profile, contents: Mapping[str, bytes]) -> dict[str, str]:
+    texts = [contents.get(name, b"").decode("utf-8", "replace") for name in variable_files(node)]
+    return {name: value for text in texts for name, value in unit_file.parse_environment_file(text).items()}
 
 
 def _refuse_changed_backup(run: Run, source: Source, given: Collection[str]) -> None:

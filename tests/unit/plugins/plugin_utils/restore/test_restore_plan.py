@@ -324,3 +324,10 @@ def test_a_variable_cannot_move_the_store(build: t.Callable[..., Restore]) -> No
 def test_a_path_that_ansible_would_expand_is_refused_with_its_reason(build: t.Callable[..., Restore]) -> None:
     with pytest.raises(BackupError, match=r"node.passphrase_file .* contains '\$'"):
         build({"passphrase_file": f"{HOME}/pa$$"})
+
+
+def test_the_da_layer_is_read_through_the_nodes_proxy(build: t.Callable[..., Restore]) -> None:
+    node = dict.fromkeys(("environment_files", "member_environment_files"), ("/etc/node",))
+    overrides = {"da.auth_token": "token", "da.address": "https://da.invalid"}
+    restore = build(node, secrets={"etc-node": b"HTTPS_PROXY=127.0.0.1:3128\n"}, evnode_config_overrides=overrides)
+    assert restore.plan.da["proxy"] == "http://127.0.0.1:3128"
