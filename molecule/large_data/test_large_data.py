@@ -25,7 +25,7 @@ from lab.testkit.playbook import Controller, PlaybookRun
 EXECUTION = "geth"
 SETTINGS = {"evnode_execution_service": execution.UNIT, "evnode_copy_max_stop": 1800}
 SIZE = int(os.environ.get("LAB_STATE_GIB", "4")) << 30
-STATE = f"{execution.HOME}/mdbx.dat"
+STATE = f"{execution.HOME}/geth/mdbx.dat"
 # Scaled down, so that this file exceeds the limit as a real database exceeds the default.
 SHORT_LIMIT = ("-e", "evnode_copy_max_stop=1")
 # Writes a counter to both ends of the file, so a copy from a running client has two different values.
@@ -60,13 +60,19 @@ def assert_consistent(host: Host, path: str) -> None:
     assert (first, int(size)) == (last, SIZE) and first.isdigit()
 
 
+def last_stop_s(lab: Settings, host: Host) -> float:
+    query = f"systemctl show {lab.layout.unit} --value -p Active"
+    stopped, started = (int(shell(host, f"{query}{edge}TimestampMonotonic")) for edge in ("Exit", "Enter"))
+    return (started - stopped) / 1e6
+
+
 def wait_for_all(lab: Settings) -> None:
     history.wait_for_height(lab, max(history.height(lab, host) or 0 for host in lab.hosts) + 3, timeout=300)
 
 
 def wait_for_cleanup(host: Host) -> None:
     script = (
-        f"find {execution.HOME} -maxdepth 1 -name .evnode-checkpoint; "
+        f"find {execution.HOME} -maxdepth 2 -name .evnode-checkpoint; "
         "systemctl list-units --all --no-legend 'evnode-checkpoint-*' 'evnode-pause-*'"
     )
     wait_for("the removal of checkpoint and timer", lambda: shell(host, script) or None, timeout=120, interval=1)
@@ -111,19 +117,20 @@ def cluster(lab: Settings, controller: Controller) -> Settings:
     return lab
 
 
-class TestLargeFile:
-    @pytest.fixture(scope="class")
-    def source(self, cluster: Settings) -> Iterator[Host]:
-        host = followers(cluster)[-1]
-        machine.execute(host, ["tee", "/usr/local/lib/state-writer.py"], stdin=WRITER)
-        machine.execute(host, ["tee", "/etc/systemd/system/state-writer.service"], stdin=WRITER_UNIT)
-        shell(host, f"yes | head -c {SIZE} > {STATE}; chown {execution.USER}: {STATE}")
-        shell(host, "systemctl enable --quiet --now state-writer")
-        yield host
-        shell(host, "systemctl disable --quiet --now state-writer")
-        for member in cluster.hosts:
-            shell(member, f"rm -rf {STATE} /var/backups/evnode")
+@pytest.fixture(scope="class")
+def source(cluster: Settings) -> Iterator[Host]:
+    host = followers(cluster)[-1]
+    machine.execute(host, ["tee", "/usr/local/lib/state-writer.py"], stdin=WRITER)
+    machine.execute(host, ["tee", "/etc/systemd/system/state-writer.service"], stdin=WRITER_UNIT)
+    shell(host, f"yes | head -c {SIZE} > {STATE}; chown {execution.USER}: {STATE}")
+    shell(host, "systemctl enable --quiet --now state-writer")
+    yield host
+    shell(host, "systemctl disable --quiet --now state-writer")
+    for member in cluster.hosts:
+        shell(member, f"rm -rf {STATE} /var/backups/evnode")
 
+
+class TestLargeFile:
     def test_a_backup_needs_a_longer_stop(
         self, cluster: Settings, controller: Controller, source: Host, note: Callable[[str], None]
     ) -> None:
@@ -137,11 +144,10 @@ class TestLargeFile:
         shell(source, "rm -r /var/backups/evnode")
         gap = history.max_block_gap_s(cluster, cluster.hosts[0], begin)
         estimate = re.findall(r"stops the node for (about \d+ s)", outcome.text)[0]
-        note(f"backup: {outcome.seconds:.0f} s, estimated stop {estimate}, longest block interval {gap:.1f} s")
+        stop = f"{last_stop_s(cluster, source):.0f} s (estimate: {estimate})"
+        note(f"backup: {outcome.seconds:.0f} s, stop {stop}, longest block interval {gap:.1f} s")
 
-    def test_a_rebuild_needs_a_confirmation_only_for_downtime(
-        self, cluster: Settings, controller: Controller, source: Host, note: Callable[[str], None]
-    ) -> None:
+    def test_downtime_needs_a_confirmation(self, cluster: Settings, controller: Controller, source: Host) -> None:
         target, other = [host for host in followers(cluster) if host != source][:2]
         shell(other, f"systemctl stop {cluster.layout.unit}")
         refused = controller.run("refused", *rebuild_of(target, source), *SHORT_LIMIT)
@@ -149,12 +155,18 @@ class TestLargeFile:
         assert refused.code != 0 and "-e evnode_copy_accept_downtime=" in refused.text, refused.errors()
         assert refused.count("changed") == 0
         wait_for_all(cluster)
+
+    def test_a_rebuild_copies_the_file(
+        self, cluster: Settings, controller: Controller, source: Host, note: Callable[[str], None]
+    ) -> None:
+        target = next(host for host in followers(cluster) if host != source)
         begin = history.height(cluster, cluster.hosts[0]) or 0
         outcome = controller.run("rebuild", *rebuild_of(target, source))
         assert outcome.code == 0, outcome.errors()
         assert_consistent(target, STATE)
         gap = history.max_block_gap_s(cluster, cluster.hosts[0], begin)
-        note(f"rebuild: {outcome.seconds:.0f} s, longest block interval {gap:.1f} s")
+        stop_s = last_stop_s(cluster, source)
+        note(f"rebuild: {outcome.seconds:.0f} s, stop {stop_s:.0f} s, longest block interval {gap:.1f} s")
 
 
 def test_the_source_returns_by_itself_when_blocks_stop(

@@ -29,6 +29,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.tr
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import run as run_command
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.copy_stop import StopPolicy
 from tests.unit.plugins.module_utils.store_copy.test_store_copy import Node
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can start a server as another account")
@@ -112,7 +113,7 @@ def test_reader_gets_the_store_and_then_its_changes(share: Share, target_dir: Pa
     served = time.time_ns()
     (share.store / "chain/000002.sst").write_text("two")
     node = Node(share.store)
-    checkpoint.make([share.directory._replace(unit="chain")], served, 60, run=node)
+    checkpoint.make([share.directory._replace(unit="chain")], served, StopPolicy(60), run=node)
     node(["systemctl", "stop", "--", "chain.service"])
     share.copy(target_dir, changed=True)
     assert {"000001.sst", "000002.sst"} < {path.name for path in (target_dir / "chain").iterdir()}

@@ -59,7 +59,9 @@ def test_every_step_of_a_copy_is_a_trigger() -> None:
     path = CHECKOUT / "roles/data_sync/tasks/copy.yml"
     checked, *steps = (line.partition("- name: ")[2] for line in path.read_text().splitlines() if "- name: " in line)
     assert checked.startswith("Check ")
-    assert [trigger.event for trigger in COPYING] == [step for step in steps if step != "Copy the block store"]
+    # The run lock is marked only in a cluster, and these faults interrupt a migration.
+    others = ("Copy the block store", "Show ", "Let a rollback ", "Check that this run still holds the run lock")
+    assert [trigger.event for trigger in COPYING] == [step for step in steps if not step.startswith(others)]
 
 
 def test_table_shows_seed_and_violation() -> None:

@@ -39,6 +39,15 @@ def test_a_stopped_follower_gets_a_new_copy_and_a_running_one_does_not(tmp_path:
     assert [call.host for call in run.of("store_copy", "completed")] == ["node-3"]
 
 
+def test_a_copy_in_a_cluster_can_be_interrupted(tmp_path: Path) -> None:
+    hosts = members("copy", {"mode": "absent"}, {"mode": "absent"})
+    hosts["node-1"]["discovery_chain"].update(state="replace", run="run-1")
+    answers = {"store_copy": {"public_key": "k", "sources": {}, "estimate": ""}, "run_lock": {}}
+    run = run_with_stubs(tmp_path, [role("data_sync", "copy")], hosts, answers)
+    states = [call.arguments["state"] for call in run.calls if call.host == "node-1"]
+    assert states == ["interruptible", "served", "checkpoint", "closed", "exclusive"]
+
+
 @pytest.mark.parametrize(("digest", "code"), [("canonical", 0), ("own", 2)])
 def test_an_unlinked_block_has_to_match_the_sequencers(tmp_path: Path, digest: str, code: int) -> None:
     hosts = members("follow", {"mode": "absent"}, {"mode": "absent"})

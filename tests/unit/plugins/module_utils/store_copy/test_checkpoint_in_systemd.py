@@ -91,6 +91,11 @@ class Sequencer:
         assert blocks == [str(number) for number in range(1, len(blocks) + 1)]
         assert self._table() == self.table
 
+    def has_cleaned_up(self) -> bool:
+        checkpoint = self.store / ".evnode-checkpoint"
+        is_incomplete = checkpoint.exists() and not (checkpoint / ".evnode-names").exists()
+        return not is_incomplete and "evnode-pause" not in self.machine.run("systemctl", "list-units", "--type=timer")
+
     def leftovers(self) -> list[str]:
         """Return what remains after the next run's cleanup."""
         self.machine.run("/usr/bin/python3", "/run.py", "next")
@@ -111,6 +116,8 @@ def test_node_resumes_whenever_its_checkpoint_is_interrupted(private_systemd: Pr
         if step % 2 == 0:
             private_systemd.end()
             private_systemd.boot()
+        else:
+            private_systemd.wait(sequencer.has_cleaned_up, "the host has cancelled the timer and discarded the copy")
         sequencer.assert_produces_again()
         assert sequencer.leftovers() == [], f"step {step}"
         step += 1
