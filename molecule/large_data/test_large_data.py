@@ -143,7 +143,7 @@ class TestLargeFile:
         assert_consistent(source, "/var/backups/evnode/*/client/mdbx.dat")
         shell(source, "rm -r /var/backups/evnode")
         gap = history.max_block_gap_s(cluster, cluster.hosts[0], begin)
-        estimate = re.findall(r"stops the node for (about \d+ s)", outcome.text)[0]
+        estimate = re.findall(r"stops the node for (about \d+ to \d+ s)", outcome.text)[0]
         stop = f"{last_stop_s(cluster, source):.0f} s (estimate: {estimate})"
         note(f"backup: {outcome.seconds:.0f} s, stop {stop}, longest block interval {gap:.1f} s")
 

@@ -188,11 +188,12 @@ def make(
     return seconds
 
 
-def require_short_copy(copy_s: float, stop: StopPolicy) -> None:
+def require_short_copy(copy_s: float, stop: StopPolicy, max_copy_s: float = 0) -> None:
     if not stop.allows(copy_s):
+        remedy = stop.describe_remedy(max(copy_s, max_copy_s))
         raise StoreError(
             f"Copying the files that change with every block takes about {copy_s:.0f} s, more than half of the stop "
-            f"limit of {stop.limit} s, so the node was not stopped. {stop.describe_remedy(copy_s)} On a file system "
+            f"limit of {stop.limit} s, so the node was not stopped. {remedy} On a file system "
             "with reflinks (XFS, Btrfs), this copy takes no time."
         )
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import math
 import os
 import time
 import typing as t
@@ -31,11 +30,15 @@ _TIMEOUT_S = 600
 
 
 class Estimate(t.NamedTuple):
-    """The size of a store, and the size and copy time of its checkpoint. With reflinks, these two are 0."""
+    """The size of a store, and the size and copy time of its checkpoint. With reflinks, these are 0.
+
+    A sample can be several times faster than a long copy, so ``max_copy_s`` assumes a slow disk.
+    """
 
     total_bytes: int
     checkpoint_bytes: int
     copy_s: float
+    max_copy_s: float
 
 
 def check_source(stores: Sequence[Directory], stop: StopPolicy) -> list[Estimate]:
@@ -46,7 +49,8 @@ def check_source(stores: Sequence[Directory], stop: StopPolicy) -> list[Estimate
         for store in stores
     ]
     _require_space({store.path: estimate.checkpoint_bytes for store, estimate in zip(stores, estimates)})
-    require_short_copy(sum(estimate.copy_s for estimate in estimates), stop)
+    total = _add_up(estimates)
+    require_short_copy(total.copy_s, stop, total.max_copy_s)
     return estimates
 
 
@@ -57,12 +61,20 @@ def check_target(client: Directory, size: int) -> None:
 
 
 def describe(estimates: Sequence[Estimate], stop: StopPolicy) -> str:
-    total, checkpoint, copy_s = map(sum, zip(*estimates))
+    total = _add_up(estimates)
     consequence = "No block is produced meanwhile." if stop.causes_downtime else "Block production continues."
-    return (
-        f"{total >> 20} MiB to copy. The checkpoint needs {checkpoint >> 20} MiB of disk, and stops the node for about "
-        f"{max(1, math.ceil(copy_s))} s plus its restart (limit: {stop.limit} s). {consequence}"
+    text = (
+        f"{total.total_bytes >> 20} MiB to copy. The checkpoint needs {total.checkpoint_bytes >> 20} MiB of disk, and "
+        f"stops the node for about {int(total.copy_s)} to {int(total.max_copy_s) + 1} s plus its restart (limit: "
+        f"{stop.limit} s)."
     )
+    if stop.allows(total.max_copy_s):
+        return f"{text} {consequence}"
+    return f"{text} On a slow disk, the run fails after its first pass. {stop.describe_remedy(total.max_copy_s)}"
+
+
+def _add_up(estimates: Sequence[Estimate]) -> Estimate:
+    return Estimate._make(map(sum, zip(*estimates)))
 
 
 def _require_space(sizes: Mapping[str, int]) -> None:
@@ -81,10 +93,10 @@ def _estimate(store: Directory, since: int) -> Estimate:
     # The measurement must not fill the node's disk.
     if size >= _MEASURE_FROM_BYTES and not disk.find_shortage({store.path: _SAMPLE_BYTES}):
         speed = _measure_speed(store.path, max(changing, key=changing.__getitem__))
+    slow_s = size / SLOW_DISK_BYTES_PER_S
+    copy_s = size / speed if speed else slow_s
     # A checkpoint that a power loss has left is removed later, and must not count against the free space.
-    return Estimate(
-        _total_bytes(store), min(size, missing_bytes(store, since)), size / (speed or SLOW_DISK_BYTES_PER_S)
-    )
+    return Estimate(_total_bytes(store), min(size, missing_bytes(store, since)), copy_s, max(copy_s, slow_s))
 
 
 def _measure_speed(directory: str, name: str) -> float | None:

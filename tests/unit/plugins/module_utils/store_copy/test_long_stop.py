@@ -42,7 +42,15 @@ def test_a_refusal_names_a_limit_that_suffices(
         estimate.check_source([store], StopPolicy(180, downtime))
     estimate.check_source([store], StopPolicy(3000, downtime))
     monkeypatch.setattr(disk, "supports_reflinks", lambda _path: True)
-    assert estimate.check_source([store], StopPolicy(180, downtime))[0][1:] == (0, 0)
+    assert estimate.check_source([store], StopPolicy(180, downtime))[0][1:] == (0, 0, 0)
+
+
+def test_a_fast_sample_does_not_hide_a_long_stop(store: Directory, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(estimate, "_estimate", lambda *_store: estimate.Estimate(0, 0, 50, 1000))
+    with pytest.raises(StoreError, match="accept_downtime=3000"):
+        estimate.check_source([store], StopPolicy(60))
+    text = estimate.describe(estimate.check_source([store], StopPolicy(180)), StopPolicy(180))
+    assert "stops the node for about 50 to 1001 s" in text and "accept_downtime=3000" in text
 
 
 def test_a_large_file_needs_its_space_once(store: Directory, monkeypatch: pytest.MonkeyPatch) -> None:
