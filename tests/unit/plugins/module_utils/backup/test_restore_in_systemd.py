@@ -72,7 +72,7 @@ node = {PROFILE!r}
 if sys.argv[1] == "backup":
     job = create.Backup(node, None, "/backups", str(os.getpid()), 600)
     create.copy_live(job)
-    create.add_checkpoint(job)
+    create.add_checkpoint(job, create.checkpoint.StopPolicy(60))
     create.finish(job, {{}}, {{}})
 elif sys.argv[1] == "discover":
     from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
