@@ -18,7 +18,7 @@ from ..module_utils._system.paths import CONFIG_DIR, MODE_FILES
 from ..module_utils._types.backup import Manifest
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config import backup_config, node_yaml
-from ..plugin_utils._config.secret_files import sources
+from ..plugin_utils._config.secret_files import root_paths, sources
 from ..plugin_utils._run.run import Run
 
 _T = t.TypeVar("_T")
@@ -58,7 +58,13 @@ class ActionModule(ActionBase):
         profile, with_secrets = run.profiles[name], bool(run.settings.get("evnode_backup_secrets"))
         mode_files = {f"{CONFIG_DIR}/{profile['unit']}/raft/{file}": file for file in MODE_FILES}
         names = {**dict(zip(sources(profile), backup_config.file_names(profile).values(), strict=True)), **mode_files}
-        request = {"state": "read", "paths": list(names), "user": profile["user"], "group": profile["group"]}
+        request = {
+            "state": "read",
+            "paths": list(names),
+            "root_paths": root_paths(profile),
+            "user": profile["user"],
+            "group": profile["group"],
+        }
         read = call(self, "secret_files", request, variables)["files"]
         contents = {names[file["path"]]: base64.b64decode(file["content"]) for file in read if file["present"]}
         if profile["environment"]:

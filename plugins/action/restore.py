@@ -25,7 +25,7 @@ from ..module_utils._types.backup import Sync
 from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden, send
 from ..plugin_utils._config.backup_config import file_names
-from ..plugin_utils._config.secret_files import sources
+from ..plugin_utils._config.secret_files import root_paths, sources
 from ..plugin_utils._output import live
 from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._restore import gate
@@ -146,8 +146,14 @@ class ActionModule(ActionBase):
         raw = call(self, "sequencer_info", {"unit": unit, "overrides": overrides}, self._variables)["raw"]
         home, account = raw["home"], raw["account"]
 
-        def read(paths: Sequence[str], user: str, group: str) -> dict[str, bytes]:
-            request = {"state": "read", "paths": paths, "user": user, "group": group}
+        def read(paths: Sequence[str], *, as_root: Sequence[str]) -> dict[str, bytes]:
+            request = {
+                "state": "read",
+                "paths": paths,
+                "root_paths": as_root,
+                "user": account["user"],
+                "group": account["group"],
+            }
             files = call(self, "secret_files", request, self._variables)["files"]
             return {file["path"]: base64.b64decode(file["content"]) for file in files if file["present"]}
 
@@ -157,7 +163,7 @@ class ActionModule(ActionBase):
                 f"{home} has no manifest.json, so it is not a backup. If it is a member's home, create the service "
                 "account that owns it, and set user in evnode_overrides"
             )
-        yaml = read([copy], account["user"], account["group"]).get(copy)
+        yaml = read([copy], as_root=[]).get(copy)
         if not yaml:
             raise BackupError(
                 f"{home} is neither a backup nor a member's home: it has no manifest.json and no {copy}. Correct "
@@ -166,5 +172,5 @@ class ActionModule(ActionBase):
         source = read_home(raw, yaml, overrides)
         node = source.manifest["node"]
         names = dict(zip(sources(node), file_names(node).values(), strict=True))
-        files = {names[path]: data for path, data in read(list(names), account["user"], account["group"]).items()}
+        files = {names[path]: data for path, data in read(list(names), as_root=root_paths(node)).items()}
         return source._replace(files={**source.files, **files})

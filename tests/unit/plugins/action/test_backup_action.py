@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import json
 import typing as t
+from unittest import mock
 
 import pytest
 
@@ -20,6 +21,7 @@ PROFILE = {
     "user": "chain",
     "group": "chain",
     "binary": "/bin/node",
+    "home": "/srv/n",
     "cluster": 2,
     "signer": {"path": "/srv/n/config/signer.json"},
     "passphrase_file": "/etc/pass",
@@ -75,6 +77,14 @@ def test_requested_secrets_are_in_their_own_directory_only() -> None:
     assert "SECRET" not in json.dumps([manifest, others, result]) and "files" not in str(result)
     for secret in ("key", "passphrase", "flag", "token", "url", "variable"):
         assert f"SECRET-{secret}" in json.dumps(files)
+
+
+def test_root_reads_no_secret_in_the_home() -> None:
+    with mock.patch.object(backup, "call", wraps=backup.call) as call:
+        finish(secrets=True)
+    (request,) = [each.args[2] for each in call.call_args_list if each.args[1] == "secret_files"]
+    assert "/srv/n/config/signer.json" in request["paths"]
+    assert request["root_paths"] == ["/etc/pass"]
 
 
 @pytest.mark.parametrize("value", ["https://da.invalid/v1/SECRET-path", "id:SECRET-variable"])

@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""When a restore stops waiting for the node to catch up."""
+"""When a restore stops waiting for the node to catch up, and which files it reads as root."""
 
 from __future__ import annotations
 
 import itertools
+import typing as t
 from unittest import mock
 
 import pytest
@@ -38,3 +39,28 @@ def test_a_stall_without_a_new_restart_is_left_to_the_next_task(monkeypatch: pyt
 def test_a_crash_loop_is_reported_instead_of_missing_peers(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(BackupError, match="keeps crashing at height 5: bad block"):
         catch_up(monkeypatch, [(5, 0), (5, 1), (5, 2)])
+
+
+def test_root_reads_only_the_files_that_the_unit_or_the_inventory_names(monkeypatch: pytest.MonkeyPatch) -> None:
+    node = {
+        "home": "/srv/n",
+        "signer": {"path": "/srv/n/config/signer.json"},
+        "passphrase_file": "/etc/pass",
+        "environment_files": ["-/srv/n/env"],
+        "member_environment_files": ["-/etc/evnode-ha/chain/environment/env"],
+    }
+    reads = []
+
+    def call(_action: object, module: str, arguments: dict[str, t.Any], _variables: object) -> dict[str, t.Any]:
+        if module == "sequencer_info":
+            return {"raw": {"home": "/srv/n", "mode": "single", "account": {"uid": 900, "user": "n", "group": "n"}}}
+        reads.append((arguments["paths"], arguments.get("root_paths")))
+        return {"files": [{"path": path, "present": True, "content": "YQ=="} for path in arguments["paths"]]}
+
+    monkeypatch.setattr(restore, "call", call)
+    monkeypatch.setattr(restore, "read_home", lambda *_arguments: restore.Source(None, {"node": node}, b"", [], {}))
+    restore.ActionModule._read_home(mock.Mock(), "chain", {"home": "/srv/n"})
+    assert reads == [
+        (["/srv/n/config/evnode.yaml.backup"], []),
+        (["/srv/n/config/signer.json", "/etc/pass", "/srv/n/env"], ["/etc/pass", "/srv/n/env"]),
+    ]
