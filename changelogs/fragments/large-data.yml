@@ -8,8 +8,3 @@ minor_changes:
   - The DA checks and a restore use the node's ``HTTPS_PROXY``, ``HTTP_PROXY`` and ``NO_PROXY``.
 bugfixes:
   - A checkpoint needs the space of a changing file once instead of twice.
-  - A restore makes the chain data writable, even if the backup's storage has made it read-only.
-security_fixes:
-  - >-
-    A restore refuses a backup that changes the subcommand or the kind of signer. Variables and paths through which a shell or a
-    KMS client could run a command need the operator's confirmation.
