@@ -11,13 +11,15 @@ from __future__ import annotations
 
 import argparse
 import json
+import random
 import statistics
 import subprocess
 import sys
+import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
-from lab import chain, fleet
+from lab import chain, fleet, machine
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings, from_environment
 from lab.testkit import history
@@ -34,7 +36,7 @@ COMMANDS: Mapping[str, Sequence[str]] = {
     "status": ["--tags", "status"],
     "rollback": ["--tags", "rollback"],
 }
-DOWNTIMES = ("pause to the cluster", "pause back")
+BASELINE, CUTOVER, ROLLBACK = DOWNTIMES = ("restart downtime", "cutover downtime", "rollback downtime")
 
 
 def export_tree(revision: str) -> Path:
@@ -49,12 +51,22 @@ def export_tree(revision: str) -> Path:
     return directory
 
 
+def measure_restart(lab: Settings) -> float:
+    """Return the downtime of `systemctl restart` on the single sequencer, at a random point of the block interval."""
+    host = lab.hosts[0]
+    before = chain.wait_for_blocks(lab, host, above=2)
+    time.sleep(random.uniform(0, history.max_block_gap_s(lab, host, before - 1)))
+    machine.execute(host, ["systemctl", "restart", lab.layout.unit])
+    chain.wait_for_blocks(lab, host, above=chain.wait_for_blocks(lab, host, above=before))
+    return history.max_block_gap_s(lab, host, before)
+
+
 def measure(lab: Settings, source: Path, directory: Path) -> dict[str, float]:
     """Time every command on a new chain. Raise LabError if one fails or leaves the chain inconsistent."""
     fleet.down(lab)
     chain.up(lab)
     controller = Controller(lab, directory, cwd=source, collections=source / "collections")
-    first, seconds = lab.hosts[0], {}
+    first, seconds = lab.hosts[0], {BASELINE: measure_restart(lab)}
     for name, arguments in COMMANDS.items():
         before = history.height(lab, first) or 1
         outcome = controller.run(name.replace(" ", "-"), *arguments)
@@ -64,10 +76,10 @@ def measure(lab: Settings, source: Path, directory: Path) -> dict[str, float]:
         if name == "migration":
             receipt = history.receipt(lab, first)
             problems = history.cluster_problems(lab, receipt["n"], receipt["hash"])
-            seconds[DOWNTIMES[0]] = history.max_block_gap_s(lab, lab.hosts[1], before)
+            seconds[CUTOVER] = history.max_block_gap_s(lab, lab.hosts[1], before)
         elif name == "rollback":
             problems = history.single_problems(lab, history.blocks(lab, first, 1, before), cluster=True)
-            seconds[DOWNTIMES[1]] = history.max_block_gap_s(lab, first, before)
+            seconds[ROLLBACK] = history.max_block_gap_s(lab, first, before)
         else:
             problems = []
         if problems:
