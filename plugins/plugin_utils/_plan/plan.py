@@ -24,14 +24,7 @@ from .._preflight.evidence import size
 from .._run.chain import MemberFacts
 from .._run.members import quorum
 from .._run.running_nodes import is_lazy
-from .downtime import (
-    CHECKPOINT,
-    TO_CLUSTER,
-    TO_CLUSTER_UNLOGGED,
-    TO_SINGLE,
-    Downtime,
-    expected_downtime,
-)
+from .downtime import CHECKPOINT, TO_CLUSTER, TO_CLUSTER_UNLOGGED, TO_SINGLE, Downtime, expected_downtime
 
 
 class Choices(t.TypedDict, total=False):

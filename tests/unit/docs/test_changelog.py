@@ -33,10 +33,7 @@ def version_added(path):
 )
 def test_release_announces_its_new_plugins(kind, pattern, release):
     entry_of_release = RELEASES[release]
-    names = [
-        entry["name"]
-        for entry in (entry_of_release["modules"] if kind == "modules" else entry_of_release["plugins"][kind])
-    ]
+    names = [entry["name"] for entry in {**entry_of_release, **entry_of_release.get("plugins", {})}.get(kind, [])]
     added = {path.stem for path in (ROOT / "plugins").glob(pattern) if version_added(path) == release}
     # Some plugins have been removed since.
     assert added <= set(names) and len(names) == len(set(names))
