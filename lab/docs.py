@@ -31,10 +31,17 @@ def checks() -> Iterator[str]:
     rules = sorted(rule for rule in RULES.values() if rule.severities != (OK,))
     for rule in rules:
         anchor = f"[`{rule.id}`](#{rule.id})" if rule.steps else f'<a id="{rule.id}"></a>`{rule.id}`'
-        remedy = as_sentence(rule.remedy)
+        remedy = _name_playbooks(as_sentence(rule.remedy))
         yield f"| {anchor} | {', '.join(rule.severities)} | {remedy} | {rule.why} | {rule.evidence} |\n"
-    yield from (f"\n### {rule.id}\n\n{rule.steps}\n" for rule in rules if rule.steps)
+    yield from (f"\n### {rule.id}\n\n{_name_playbooks(rule.steps)}\n" for rule in rules if rule.steps)
     yield "\n"
+
+
+def _name_playbooks(text: str) -> str:
+    """Remedies are written with tags, and the manual uses the playbooks of the same names."""
+    text = re.sub(r"the playbook (again )?without tags", "`migrate`", text)
+    playbooks = "|".join(path.stem for path in DOCS.parent.glob("playbooks/*.yml"))
+    return re.sub(rf"(`?)--tags ({playbooks})\b\1", r"`\2`", text)
 
 
 def settings() -> Iterator[str]:

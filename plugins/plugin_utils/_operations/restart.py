@@ -172,8 +172,9 @@ def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -
         yield _nothing_to_apply(run)
         return
     reboots = ", rebooting each host" if run.settings.get("evnode_reboot") else ""
+    pace = " one at a time," if len(order) > 1 else ""
     yield (
-        f"Restart {', '.join(order)} one at a time, with {_describe_update(run)}{reboots}. Each restart waits "
+        f"Restart {', '.join(order)}{pace} with {_describe_update(run)}{reboots}. Each restart waits "
         "until the other members are in sync."
     )
     yield from (f"{name}: {reasons[name]}." for name in order)

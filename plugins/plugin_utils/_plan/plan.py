@@ -349,11 +349,11 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
 def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs) -> dict[str, str]:
     """Return how the new members get the chain data, how long the other method would take, and their resources."""
     stored, clients = options["store_bytes"], options["client_bytes"]
-    store_size = f" ({size(float(stored))} each)" if stored else ""
+    store_size = f" ({size(float(stored))} per member)" if stored else ""
     following = f"at least {_duration(full_sync_s(profile))}"
     copying = f"about {_duration(_copy_s(profile, options, joiners))}"
     if options["seed"] == "copy":
-        client_data = f" and the execution client's data ({size(float(clients))} each)" if clients else ""
+        client_data = f" and the execution client's data ({size(float(clients))} per member)" if clients else ""
         rows = {
             "Sync": f"copy the block store{store_size}{client_data}, {copying}",
             "Checkpoint": f"{size(float(options['checkpoint_bytes']))} of disk on "

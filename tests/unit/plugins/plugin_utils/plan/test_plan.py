@@ -207,7 +207,7 @@ def test_plan_describes_what_happens_to_accepted_transactions(profile: t.Any, po
 
 @pytest.mark.parametrize("seed", ["follow", "copy"])
 def test_plan_shows_the_size_of_the_sync(seed: str) -> None:
-    assert "(3 GiB each)" in rows(seed=seed, store_bytes=3 << 30)["Sync"]
+    assert "(3 GiB per member)" in rows(seed=seed, store_bytes=3 << 30)["Sync"]
     assert "each)" not in rows(seed=seed, store_bytes=None)["Sync"]
 
 
