@@ -14,10 +14,10 @@ import os
 import stat
 import typing as t
 
-from .._system import procfs, tree
+from .._system import tree
 from .._system.as_account import is_system_dir
 from .._system.trust import user_name
-from .read import rights_of
+from .read import bypasses_permissions, rights_of
 from .record import AdoptError, OwnData
 
 if t.TYPE_CHECKING:
@@ -25,8 +25,6 @@ if t.TYPE_CHECKING:
 
     from .._facts.origin import Mount, Origin
     from .._system.as_account import Account
-
-_CAP_DAC_OVERRIDE = 1 << 1
 
 
 def require_own_data(origin: Origin, path: str) -> OwnData:
@@ -40,8 +38,7 @@ def require_own_data(origin: Origin, path: str) -> OwnData:
         if is_system_dir(path) and os.lstat(path).st_uid == 0:
             raise AdoptError(f"{path} cannot be adopted, because it is a system directory. Use a dedicated volume")
     account = rights_of(origin.process.pid)
-    capabilities = int(procfs.status(origin.process.pid).get("CapEff") or "0", 16)
-    if account.uid != 0 or not capabilities & _CAP_DAC_OVERRIDE:
+    if not bypasses_permissions(origin.process.pid):
         for entry in tree.walk(path):
             if not _has_access(account, entry.status):
                 raise AdoptError(

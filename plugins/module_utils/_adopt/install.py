@@ -19,6 +19,7 @@ import typing as t
 
 from .._facts.origin import read as read_origin
 from .._facts.wrapper import node_variables
+from .._member.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
 from .._system import bundled_libraries, disk, files, image_root, open_files, systemd, trust
 from .._system.accounts import create_account
 from .._system.as_account import Account, account
@@ -27,11 +28,12 @@ from .._system.errors import HaError, printable
 from .._system.paths import UNITS
 from .._system.procfs import PROC, children_of, walk_process_tree
 from .._system.trusted_path import TrustedPath, join, parent, require_trusted
+from .._system.unit_file import ARGUMENTS_VARIABLE
 from .._system.unit_writer import environment_file
 from . import home as adopt_home
 from . import old_process, unit_files
 from .data_directory import require_own_data
-from .read import old_file, rights_of
+from .read import has_host_root, old_file, rights_of
 from .record import AdoptError, Home, OldProcess, ProcessId, load
 
 if t.TYPE_CHECKING:
@@ -42,6 +44,8 @@ if t.TYPE_CHECKING:
 
 # Output of ``version`` for a node that was built without a version.
 _NO_VERSION = ("git SHA not set", "version not set")
+# In a file of root, these would be trusted, and would replace the paths and arguments that the plan has checked.
+_RESERVED_VARIABLES = ("DB_PATH", ARGUMENTS_VARIABLE, FLAGS_VARIABLE, VERSION_VARIABLE)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -91,6 +95,12 @@ def check(plan: ProcessPlan, record_dir: TrustedPath, *, run: Runner) -> tuple[O
     origin = read_origin(plan.pid, run=run)
     if origin is None or origin.process.started != plan.started:
         raise AdoptError("The process that the plan was made for has exited. Run the playbook again")
+    # Its paths would be taken for those of the host, and a rollback would run its command line there.
+    if origin.container is None and not has_host_root(plan.pid):
+        raise AdoptError(
+            f"Process {plan.pid} has its own root directory, but is not in a Docker or Podman container. Write the "
+            "unit manually: see docs/reference/checks.md#no-unit"
+        )
     for path in filter(None, (plan.home, plan.root or plan.program)):
         exposed = trust.exposure(os.path.dirname(path), None)
         if exposed:
@@ -345,8 +355,8 @@ def assignments(origin: Origin, plan: ProcessPlan, secrets: Sequence[str], *, ru
     contents.update(_read_required_file(origin, path, run) for path in plan.files)
     texts = {content.decode("utf-8", "replace").strip() for content in contents}
     old_variables = node_variables(origin.process.pid)
-    # The plan has verified the block store's path. In a file of root, this variable would be trusted.
-    old_variables.pop("DB_PATH", None)
+    for name in _RESERVED_VARIABLES:
+        old_variables.pop(name, None)
     kept = {name: value for name, value in old_variables.items() if value.strip() not in texts}
     unreadable = [name for name, value in kept.items() if not _is_utf8(value)]
     if unreadable:

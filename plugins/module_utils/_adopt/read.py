@@ -17,11 +17,9 @@ from .._facts import origin as _origin
 from .._facts import strays
 from .._facts.wrapper import node_variables
 from .._system import procfs, systemd
-from .._system.as_account import Account, read_file, read_inside
+from .._system.as_account import Account, inside, read_file
 from .._system.paths import STATE_DIR
 from .._system.process import run as _run
-from .._system.procfs import PROC
-from .._system.trusted_path import join
 from . import compose
 from .client_read import read_client
 from .network import ENGINES, containers_mounting, dependents, is_generated, read_network
@@ -33,6 +31,7 @@ if t.TYPE_CHECKING:
 
 # Error messages of different Docker versions for a file that is missing in a container.
 _MISSING = ("no such file", "could not find", "no such container:path")
+_CAP_DAC_OVERRIDE = 1 << 1
 
 
 def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
@@ -84,19 +83,19 @@ def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
 def old_file(origin: Origin, path: str, *, run: Runner = _run) -> bytes | None:
     """Return the content of a file that a node reads, or None if it does not exist.
 
-    The container engine follows links only inside the container. For other processes, the file is read with their
-    privileges, below their root directory.
+    The process chooses the path, so the file is read with its privileges, below its root directory. Docker follows
+    links only inside the container, but ignores file permissions.
     """
+    pid = origin.process.pid
     if origin.container is None:
-        return _read_as(origin.process.pid, path)
-    if origin.container.engine == "podman":
-        return read_inside(rights_of(origin.process.pid), f"/proc/{origin.process.pid}/root", path)
+        return _read_as(pid, path)
+    if origin.container.engine == "podman" or not bypasses_permissions(pid):
+        return _read_in_root(pid, path)
     result = run(["docker", "cp", "--follow-link", f"{origin.container.id}:{path}", "-"])
     if result.rc != 0:
         if any(text in result.stderr.lower() for text in _MISSING):
             # Docker cannot copy from a tmpfs, where many scripts put their secrets.
-            pid = origin.process.pid
-            return read_inside(rights_of(pid), f"/proc/{pid}/root", path)
+            return _read_in_root(pid, path)
         raise AdoptError(f"{path} cannot be read from container {origin.container.name}: {result.stderr.strip()}")
     try:
         with tarfile.open(fileobj=io.BytesIO(result.stdout.encode())) as archive:
@@ -118,13 +117,30 @@ def rights_of(pid: int) -> Account:
     return Account(*credentials)
 
 
+def bypasses_permissions(pid: int) -> bool:
+    """Return whether a process can read and write every file that it sees."""
+    return rights_of(pid).uid == 0 and bool(int(procfs.status(pid).get("CapEff") or "0", 16) & _CAP_DAC_OVERRIDE)
+
+
+def has_host_root(pid: int) -> bool:
+    """Return whether a process has the root directory of this host."""
+    return os.path.samestat(os.stat(f"/proc/{pid}/root"), os.stat("/"))
+
+
 def _read_as(pid: int, path: str) -> bytes | None:
     """Read a file as a process sees it. UID 0 in another root directory is not treated as root of this host."""
-    base = join(PROC, str(pid))
-    has_host_root = os.path.samestat(os.stat(f"{base}/root"), os.stat("/")) and (
-        os.readlink(f"{base}/ns/mnt") == os.readlink("/proc/self/ns/mnt")
-    )
-    return read_file(rights_of(pid), path) if has_host_root else read_inside(rights_of(pid), f"{base}/root", path)
+    is_on_host = has_host_root(pid) and os.readlink(f"/proc/{pid}/ns/mnt") == os.readlink("/proc/self/ns/mnt")
+    return read_file(rights_of(pid), path) if is_on_host else _read_in_root(pid, path)
+
+
+def _read_in_root(pid: int, path: str) -> bytes | None:
+    """Root opens the root directory, because the process's account cannot if its binary has capabilities."""
+    rights = rights_of(pid)
+    root = os.open(f"/proc/{pid}/root", os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        return inside(rights, f"/proc/self/fd/{root}", lambda: read_file(rights, path), stream=root)
+    finally:
+        os.close(root)
 
 
 def _neighbours(origin: Origin, run: Runner) -> list[str]:

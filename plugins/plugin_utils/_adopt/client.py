@@ -168,6 +168,10 @@ class _Planner:
         root = image_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
         binary = self._origin["program"]  # its path inside that root directory
         _refuse_expandable("the client's binary", binary)
+        if root and ":" in self._home:
+            raise ClientStaysError(
+                "the path of the client's data directory contains a colon, which is a separator in BindPaths="
+            )
         if not root:
             binary = f"/usr/local/lib/{self._unit}/{os.path.basename(binary)}"
         environment_file = f"/etc/{self._unit}.env" if self._facts["variables"] or variables else ""

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import json
 import os
@@ -30,6 +31,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import CHAIN_USER, Commands, FakeClock, RecordedNode
+from tests.unit.plugins.module_utils.adopt.test_data_directory import in_container
 from tests.unit.plugins.module_utils.adopt.test_move import EARLIER_RECORD
 
 
@@ -341,3 +343,50 @@ def test_a_home_that_is_mounted_read_only_is_refused(
     monkeypatch.setattr(install, "read_origin", lambda *_arguments, **_options: running)
     with pytest.raises(AdoptError, match="mounted read-only"):
         install.check(plan, directory, run=commands)
+
+
+def test_a_variable_of_the_old_process_adds_no_flags_to_the_unit(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Client peering appends a variable to ExecStart=, and an environment file overrides its drop-in."""
+    running, _old = install.check(plan, directory, run=commands)
+    names = ("EVNODE_PEER_FLAGS", "EVNODE_PEER_VERSION", "EVNODE_HA_ARGS")
+    monkeypatch.setattr(install, "node_variables", lambda _pid: dict.fromkeys(names, "--config=/srv/chosen"))
+    assert sorted(install.assignments(running, plan, (), run=commands)) == ["TOKEN"]
+
+
+@contextlib.contextmanager
+def chrooted_process(root: Path, uid: int) -> Iterator[int]:
+    """After the change of its UID, only root can open its /proc/PID/root, as with a binary that has capabilities."""
+    code = f"import os, time; os.chroot({str(root)!r}); os.setuid({uid}); print(flush=True); time.sleep(600)"
+    with subprocess.Popen([sys.executable, "-c", code], stdout=subprocess.PIPE) as process:
+        try:
+            assert process.stdout and process.stdout.readline()
+            yield process.pid
+        finally:
+            process.kill()
+
+
+def test_docker_copies_no_file_that_the_process_cannot_read(public_dir: Path, commands: Commands) -> None:
+    """A client can name the node's passphrase in a shared volume as its own JWT secret."""
+    for name, mode in (("jwt", 0o644), ("passphrase", 0o600)):
+        (public_dir / name).write_text(name)
+        (public_dir / name).chmod(mode)
+    commands.answer(["docker", "cp"], subprocess.check_output(["tar", "-cC", public_dir, "passphrase"], text=True))
+    with chrooted_process(public_dir, pwd.getpwnam(CHAIN_USER).pw_uid) as pid:
+        with pytest.raises(HaError, match="Permission denied"):
+            read.old_file(in_container(pid), "/passphrase", run=commands)
+        assert read.old_file(in_container(pid), "/jwt", run=commands) == b"jwt"
+    assert read.old_file(in_container(os.getpid()), "/passphrase", run=commands) == b"passphrase"
+
+
+def test_a_process_in_an_unknown_container_is_refused(
+    plan: adopt_prepare.Plan, directory: str, commands: Commands, public_dir: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A rollback would run its command line on the host, as root."""
+    running, _old = install.check(plan, directory, run=commands)
+    with chrooted_process(public_dir, 0) as pid:
+        running = dataclasses.replace(running, process=dataclasses.replace(running.process, pid=pid))
+        monkeypatch.setattr(install, "read_origin", lambda *_arguments, **_options: running)
+        with pytest.raises(AdoptError, match="has its own root directory"):
+            install.check(dataclasses.replace(plan, pid=pid), directory, run=commands)

@@ -340,3 +340,10 @@ def test_a_client_with_a_template_in_a_path_stays(needs_libraries: bool) -> None
 def test_a_light_chain_file_keeps_its_prefix() -> None:
     client = adopt_client.plan_client(facts("--chain", "light:/root/light.json"), "ev-node")
     assert f" --chain=light:{client.files['/root/light.json']} " in start_line(client)
+
+
+def test_a_colon_in_the_data_directory_mounts_no_other_directory() -> None:
+    """BindPaths= would mount /mnt/reth/link, which the container can point at any directory of the host."""
+    read = facts(needs_libraries=True, has_own_disk=True, data_on_host="/mnt/reth/link:/data")
+    with pytest.raises(adopt_client.ClientStaysError, match="contains a colon"):
+        adopt_client.plan_client(read, "ev-node")
