@@ -19,7 +19,7 @@ from .._member.unit import install
 from .._node import raft_probe
 from .._node.execution import ExecutionClient, ExecutionError
 from .._operations import states
-from .._system import disk, systemd
+from .._system import disk, systemd, tools
 from .._system.as_account import as_account, user_entry, with_rights_for
 from .._system.errors import printable
 from .._system.paths import CONFIG_DIR
@@ -84,6 +84,7 @@ def _require_blank_host(plan: Plan) -> None:
     for path in (node["home"], locate(node["db_path"])):
         if names := _entries(plan, path):
             raise BackupError(f"{path} must be empty, but it contains {printable(names[0])}. Move its content away")
+    _refuse_hidden_command(plan)
     # The manifest must not choose an account that has other privileges on this host.
     for key, look_up in (("user", user_entry), ("group", grp.getgrnam)):
         with contextlib.suppress(KeyError):
@@ -101,6 +102,19 @@ def _require_blank_host(plan: Plan) -> None:
         )
     if plan.execution_client:
         _require_empty_client(plan.execution_client)
+
+
+def _refuse_hidden_command(plan: Plan) -> None:
+    """Root would run the node's binary in place of that command."""
+    binary = plan.node["binary"]
+    directory, name = os.path.split(binary)
+    if plan.is_binary_name_confirmed or directory not in tools.SEARCH_PATH.split(":") or os.path.lexists(binary):
+        return
+    if command := tools.find(name):
+        raise BackupError(
+            f"The backup's binary {binary} has the same name as the command {command}. If that is correct, add "
+            f"binary: {binary} to evnode_overrides"
+        )
 
 
 def _require_restored_home(plan: Plan) -> None:

@@ -56,6 +56,7 @@ class Plan(t.NamedTuple):
     copy_timeout: float
     config_dir: TrustedPath = CONFIG_DIR
     state_dir: TrustedPath = STATE_DIR
+    is_binary_name_confirmed: bool = False
 
     @property
     def member(self) -> Member:

@@ -101,6 +101,7 @@ def build_restore(run: Run, source: Source) -> Restore:
         full_nodes=run.settings.get("evnode_restore_full_nodes"),
         timeout=run.settings.get("evnode_health_timeout") + node["longest_interval_s"],
         copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
+        is_binary_name_confirmed=_is_binary_name_confirmed(run, node),
     )
     return Restore(plan, files, _root_paths(source, overrides), signer_address)
 
@@ -115,7 +116,15 @@ def _refuse_changed_backup(run: Run, source: Source, given: Collection[str]) -> 
         tampering.require_checksum(source.backup_id, expected)
     elif source.backup_id:
         unverified = {name: content for name, content in source.files.items() if name not in given}
-        tampering.refuse_code_loading(source.manifest["node"], unverified)
+        node = source.manifest["node"]
+        tampering.refuse_code_loading(node, unverified)
+        tampering.refuse_unused_key(node, given)
+        tampering.refuse_privileged_group(node, confirmed_overrides(run))
+
+
+def _is_binary_name_confirmed(run: Run, node: Profile) -> bool:
+    is_operators_name = os.path.basename(node["binary"]) == os.path.basename(run.settings.get("evnode_program"))
+    return is_operators_name or "binary" in confirmed_overrides(run) or bool(run.settings.get("evnode_restore_sha256"))
 
 
 def _root_paths(source: Source, overrides: Mapping[str, str]) -> list[str]:
@@ -130,7 +139,7 @@ def _root_paths(source: Source, overrides: Mapping[str, str]) -> list[str]:
 
 def _read_given_secrets(run: Run, source: Source) -> dict[str, bytes]:
     directory = run.settings.get("evnode_restore_secrets")
-    names = {*file_names(source.manifest["node"]).values(), VARIABLES} - {GENESIS} if directory else set()
+    names = {*file_names(source.manifest["node"]).values(), SIGNER, VARIABLES} - {GENESIS} if directory else set()
     contents = {}
     for path in (Path(os.path.expanduser(directory), name) for name in names):
         try:

@@ -28,7 +28,7 @@ from ...module_utils._types.backup import Manifest
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.readings import Raw
 from .._config import node_yaml
-from .._config.backup_config import GENESIS, VARIABLES, unit_profile
+from .._config.backup_config import GENESIS, SIGNER, VARIABLES, unit_profile, variable_files
 from .._config.profile import Reading
 from .._run.run import Run
 
@@ -120,6 +120,9 @@ def from_backup(backup_id: str, files: Mapping[str, bytes], unit: str, overrides
     _refuse_overwritten_binary(node)
     config = f"{node['home']}/config"
     node.update({"unit": unit, "yaml_path": f"{config}/evnode.yaml", "genesis_path": f"{config}/{GENESIS}"})
+    # systemd would log their lines as invalid assignments.
+    if keys := sorted({SIGNER, "passphrase", "jwt"}.intersection(variable_files(node))):
+        raise BackupError(f"The backup's {MANIFEST} uses {keys[0]} as an environment file. Use another backup")
     secrets = {name.partition("/")[2]: content for name, content in files.items() if name.startswith(f"{SECRETS}/")}
     arguments = manifest["command_line"][1:]
     if "args.env" in secrets:

@@ -7,7 +7,9 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Mapping
+import re
+from collections.abc import Collection, Mapping
+from pathlib import PurePosixPath
 
 from ...module_utils._backup.manifest import CHECKSUMS, SECRETS, BackupError
 from ...module_utils._member.store import operator_path
@@ -15,7 +17,7 @@ from ...module_utils._node import flags
 from ...module_utils._system.errors import printable
 from ...module_utils._system.trust import CODE_LOADING
 from ...module_utils._types.profile import Profile
-from .._config.backup_config import variable_files
+from .._config.backup_config import SIGNER, variable_files
 from .._config.node_paths import node_paths
 from .._config.snapshot import Snapshot
 
@@ -25,6 +27,9 @@ _RUNS_CODE = (
     *CODE_LOADING, "SHELLOPTS", "BASH_ENV", "OPENSSL_CONF", "AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE",
     "GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES",
 )  # fmt: skip
+_HOME_VALUE = re.compile(r"\bHOME\s*=(.*)")
+# sudo, polkit or a package that is installed later can grant root to these, even if the host has no such group yet.
+_PRIVILEGED_GROUPS = ("admin", "docker", "incus-admin", "libvirt", "lxd", "sudo", "wheel")
 
 
 def require_checksum(backup_id: str | None, expected: str) -> None:
@@ -43,12 +48,39 @@ def require_checksum(backup_id: str | None, expected: str) -> None:
 def refuse_code_loading(node: Profile, files: Mapping[str, bytes]) -> None:
     """The files are searched instead of parsed, so that no difference from systemd's parser can hide a variable."""
     for name in variable_files(node):
-        if found := [variable for variable in _RUNS_CODE if variable.encode() in files.get(name, b"")]:
+        text = files.get(name, b"").decode("utf-8", "replace")
+        found = [variable for variable in _RUNS_CODE if variable in text]
+        if not node["signer"]["path"] and _sets_unusual_home(text, node["db_path"]):
+            found.append("HOME")
+        if found:
             raise BackupError(
                 f"{SECRETS}/{name} in the backup sets {', '.join(found)}, which can load code into the node. If that "
                 "is correct, copy the file to the directory in evnode_restore_secrets, or set evnode_restore_sha256 to "
                 "the checksum that the backup run printed"
             )
+
+
+def _sets_unusual_home(text: str, db_path: str) -> bool:
+    """A KMS client reads $HOME/.aws. Above the block store, a restore writes there only with a confirmation."""
+    usual = {f"{quote}{directory}{quote}" for directory in PurePosixPath(db_path).parents for quote in ("", '"')}
+    return not usual.issuperset(_HOME_VALUE.findall(text))
+
+
+def refuse_unused_key(node: Profile, given: Collection[str]) -> None:
+    """With a KMS signer, the backup's settings can make the node send a file, such as the passphrase, to any URL."""
+    if SIGNER in given and not node["signer"]["path"]:
+        raise BackupError(
+            f"evnode_restore_secrets contains {SIGNER}, but the backup's node uses no key file. If the chain signs "
+            "with a KMS, move that file away. Otherwise use another backup"
+        )
+
+
+def refuse_privileged_group(node: Profile, confirmed: Collection[str]) -> None:
+    if node["group"] in _PRIVILEGED_GROUPS and "group" not in confirmed:
+        raise BackupError(
+            f"The backup's node runs with the group {node['group']}, whose members can often become root. If that is "
+            f"correct, add group: {node['group']} to evnode_overrides"
+        )
 
 
 def require_checked_paths(node: Profile, generated: Snapshot, inventory_flags: list[str]) -> None:

@@ -33,6 +33,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restor
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import GROUP, USER
 
 
@@ -323,3 +324,12 @@ def test_a_binary_that_the_copy_replaced_is_refused(
     monkeypatch.setattr(restore, "_copy_data", lambda *_args, **_options: binary.write_text("from the backup"))
     with pytest.raises(BackupError, match="no longer evnode_program"):
         restore.install_data(plan._replace(node={**plan.node, "binary": str(binary), "binary_sha256": "0" * 64}))
+
+
+@pytest.mark.parametrize("make", [os.mkfifo, lambda path: path.symlink_to("..")], ids=["pipe", "link"])
+@pytest.mark.parametrize("name", ["SHA256SUMS", "manifest.json", "store/db/1.sst"])
+def test_a_special_file_is_not_opened(backup: Path, make: t.Callable[[Path], None], name: str) -> None:
+    (backup / name).unlink()
+    make(backup / name)
+    with pytest.raises(HaError, match="regular file"):
+        verified(backup)

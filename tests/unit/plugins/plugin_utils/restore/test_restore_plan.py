@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import restore_checks
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
@@ -130,7 +131,11 @@ def test_environment_files_are_written_only_to_the_collections_directory(
         ({"node": {"binary": f"{HOME}/data.store/node"}}, "would overwrite the binary"),
         ({"node": {"binary": f"{HOME}/node", "jwt_file": f"{HOME}/evnode-libs/a.so"}}, "would overwrite the binary"),
         (
-            {"node": {"signer": {"type": "kms", "path": None}}, "manifest": {"required_secrets": []}},
+            {
+                "node": {"signer": {"type": "kms", "path": None}},
+                "manifest": {"required_secrets": []},
+                "evnode_restore_sha256": "id",
+            },
             "sets signer_path to",
         ),
         ({"manifest": {"command_line": ["node", "start", "--evm.jwt-secret-file=/etc/a"]}}, "sets jwt_file to /etc/a"),
@@ -331,3 +336,78 @@ def test_the_da_layer_is_read_through_the_nodes_proxy(build: t.Callable[..., Res
     overrides = {"da.auth_token": "token", "da.address": "https://da.invalid"}
     restore = build(node, secrets={"etc-node": b"HTTPS_PROXY=127.0.0.1:3128\n"}, evnode_config_overrides=overrides)
     assert restore.plan.da["proxy"] == "http://127.0.0.1:3128"
+
+
+KMS = {
+    "node": {"signer": {"type": "kms", "path": None}, "passphrase_file": None},
+    "manifest": {"required_secrets": [], "command_line": ["node", "start", "--evnode.signer.signer_type=kms"]},
+    "evnode_restore_secrets": "",
+}
+
+
+@pytest.mark.parametrize(
+    "text", [f"HOME={HOME}/data", "HOME=/home/chain\n HOME = data", "A=1\rHOME=data", 'HOME="/home/chain\n/data"']
+)
+def test_home_cannot_lead_a_kms_client_into_the_restored_data(build: t.Callable[..., Restore], text: str) -> None:
+    secrets = {"variables.env": text.encode()}
+    with pytest.raises(BackupError, match="sets HOME"):
+        build(**KMS, secrets=secrets)
+    build(**KMS, secrets=secrets, evnode_restore_sha256="id")
+    build(secrets=secrets)
+
+
+def test_the_usual_variables_of_a_kms_signer_are_accepted(build: t.Callable[..., Restore]) -> None:
+    build(**KMS, secrets={"variables.env": b'HOME="/home/chain"\nAWS_REGION=eu\nDAEMON_HOME=/a\nDIR=$HOME/a\n'})
+
+
+def test_a_backup_cannot_replace_the_operators_key_with_a_kms(build: t.Callable[..., Restore], tmp_path: Path) -> None:
+    case = {**KMS, "evnode_restore_secrets": str(tmp_path)}
+    with pytest.raises(BackupError, match="uses no key file"):
+        build(**case)
+    build(**case, evnode_restore_sha256="id")
+
+
+@pytest.mark.parametrize("path", ["/signer.json", "-/passphrase", f"{HOME}/passphrase"])
+def test_a_key_is_not_loaded_as_an_environment_file(build: t.Callable[..., Restore], path: str) -> None:
+    with pytest.raises(BackupError, match="as an environment file"):
+        build(dict.fromkeys(("environment_files", "member_environment_files"), (path,)))
+
+
+def test_a_group_with_privileges_needs_the_operator(build: t.Callable[..., Restore]) -> None:
+    group = {"group": "docker"}
+    with pytest.raises(BackupError, match="add group: docker to evnode_overrides"):
+        build(group)
+    build(group, evnode_overrides=group)
+    build(group, evnode_restore_sha256="id")
+
+
+def test_the_binary_hides_no_command_of_the_host(
+    build: t.Callable[..., Restore], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "tar").write_text("binary")
+    monkeypatch.setattr(restore_checks.systemd, "show", lambda *_arguments: {"LoadState": "not-found"})
+    monkeypatch.setattr(restore_checks, "_entries", lambda *_arguments: [])
+    binary = {"binary": "/usr/local/bin/tar"}
+    with pytest.raises(BackupError, match="add binary: /usr/local/bin/tar to evnode_overrides"):
+        restore_checks._require_blank_host(build(binary).plan)
+    for restore in (
+        build(binary, evnode_program=str(tmp_path / "tar")),
+        build({"binary": "/usr/local/bin/chain-node"}),
+        build({"binary": f"{HOME}/tar"}),
+        build(binary, evnode_overrides=binary),
+        build(binary, evnode_restore_sha256="id"),
+    ):
+        restore_checks._refuse_hidden_command(restore.plan)
+
+
+@pytest.mark.parametrize("key", sorted(NODE))
+def test_no_value_of_a_manifest_has_a_line_break(build: t.Callable[..., Restore], key: str) -> None:
+    text = "/opt/a\nUser=root"
+    with pytest.raises(BackupError, match=r"is missing or invalid|not the genesis"):
+        build({key: [text] if isinstance(NODE[key], list) else text})
+
+
+@pytest.mark.parametrize("value", [b"[" * 900_000, b"1" * 100_000, b"[" + b"0," * 2_000_000 + b"0]"], ids=len)
+def test_an_oversized_manifest_is_refused(value: bytes) -> None:
+    with pytest.raises(BackupError, match="is damaged"):
+        from_backup("id", {"manifest.json": b'{"format": 1, "a": %s}' % value}, "ev-node", {})
