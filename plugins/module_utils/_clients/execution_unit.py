@@ -10,9 +10,9 @@ import os
 import re
 import typing as t
 
-from .._execution_client.source import SETTINGS, SourceError, find_unit
+from .._execution_client.source import SETTINGS, SourceError, find_unit, read_environment_file
 from .._facts import client_unit, discovery
-from .._member.client_peers import read_peers
+from .._member.client_peers import FLAGS_VARIABLE, read_peers
 from .._member.member import Member
 from .._node.client_flags import LISTENERS, Listener, parse_flags
 from .._node.enode import derive_id
@@ -80,13 +80,18 @@ def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
     if not kind or not data_dir:
         raise HaError(f"{unit}.service does not run geth or reth with --datadir; check evnode_execution_service")
     text = (read_bytes(join(member.unit_dir, f"{unit}.service")) or b"").decode("utf-8", "replace")
+    account, is_managed = discovery.rights_of(raw["account"]), text.startswith((MARK, ADOPTED_CLIENT_MARK))
+    # Such a file overrides the drop-in with the peers, and its variables may come from a container.
+    for path in (name.removeprefix("-") for name in raw["unit_settings"]["environment_files"]):
+        if is_managed and FLAGS_VARIABLE in read_environment_file(path, account):
+            raise HaError(f"{path} sets {FLAGS_VARIABLE}, which is reserved for the collection; remove that line")
     return ExecutionUnit(
         unit,
         kind.word,
         {flag.name: flag.value or "" for flag in parse_flags(raw["arguments_by_root"])},
         os.path.join(raw["working_directory"], data_dir),
         raw["working_directory"],
-        discovery.rights_of(raw["account"]),
+        account,
         raw["process"]["pid"] if raw["process"] else 0,
-        is_managed=text.startswith((MARK, ADOPTED_CLIENT_MARK)),
+        is_managed=is_managed,
     )

@@ -253,7 +253,7 @@ def _helpers(client: str, account: Account, host: discovery.Host) -> Iterator[He
             )
         # "/etc/NAME.env (ignore_errors=no)"
         environment_file = str(properties.get("EnvironmentFiles") or "").partition(" (")[0]
-        variables = _read_environment_file(environment_file, account) if environment_file else {}
+        variables = read_environment_file(environment_file, account) if environment_file else {}
         yield Helper(
             unit=unit,
             text=(read_bytes(from_unit(path)) or b"").decode(),
@@ -337,7 +337,7 @@ def _environment(unit: str, raw: t.Mapping[str, t.Any], account: Account) -> lis
     """Return the variables of the unit, those in its environment files too."""
     variables = dict(assignment.partition("=")[::2] for assignment in raw["unit_settings"]["environment"])
     for name in raw["unit_settings"]["environment_files"]:
-        variables.update(_read_environment_file(name.lstrip("-"), account))
+        variables.update(read_environment_file(name.lstrip("-"), account))
     flags = sorted(name for name in variables if name.startswith("GETH_"))
     if flags:
         raise SourceError(
@@ -423,7 +423,7 @@ def _is_owned_directory(path: str, account: Account) -> bool:
     return not is_system_dir(path) and _kind_and_owner(path, account) == [stat.S_IFDIR, account.uid]
 
 
-def _read_environment_file(path: str, account: Account) -> dict[str, str]:
+def read_environment_file(path: str, account: Account) -> dict[str, str]:
     """Return the variables of an ``EnvironmentFile=``, which systemd reads as root."""
     content = with_client_rights_for(
         path, account, lambda trusted_path: read_bytes(trusted_path, max_bytes=MAX_FILE_BYTES)
