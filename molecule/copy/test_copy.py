@@ -24,6 +24,7 @@ from lab.testkit.disk import Baseline, runtime_state
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
+VOLATILE = False  # or else the checkpoint copies every file
 ANSIBLE = ".venv-oldest"
 SETTINGS = {"evnode_seed": "copy"}
 STAGING = ("provision", "secrets", "peer_ids", "sync", "config")

@@ -215,6 +215,16 @@ def _require_quorum(unit: str, stop: StopPolicy) -> ProgressMonitor:
     return monitor
 
 
+def can_detect_changes(stores: Sequence[Directory]) -> bool:
+    """Databases write through memory maps. If timestamps do not show that, every file counts as changed."""
+    return all(
+        as_account.as_account(
+            store.account, functools.partial(disk.timestamps_mapped_writes, store.path), limit=_COPY_TIMEOUT_S
+        )
+        for store in stores
+    )
+
+
 def _copy_ahead(stores: Sequence[Directory], since: int, stop: StopPolicy) -> int:
     """Copy the changed files while the node runs. Return the time (ns) from which changes remain to be copied.
 
@@ -229,11 +239,13 @@ def _copy_ahead(stores: Sequence[Directory], since: int, stop: StopPolicy) -> in
             for store in stores
         )
 
+    is_incremental = can_detect_changes(stores)
+    since = since if is_incremental else 0
     size = total(_changed_bytes, since)
     for _pass in range(2):
         stamp = time.time_ns() - _MARGIN_NS
         seconds = total(_copy_while_running, since, timeout)
-        since = max(stamp, since)
+        since = max(stamp, since) if is_incremental else 0
         if stop.allows(seconds) and total(_changed_bytes, since) > 0.9 * size:
             break
     require_short_copy(seconds, stop)
@@ -276,7 +288,9 @@ def _copy_while_running(store: Directory, since: int, timeout: float) -> float:
             f"A checkpoint needs {needed} bytes free at {store.path}, but only {free} are free. The "
             "node was not stopped. Free some disk space."
         )
-    _run(["sync", "--file-system", store.path], timeout=_COPY_TIMEOUT_S)
+    # A write through a memory map updates the timestamps only if its page is clean.
+    if _run(["sync", "--file-system", store.path], timeout=_COPY_TIMEOUT_S).rc:
+        raise StoreError(f"Cannot flush {store.path}, so the node was not stopped. Check its disk, and run again.")
     begin = time.monotonic()
     _copy(store, since, timeout)
     return time.monotonic() - begin

@@ -16,7 +16,7 @@ from .._system import disk
 from .._system.as_account import as_account
 from .._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from .archive import Directory, StoreError
-from .checkpoint import missing_bytes, require_short_copy, walk_files
+from .checkpoint import can_detect_changes, missing_bytes, require_short_copy, walk_files
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -43,7 +43,7 @@ class Estimate(t.NamedTuple):
 
 def check_source(stores: Sequence[Directory], stop: StopPolicy) -> list[Estimate]:
     """Return the estimate for each store. Raises StoreError if the checkpoint would take too long, or would not fit."""
-    since = time.time_ns() - int(max(_CHANGING_S, 2 * stop.block_interval_s) * 1e9)
+    since = time.time_ns() - int(max(_CHANGING_S, 2 * stop.block_interval_s) * 1e9) if can_detect_changes(stores) else 0
     estimates = [
         Estimate(*as_account(store.account, functools.partial(_estimate, store, since), limit=_TIMEOUT_S))
         for store in stores

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import mmap
 import os
+import tempfile
 import time
 from collections.abc import Mapping
 
@@ -93,6 +95,19 @@ def checkpoint_bytes(path: str, age_s: float = 3600) -> int:
                 status = os.lstat(os.path.join(directory, name))
                 total += status.st_blocks * 512 if status.st_mtime > recent else 0
     return 0 if total and supports_reflinks(path) else total
+
+
+def timestamps_mapped_writes(directory: str) -> bool:
+    """Return whether the first write through a memory map after a flush updates a file's timestamps."""
+    with contextlib.suppress(OSError), tempfile.TemporaryFile(dir=directory, buffering=0) as file:
+        file.write(_PAGE)
+        with mmap.mmap(file.fileno(), 0) as mapped:
+            mapped[0] = 1
+            os.fsync(file.fileno())
+            os.utime(file.fileno(), ns=(0, 0))
+            mapped[0] = 2
+        return os.fstat(file.fileno()).st_mtime_ns > 0
+    return False
 
 
 def supports_reflinks(directory: str) -> bool:

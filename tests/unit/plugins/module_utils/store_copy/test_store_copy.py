@@ -177,8 +177,17 @@ def test_what_has_not_changed_is_not_sent_again(pair: Pair) -> None:
     assert pair.held()["chain/000002.sst"] == (pair.there / "chain/000002.sst").read_bytes()
 
 
-def test_a_write_through_a_memory_map_is_not_missed(pair: Pair) -> None:
-    """Such a write updates no timestamp while its page is dirty."""
+@pytest.fixture
+def pair_in_memory(commands: Commands, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Pair]:
+    monkeypatch.setattr(disk, "RESERVED_BYTES", 0)
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as directory:
+        yield Pair(Path(directory), commands, monkeypatch)
+
+
+@pytest.mark.parametrize("fixture", ["pair", "pair_in_memory"])
+def test_a_write_through_a_memory_map_is_not_missed(fixture: str, request: pytest.FixtureRequest) -> None:
+    """Such a write updates no timestamp while its page is dirty, and on a tmpfs no flush makes it clean."""
+    pair = request.getfixturevalue(fixture)
     path = pair.put("chain/1.vlog", bytes(8192))
     with path.open("r+b") as file, mmap.mmap(file.fileno(), 8192) as mapped:
         mapped[:3] = b"old"
@@ -187,6 +196,17 @@ def test_a_write_through_a_memory_map_is_not_missed(pair: Pair) -> None:
         mapped[:3] = b"new"
         pair.copy_checkpoint()
     assert pair.held()["chain/1.vlog"][:3] == b"new"
+
+
+def test_a_failed_flush_stops_no_node(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
+    def run(argv: t.Sequence[str], **options: t.Any) -> Result:
+        return Result(1, "", "I/O error") if argv[0] == "sync" else run_command(argv, **options)
+
+    monkeypatch.setattr(checkpoint, "_run", run)
+    node = Node(pair.there)
+    with pytest.raises(StoreError, match="Cannot flush"):
+        pair.copy_checkpoint(node)
+    assert node.starts == 1
 
 
 def test_sparse_file_stays_sparse_and_its_holes_are_not_sent(pair: Pair) -> None:
