@@ -3,6 +3,7 @@
 # read from the running sequencer. docs/reference/settings.md lists all settings.
 evnode_service: ev-node # the sequencer's systemd unit, without .service; joiners get a unit with the same name
 evnode_client_proxy: true # let clients reach the leader at the existing port of any member; installs HAProxy
+# evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules to this directory on the controller
 # evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member's private IP address
 # evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
 # evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}

@@ -58,10 +58,14 @@ def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | N
             yield Finding("second-history", DEGRADED, name, message, remedy)
 
 
-def backup_jobs(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
-    """Remind the operator of the changed paths, in the run that has migrated the chain."""
-    chain = run.find_chain()
-    if chain and chain["state"] == "single" and any(status["mode"] == Mode.RAFT for status in statuses.values()):
+def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
+    """Remind the operator of the changed paths, in the run that has migrated the chain or rolled it back."""
+    chain, is_cluster = run.find_chain(), any(status["mode"] == Mode.RAFT for status in statuses.values())
+    if chain and chain["state"] == "cluster" and producer and not is_cluster:
+        message = "The backup playbook needs a cluster, and a rollback can change the path of the block store."
+        remedy = f"Update the backup jobs of {producer}. See docs/migrate/rollback.md#after-the-rollback."
+        yield Finding("backup-jobs", NOTICE, ALL, message, remedy)
+    elif chain and chain["state"] == "single" and is_cluster:
         path = run.sequencer_profile["db_path"]
         message = f"{path} is now a symlink, so a backup of it contains no blocks."
         yield Finding("backup-jobs", NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")

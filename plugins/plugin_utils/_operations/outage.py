@@ -163,7 +163,8 @@ def recover_from_outage(run: Run) -> OutageRecovery:
     members = [names.get(node_id, node_id) for node_id in membership] or run.names
     decision = choose_members_to_start(reports, members)
     reason = "another host is unreachable" if run.chain["unread"] else "too few members were running for a quorum"
-    sentences = [f"Started {', '.join(decision.start)}, because {reason}."] if decision.start else []
+    because = "" if "resume" in run.tags.selected else f", because {reason}"
+    sentences = [f"Started {', '.join(decision.start)}{because}."] if decision.start else []
     if decision.reason:
         awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""
         sentences.append(f"Some members were left stopped: {decision.reason}.{awaited}")

@@ -340,7 +340,7 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
             f"{profile['db_path']}.store to your backup jobs; see docs/operate/backup.md"
         )
         rows["DA layer"] = (
-            "a cutover or a failover can freeze a member's DA-included height. Blocks are still published, but that "
+            "the sync or a failover often freezes a member's DA-included height. Blocks are still published, but that "
             "member stops pruning and finalizing them. status reports it; see docs/operate/data-availability.md"
         )
     return [[label, value] for label, value in rows.items() if value]
@@ -453,7 +453,7 @@ def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: P
         )
     steps += [
         "Write the Raft configuration and membership on all members (not active yet).",
-        *(["Start the client proxy on all members, test it, and hand it the clients."] if options["has_proxy"] else []),
+        *(["Start HAProxy on all members, test it, and redirect the clients to it."] if options["has_proxy"] else []),
         f"Add a systemd drop-in to {profile['unit']}.service on {source} (no restart). With it, a symlink selects "
         "whether the node starts as the single sequencer or as a Raft member.",
         f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "

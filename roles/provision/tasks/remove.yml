@@ -42,7 +42,7 @@
     success_msg: >-
       The keys, the unit and the configuration {{ 'would be' if ansible_check_mode else 'have been' }} removed from all
       joiners. These remain: the binary, the service account, the genesis file and the blocks ({{ evnode_node.home }}),
-      any execution client that was installed before, and the unit's environment files
+      any backups (which can contain the signing key), any execution client that was installed before, and the unit's environment files
       ({{ evnode_node.environment_files | select('in', evnode_node.member_environment_files) | map('regex_replace', '^-', '')
           | join(', ') | default('none', true) }}).
       Remove them manually if nothing else needs them.

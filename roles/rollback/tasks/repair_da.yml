@@ -29,6 +29,12 @@
     node_config_stage: final
     node_config_previous: true # no member has tested pending changes of the inventory
   block:
+    - name: Report the restart
+      ansible.builtin.debug:
+        msg: >-
+          Restarting {{ inventory_hostname }}, because its DA-included height lags. The leadership transfers before the rollback each
+          add a short downtime.
+
     - name: Set da.start_height
       ansible.builtin.include_role:
         name: evnode.sequencer_ha.node_config

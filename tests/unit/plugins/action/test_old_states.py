@@ -89,7 +89,7 @@ def test_sequencer_in_follower_mode_is_a_member_that_must_rejoin() -> None:
     assert chain_of(follows, follows, RAFT)["state"] == "unknown"
 
 
-def outage(found: dict[str, t.Any] = RAFT, **reports: dict[str, t.Any]) -> dict[str, t.Any]:
+def outage(found: dict[str, t.Any] = RAFT, tag: str = "all", **reports: dict[str, t.Any]) -> dict[str, t.Any]:
     """Decide what a run starts while the host without a report is off. ``found`` is the profile of the others."""
     stopped = {"mode": "raft", "runs": False, "cluster": 1, "log": 90, "recorded": {}, "obstacles": []}
     hosts: dict[str, dict[str, t.Any]] = {}
@@ -102,13 +102,19 @@ def outage(found: dict[str, t.Any] = RAFT, **reports: dict[str, t.Any]) -> dict[
             "raft_bootstrap_recorded": result,
             "raft_bootstrap_outage": result,
         }
-    return run_decision("outage", hosts, discovery_chain={"joining": [], "unread": {"off": "no answer"}})
+    return run_decision(
+        "outage", hosts, ansible_run_tags=[tag], discovery_chain={"joining": [], "unread": {"off": "no answer"}}
+    )
 
 
 def test_a_stopped_member_starts_while_another_host_is_off() -> None:
     decision = outage(node_1={}, node_2={"runs": True})
     assert decision["start"] == ["node-1"]
     assert decision["sentence"] == "Started node-1, because another host is unreachable."
+
+
+def test_resume_reports_no_outage() -> None:
+    assert outage(tag="resume", node_1={}, node_2={"runs": True})["sentence"] == "Started node-1."
 
 
 def test_members_that_had_all_lost_their_files_start_together() -> None:

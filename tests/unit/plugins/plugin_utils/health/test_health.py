@@ -401,8 +401,14 @@ def test_line_break_from_a_host_cannot_start_a_line() -> None:
     assert "\n" not in "".join(closing({**cluster(), "node-3": third})["lines"])
 
 
+@pytest.mark.parametrize(("before", "expected"), [("cluster", [("backup-jobs", None)]), ("single", [])])
+def test_a_rollback_ends_with_a_note_about_backup_jobs(before: str, expected: list[t.Any]) -> None:
+    chain = {"state": before, "sequencer": {"db_path": "/srv/n/data"}}
+    assert findings(closing(single(), "rollback", discovery_chain=chain)) == expected
+
+
 @pytest.mark.parametrize(("before", "expected"), [("single", [("backup-jobs", None)]), ("cluster", [])])
-def test_only_a_migration_ends_with_the_note_about_backup_jobs(before: str, expected: list[t.Any]) -> None:
+def test_a_migration_ends_with_the_note_about_backup_jobs(before: str, expected: list[t.Any]) -> None:
     chain = {"state": before, "sequencer": {"db_path": "/srv/n/data"}}
     result = closing(cluster(), "all", discovery_chain=chain)
     assert (findings(result), result["health"]["state"]) == (expected, "healthy")
