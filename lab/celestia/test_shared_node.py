@@ -22,6 +22,7 @@ def test_every_member_publishes_as_the_leader(cluster: Cluster) -> None:
 
 
 def test_every_block_is_on_celestia_after_a_rollback(cluster: Cluster) -> None:
-    cluster.run("rollback")
+    cluster.run("rollback", "-e", "evnode_repair_da=true")
     cluster.send_transactions("node-1")
     cluster.assert_every_block_is_published()
+    cluster.wait_for_metadata("node-1", "d", cluster.wait_until_published("node-1"))

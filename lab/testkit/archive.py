@@ -2,11 +2,13 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What an operator's backup job saves of a member's home."""
+"""Move files between hosts with tar, as an operator's backup job does."""
 
 from __future__ import annotations
 
 import re
+import subprocess
+from pathlib import Path
 
 from lab import machine
 from lab.settings import Host, Settings
@@ -15,6 +17,18 @@ _REQUIRED = {
     "the block store": r"^-.* \./data\.store/\S+$",
     "a private copy of evnode.yaml": r"^-rw------- .* \./config/evnode\.yaml\.backup$",
 }
+
+
+def pack(host: Host, path: Path, *arguments: str) -> None:
+    with path.open("wb") as file:
+        subprocess.run(machine.enter_argv(host, ["tar", "cSf", "-", *arguments]), stdout=file, check=True, timeout=300)
+
+
+def unpack(host: Host, path: Path, directory: str) -> None:
+    with path.open("rb") as file:
+        subprocess.run(
+            machine.enter_argv(host, ["tar", "xf", "-", "-C", directory]), stdin=file, check=True, timeout=300
+        )
 
 
 def missing_from_home(lab: Settings, host: Host) -> list[str]:

@@ -27,6 +27,7 @@ from lab.testkit import archive, history, leaks
 from lab.testkit.playbook import Controller, Outcome
 
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
+VOLATILE = False  # or else the checkpoint copies every file
 BACKUP = "/root/backup"
 OVERRIDES = {"jwt_file": "/etc/ethereum/jwt.hex"} if EXECUTION else {}
 # The full node keeps dialling the old members' port.
@@ -35,18 +36,6 @@ WITHOUT_PEERS = {"evnode_extra_peers": [], "evnode_config_overrides": {"p2p.list
 
 def shell(host: Host, script: str) -> str:
     return machine.execute(host, ["sh", "-ec", script], timeout=600).stdout
-
-
-def pack(host: Host, path: Path, *arguments: str) -> None:
-    with path.open("wb") as file:
-        subprocess.run(machine.enter_argv(host, ["tar", "cSf", "-", *arguments]), stdout=file, check=True, timeout=300)
-
-
-def unpack(host: Host, path: Path, directory: str) -> None:
-    with path.open("rb") as file:
-        subprocess.run(
-            machine.enter_argv(host, ["tar", "xf", "-", "-C", directory]), stdin=file, check=True, timeout=300
-        )
 
 
 def kill_at(controller: Controller, task: str, *arguments: str, host: Host | None = None) -> None:
@@ -73,7 +62,7 @@ def controller(lab: Settings, directory: Path) -> Controller:
 @pytest.fixture(scope="module")
 def cluster(lab: Settings, controller: Controller, directory: Path) -> Settings:
     layout, first = lab.layout, lab.hosts[0]
-    pack(first, directory / "unit.tar", "-C", "/", f"etc/systemd/system/{layout.unit}.service")
+    archive.pack(first, directory / "unit.tar", "-C", "/", f"etc/systemd/system/{layout.unit}.service")
     (directory / "secrets").mkdir()
     files = {"signer.json": f"{layout.home}/config/signer.json", "passphrase": layout.passphrase_file}
     for name, path in {**files, **({"jwt": "/etc/ethereum/jwt.hex"} if EXECUTION else {})}.items():
@@ -213,7 +202,7 @@ def test_a_backup_under_traffic_changes_no_leader(
     note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.max_block_gap_s(lab, first, begin):.2f} s")
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
     shell(lab.host(name), f"cd {path}; sha256sum --check --quiet SHA256SUMS; test ! -e secrets")
-    pack(lab.host(name), directory / "backup.tar", "-C", path, ".")
+    archive.pack(lab.host(name), directory / "backup.tar", "-C", path, ".")
     wanted = int(path.rpartition("-")[2]) + 100
     with Sender(first) if EXECUTION else contextlib.nullcontext():
         history.wait_for_height(lab, wanted, [recovery.witness], timeout=600)
@@ -231,7 +220,7 @@ def blank(recovery: Recovery, directory: Path) -> Host:
     recovery.destroy_members()
     first = recovery.lab.hosts[0]
     shell(first, f"mkdir -m 700 {BACKUP}")
-    unpack(first, directory / "backup.tar", BACKUP)
+    archive.unpack(first, directory / "backup.tar", BACKUP)
     return first
 
 
@@ -296,17 +285,17 @@ def test_the_home_of_a_member_becomes_a_new_cluster(
     lab, layout, first = recovery.lab, recovery.lab.layout, recovery.lab.hosts[0]
     follower = next(host for host in lab.hosts[1:] if host.name not in history.leaders(lab))
     shell(follower, f"systemctl stop {layout.unit}")
-    pack(follower, directory / "home.tar", "-C", "/", layout.home.lstrip("/"))
+    archive.pack(follower, directory / "home.tar", "-C", "/", layout.home.lstrip("/"))
     history.wait_for_height(lab, recovery.height() + 5, [recovery.witness])
     recovery.destroy_members()
     shell(first, f"useradd --system --user-group --create-home {layout.user}")
-    unpack(first, directory / "home.tar", "/")
+    archive.unpack(first, directory / "home.tar", "/")
     settings = {"evnode_restore_from": layout.home, "evnode_restore_secrets": ""}
     overrides = {"user": layout.user, "binary": layout.binary, "passphrase_file": layout.passphrase_file}
     checked = recovery.run("without-unit", "--check", **settings, evnode_overrides=overrides)
     assert checked.code == 0, checked.errors()
 
-    unpack(first, directory / "unit.tar", "/")
+    archive.unpack(first, directory / "unit.tar", "/")
     machine.install_binary(first, chain.binary(lab), layout.binary)
     shell(first, f"systemctl daemon-reload; systemctl enable --now {layout.unit}")
     preflight = recovery.controller.run("preflight", "--tags", "preflight")
