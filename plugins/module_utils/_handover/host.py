@@ -136,7 +136,13 @@ class Machine:
         settings = self.settings
         try:
             if settings.intake_ports:
-                close_client_ports(settings.unit, settings.intake_ports, settings.execution_rpc, self.run)
+                close_client_ports(
+                    settings.unit,
+                    settings.intake_ports,
+                    settings.execution_rpc,
+                    self.run,
+                    participants=settings.members.values(),
+                )
                 self.marks.setdefault("intake_closed", boot_clock())
         except HaError as exc:
             if settings.intake_required:

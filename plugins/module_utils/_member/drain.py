@@ -64,14 +64,25 @@ def with_proxy_ports(unit: str, ports: t.Sequence[int], *, stops_client: bool) -
 
 
 def close_client_ports(
-    unit: str, ports: t.Sequence[int], client_url: str, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+    unit: str,
+    ports: t.Sequence[int],
+    client_url: str,
+    run: Runner = _run,
+    clock: Clock = SYSTEM_CLOCK,
+    *,
+    participants: t.Collection[str] = (),
 ) -> None:
-    """Close the ports. Requests that a proxy has already sent get their response first, because it repeats none."""
+    """Close the ports. Requests that a proxy has already sent get their response first, because it repeats none.
+
+    ``participants``: the addresses of the members in a handover. Any other member keeps its ports open, and may lead
+    until it loses the quorum. It would accept the held requests and lose them, so the proxy is cut off from it.
+    """
     proxy, table = read_proxy(unit), intake_table(unit)
+    removed = set(proxy.members.values()) - {*participants, proxy.address} if proxy and participants else set()
     if proxy:
-        close_intake(ports, table, client_url=client_url, is_proxied=True, only_new=True, run=run)
+        close_intake(ports, table, client_url=client_url, is_proxied=True, only_new=True, other_hosts=removed, run=run)
         wait_until(lambda: _is_idle(proxy), bool, timeout=_IN_FLIGHT_TIMEOUT_S, interval=0.05, clock=clock)
-    close_intake(ports, table, client_url=client_url, is_proxied=bool(proxy), run=run)
+    close_intake(ports, table, client_url=client_url, is_proxied=bool(proxy), other_hosts=removed, run=run)
 
 
 def _is_idle(proxy: Proxy) -> bool:

@@ -91,12 +91,14 @@ def close_intake(
     client_url: str = "",
     is_proxied: bool = False,
     only_new: bool = False,
+    other_hosts: Iterable[str] = (),
     run: Runner = _run,
 ) -> None:
     """Reject TCP connections to these ports with a reset, also established ones. Loopback stays open.
 
     If ``client_url`` uses the host's own private address, the node can still reach its execution client there. With
-    ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients.
+    ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients. This host also
+    opens no new connection to the same ports of ``other_hosts``.
     """
     port_list = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
@@ -113,6 +115,11 @@ def close_intake(
             reject,
         ],
     )
+    if outgoing := [
+        f"{family} daddr {hosts} tcp dport {{ {port_list} }} tcp flags & (syn | ack) == syn reject with tcp reset"
+        for family, hosts in address_sets(other_hosts)
+    ]:
+        rules += chain_script(table, "output", outgoing)
     result = run(["nft", "-f", "-"], stdin=rules)
     if result.rc != 0:
         raise NftablesError(f"nft could not close the ports {port_list}: {result.stderr.strip()}")
