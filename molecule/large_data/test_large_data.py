@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from lab import execution, machine
+from lab import execution, fleet, machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import history, power
@@ -186,6 +186,34 @@ def test_the_source_returns_by_itself_when_blocks_stop(
     wait_for_cleanup(source)
     wait_for_all(cluster)
     note(f"quorum lost during the stop: downtime {history.max_block_gap_s(cluster, cluster.hosts[0], begin):.1f} s")
+
+
+def test_a_confirmed_rebuild_may_cost_the_quorum(
+    cluster: Settings, controller: Controller, note: Callable[[str], None]
+) -> None:
+    source, target, other = followers(cluster)[:3]
+    begin = history.height(cluster, cluster.hosts[0]) or 0
+    shell(other, f"systemctl stop {cluster.layout.unit}")
+    confirmation = ("-e", "evnode_copy_accept_downtime=300", "--skip-tags", "verify")  # one member is stopped
+    outcome = controller.run("confirmed", *rebuild_of(target, source), *SHORT_LIMIT, *confirmation)
+    shell(other, f"systemctl start {cluster.layout.unit}")
+    assert outcome.code == 0 and "No block is produced meanwhile" in outcome.text, outcome.errors()
+    wait_for_all(cluster)
+    note(f"rebuild without a quorum: downtime {history.max_block_gap_s(cluster, cluster.hosts[0], begin):.1f} s")
+
+
+def test_an_outage_recovery_aborts_the_copy(cluster: Settings, controller: Controller) -> None:
+    source, lost = followers(cluster)[:2]
+    with endless_stop(cluster, controller, source, backup_of(source)) as run:
+        machine.shutdown(lost)
+        try:
+            recovery = controller.run("recovery")
+            assert history.height(cluster, source), recovery.tail()
+        finally:
+            fleet.power_on(cluster, [lost])
+        assert "stopped before the checkpoint was complete" in run.wait().text
+    wait_for_cleanup(source)
+    wait_for_all(cluster)
 
 
 def test_a_rollback_aborts_the_copy(cluster: Settings, controller: Controller) -> None:
