@@ -129,6 +129,8 @@ releases:
         leaves masked services alone.
       - Cutover and rollback no longer abort with "changed on disk" with systemd 255
         or later, as on Debian 13.
+      - On a file system that ignores flushes, or after a failed flush, a backup or
+        a copy could miss the node's last writes. Such a backup cannot be restored.
       - Removing an override restores the original value, whichever host is in ``evnode_sequencer``.
       - The ``sync`` stage fails for a joiner that has another history or gets blocks
         only from the DA layer, instead of letting the cutover abort.
@@ -219,10 +221,13 @@ releases:
         directory, and masks the paths of URLs.
       - A changed backup can no longer make ``restore`` write outside the node home,
         replace the node's binary or load code into it. ``backup`` prints a checksum,
-        which ``restore`` verifies if it is given in ``evnode_restore_sha256``.
+        which ``restore`` verifies if it is given in ``evnode_restore_sha256``. Always
+        set it with a KMS signer. Without it, you have to confirm variables that load
+        code, a privileged group, and a binary with the name of an installed command.
       - A container can no longer add flags, variables or host paths to the unit that
-        ``adopt`` writes. The port forwards admit only the networks of the adopted
-        containers.
+        ``adopt`` writes, or get a file that it could not read. The port forwards
+        admit only the networks of the adopted containers. A process in a chroot is
+        refused.
       - Crafted JSON, Raft logs, binaries and container images can no longer exhaust
         memory, time or disk space.
       - The Raft port accepts connections only from members, and there only from root

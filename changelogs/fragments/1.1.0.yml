@@ -54,9 +54,10 @@ security_fixes:
     ``evnode_close_raft_ports=false`` disables this. The watch service gets a system account for it.
   - The node's service account can no longer make root run its binary, load its unit settings, or read or write files of its choice.
   - A changed backup can no longer make ``restore`` write outside the node home, replace the node's binary or load code into it.
-    ``backup`` prints a checksum, which ``restore`` verifies if it is given in ``evnode_restore_sha256``.
-  - A container can no longer add flags, variables or host paths to the unit that ``adopt`` writes. The port forwards admit only the networks
-    of the adopted containers.
+    ``backup`` prints a checksum, which ``restore`` verifies if it is given in ``evnode_restore_sha256``. Always set it with a KMS signer.
+    Without it, you have to confirm variables that load code, a privileged group, and a binary with the name of an installed command.
+  - A container can no longer add flags, variables or host paths to the unit that ``adopt`` writes, or get a file that it could not read.
+    The port forwards admit only the networks of the adopted containers. A process in a chroot is refused.
   - A backup without secrets leaves out secret files with custom names in a data directory, and masks the paths of URLs.
   - Values from Ansible Vault stay out of command lines and ``--diff``. A running node keeps its command line until its next restart.
   - The checksum of the sequencer's binary is verified before it is installed on a new member.
@@ -64,6 +65,7 @@ security_fixes:
 bugfixes:
   - A member could sign existing heights again if it was elected while it lacked blocks, or, on hosts with a split ``/usr``, if it was the
     cluster's first leader and restarted.
+  - On a file system that ignores flushes, or after a failed flush, a backup or a copy could miss the node's last writes. Such a backup cannot be restored.
   - A rolling restart and the checkpoint of a copy no longer lose accepted transactions.
   - Cutover and rollback no longer abort with "changed on disk" with systemd 255 or later, as on Debian 13.
   - The playbooks ``restart``, ``lead`` and ``drill`` refuse an inventory that differs from the Raft membership. ``restart`` could take such a
