@@ -121,12 +121,12 @@ demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab st
 	$(LAB) down
 	$(LAB) chain-up
 	cp -r inventory.example/group_vars $(dir $(INVENTORY))
-	$(BIN)/ansible-playbook migrate.yml -i $(INVENTORY)
-	$(BIN)/ansible-playbook migrate.yml -i $(INVENTORY) --tags status
+	$(BIN)/ansible-playbook evnode.sequencer_ha.migrate -i $(INVENTORY)
+	$(BIN)/ansible-playbook evnode.sequencer_ha.status -i $(INVENTORY)
 	echo
 	echo "The report:                         $$(ls -t reports/*.html | head -n 1)"
 	echo "The lab is still up. Look inside:   $(LAB) shell node-1"
-	echo "Members and heights:                $(BIN)/ansible-playbook migrate.yml -i $(INVENTORY) --tags status"
+	echo "Members and heights:                $(BIN)/ansible-playbook evnode.sequencer_ha.status -i $(INVENTORY)"
 	echo "Cut the power of a member:          $(LAB) power-cut node-1"
 	echo "Take it all down:                   make lab-down"
 
