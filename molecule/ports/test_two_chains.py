@@ -28,6 +28,7 @@ def second_chain(lab: Settings) -> Settings:
         home=f"{lab.layout.user_home}/.testnet",
         passphrase_file=f"{lab.layout.user_home}/.testnet/passphrase",
         chain_id="lab-testnet-1",
+        settings={**lab.layout.settings, "da.namespace": "testnet-header", "da.data_namespace": "testnet-data"},
         ports={"rpc": 7431, "p2p": 7776, "raft": lab.layout.ports["raft"], "app": 9190},
     )
     second, first = dataclasses.replace(lab, layout=layout), lab.hosts[0]
