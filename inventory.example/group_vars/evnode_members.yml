@@ -3,7 +3,7 @@
 # read from the running sequencer. docs/reference/settings.md lists all settings.
 evnode_service: ev-node # the sequencer's systemd unit, without .service; joiners get a unit with the same name
 evnode_client_proxy: true # let clients reach the leader at the existing port of any member; installs HAProxy
-# evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules to this directory on the controller
+# evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules for this chain to this directory
 # evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member's private IP address
 # evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
 # evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}
@@ -12,4 +12,3 @@ evnode_client_proxy: true # let clients reach the leader at the existing port of
 #   A pruned sequencer needs copy, which is then the default.
 # evnode_seed_from: "" # copy from this member instead, so that the sequencer does not stop
 # evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade
-# evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process
