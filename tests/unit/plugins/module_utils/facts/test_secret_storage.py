@@ -17,7 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import
 def test_secrets_in_memory_are_found(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(disk, "device_of", lambda path: path.startswith(f"{tmp_path}/memory"))
     monkeypatch.setattr(disk, "file_system_type", lambda _path, _run: "tmpfs")
-    monkeypatch.setattr(secret_storage, "_CREDENTIALS", f"{tmp_path}/credentials/")
+    monkeypatch.setattr(secret_storage, "CREDENTIALS_DIR", f"{tmp_path}/credentials/")
     (tmp_path / "memory").touch()
     (tmp_path / "link").symlink_to("memory")
     key, link, jwt = (f"{tmp_path}/{name}" for name in ("signer.json", "link", "credentials/jwt"))
