@@ -194,12 +194,21 @@ def test_a_confirmed_rebuild_may_cost_the_quorum(
     source, target, other = followers(cluster)[:3]
     begin = history.height(cluster, cluster.hosts[0]) or 0
     shell(other, f"systemctl stop {cluster.layout.unit}")
-    confirmation = ("-e", "evnode_copy_accept_downtime=300", "--skip-tags", "verify")  # one member is stopped
-    outcome = controller.run("confirmed", *rebuild_of(target, source), *SHORT_LIMIT, *confirmation)
-    shell(other, f"systemctl start {cluster.layout.unit}")
+    arguments = [*rebuild_of(target, source), *SHORT_LIMIT, "-e", "evnode_copy_accept_downtime=300"]
+    query = f"systemctl show {cluster.layout.unit} -p ExecMainStartTimestampMonotonic"
+    started = shell(source, query)
+    with controller.start("confirmed", arguments) as run:
+        wait_for(
+            "the restart of the source",
+            lambda: None if run.has_exited() or shell(source, query) != started else "not yet",
+            timeout=600,
+            interval=1,
+        )
+        shell(other, f"systemctl start {cluster.layout.unit}")  # the rebuild ends by verifying all members
+        outcome = run.wait()
     assert outcome.code == 0 and "No block is produced meanwhile" in outcome.text, outcome.errors()
     wait_for_all(cluster)
-    note(f"rebuild without a quorum: downtime {history.max_block_gap_s(cluster, cluster.hosts[0], begin):.1f} s")
+    note(f"confirmed rebuild: downtime {history.max_block_gap_s(cluster, cluster.hosts[0], begin):.1f} s")
 
 
 def test_an_outage_recovery_aborts_the_copy(cluster: Settings, controller: Controller) -> None:
