@@ -43,7 +43,7 @@
     timeout: "{{ evnode_copy_timeout }}"
   when: backup_is_source
 
-- name: Check that this run still holds the run lock
+- name: Make the run lock exclusive again
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.lock
     tasks_from: copy.yml

@@ -70,7 +70,7 @@
       evnode.sequencer_ha.store_copy:
         state: closed
       when: data_sync_serves
-- name: Check that this run still holds the run lock
+- name: Make the run lock exclusive again
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.lock
     tasks_from: copy.yml

@@ -60,7 +60,7 @@ def test_every_step_of_a_copy_is_a_trigger() -> None:
     checked, *steps = (line.partition("- name: ")[2] for line in path.read_text().splitlines() if "- name: " in line)
     assert checked.startswith("Check ")
     # The run lock is marked only in a cluster, and these faults interrupt a migration.
-    others = ("Copy the block store", "Show ", "Let a rollback ", "Check that this run still holds the run lock")
+    others = ("Copy the block store", "Show ", "Let a rollback ", "Make the run lock exclusive again")
     assert [trigger.event for trigger in COPYING] == [step for step in steps if not step.startswith(others)]
 
 
