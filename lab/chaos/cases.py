@@ -86,7 +86,7 @@ OPERATIONS = [
     *_triggers("wiped", node_3=("sealing", "sealed", "settling", "settled")),
 ]
 # These events depend on which member happens to be the leader.
-OPTIONAL_EVENTS = {"settling", "settled", "relieving", "relieved"}
+OPTIONAL_EVENTS = {"settling", "settled", "relieving", "transferring", "relieved", "refetching"}
 TRIGGERS = [*PREPARING, *COPYING, *HANDOVER, *AFTERWARDS, *MEMBERSHIP_CHANGE, *OPERATIONS]
 
 STARTS = sorted({trigger.start for trigger in TRIGGERS})

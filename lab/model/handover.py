@@ -9,7 +9,9 @@ The state machines are imported, not reimplemented. This module models their env
 * a process is killed, a host loses power or is lost for good, the network is partitioned, or a disk write or a stop
   fails, between any two steps;
 * a timeout expires, a host boots and a partition heals when nothing else can happen, in any order. A timeout that
-  expires earlier (a host was paused, a link was slow) counts as a fault.
+  expires earlier (a host was paused, a link was slow) counts as a fault;
+* in a rollback, any one host may be the only one with the last block. Another host is certain to get that block only if
+  it asks again while a node that has it is running. Otherwise it may get it, from the DA layer for example, or never.
 
 Participants are symmetric, so worlds that differ only by a permutation of them are merged. Asking one of them for the
 last block before the others adds no worlds: it is equivalent to a delay of the messages to the others.
@@ -69,6 +71,7 @@ HEARS = {
     "commit": "of the commit",
     "abort": "that it is called off",
 }
+FETCHES = "fetches the last block"
 UNDECIDED = (coordinator.PAUSING, coordinator.AGREE, coordinator.COMMITTING)
 
 
@@ -173,7 +176,8 @@ class Handover:
     has lost node-1 starts in Raft mode once anything answers on node-1's Raft port. ``logs``: blocks that a member has
     only in its Raft log count. ``old_node_checks``: when node-1 kills old nodes that have the store open: after its
     rename, and again after a restart that may have preceded that check. ``unsynced``: a restart does not fsync the
-    state it resumes from, which is the ``commit`` or a ``promise``.
+    state it resumes from, which is the ``commit`` or a ``promise``. ``asks_again``: a host restarts a node that
+    lacks the last block, because a node asks its peers only when it starts.
 
     ``lead`` and ``take_part`` are the collection's state machines. For ``shortcuts``, see ``successors``.
     """
@@ -192,6 +196,7 @@ class Handover:
         logs: bool = True,
         old_node_checks: Collection[str] = ("rename", "restart"),
         unsynced: str = "",
+        asks_again: bool = True,
         shortcuts: bool = True,
         lead: Callable[[Plan, coordinator.State, Event], coordinator.Result] = coordinator.step,
         take_part: Callable[[Plan, participant.State, Event], participant.Result] = participant.step,
@@ -201,6 +206,7 @@ class Handover:
         self.away, self.faults, self.wire = away, faults, 0 if adversary else 1
         self.trusting, self.logs, self.unsynced, self.shortcuts = trusting, logs or not away, unsynced, shortcuts
         self.old_node, self.old_node_checks = old_node and to == CLUSTER, old_node_checks
+        self.asks_again = asks_again
         self.quorum = (participants + 1 + away) // 2 + 1
         self.to_cluster = to == CLUSTER
         self.before, self.after = ("single", "raft") if self.to_cluster else ("raft", "single")
@@ -358,7 +364,9 @@ class Handover:
         for index, own in indexes:
             for label, after in self._own_steps(own, listening and not busy, bool(busy)):
                 quick.append((label, number, _put(members, index, after)))
-        for label, leader, changed in (*quick, *self._optional_steps(number, members, indexes)):
+        steps = (*quick, *self._optional_steps(number, members, indexes))
+        quick = [step for step in quick if not step[0].endswith(FETCHES) or self._is_served(number, members)]
+        for label, leader, changed in steps:
             yield label, _world(leader, changed, faults)
         limits = () if busy else self._timeouts(number, members)
         if not quick:
@@ -369,6 +377,11 @@ class Handover:
                 yield f"!{label}, too early", _world(leader, changed, faults - self.wire)
         for cost, (label, leader, changed) in self._fault_steps(number, members, indexes, bool(busy), faults):
             yield f"!{label}", _world(leader, changed, faults - cost)
+
+    def _is_served(self, number: int, members: tuple[int, ...]) -> bool:
+        """Return whether a host that lacks block N + 1 is certain to get it."""
+        hosts: list[Leader | Member] = [self.leaders[number], *(self.members[own] for own in members)]
+        return self.asks_again and any(host.ahead and host.node for host in hosts)
 
     def _coordinator_steps(self, number: int, members: tuple[int, ...]) -> Iterator[Changed]:
         """Yield node-1's own steps, and what it receives from each participant: a message, or the connection's loss."""
@@ -434,7 +447,8 @@ class Handover:
         elif leader.doing == "Reach":
             holds = idle._replace(node="", ahead=leader.ahead or n > N)
             found = Reached(n, HASH, CLIENT if self.plan.clients else "")
-            steps.append(("node-1 holds the last block", holds, (found,)))
+            label = FETCHES if n > N and not leader.ahead else "holds the last block"
+            steps.append((f"node-1 {label}", holds, (found,)))
         elif leader.doing == "Commit" and leader.old:
             steps.append(("node-1 finds an old node in its last proof", idle, (Failed("a second node"),)))
         elif leader.doing == "Commit" and self.old_node:
@@ -464,6 +478,8 @@ class Handover:
             steps.append(("a member hears no more of node-1", self._step_participant(left, Lost("p"))))
         if member.doing and not (unseen and member.doing[0] == "Reach"):
             label = "leaves the cluster" if member.doing[0] == "Pause" else "holds the last block"
+            if member.doing == ("Reach",) and member.machine.n > N and not member.ahead:
+                label = FETCHES
             steps.append((f"a member {label}", self._finish_action(member)))
         return [(label, self.members.of(after)) for label, after in steps]
 
@@ -668,6 +684,8 @@ class Handover:
         if others or leader.node != leader.mode or leader.mode == "follower":
             runs = f"{leader.node or 'not at all'}, {others} members not as {mode}"
             return "ambiguous", f"two end states: node-1's disk says {leader.mode}, and it runs as {runs}"
+        if not self.to_cluster and leader.mode != self.after and self.wire and now[2] == self.faults:
+            return cluster, "a rollback completes: it was aborted without a fault"
         return "the single sequencer produces" if leader.mode == "single" else cluster, ""
 
 

@@ -55,6 +55,8 @@ class State:
     hash: str = ""
     ready: bool = False
     """In ``pausing`` whether this host has left the cluster, in ``agree`` whether it is ready for the commit."""
+    is_serving: bool = False
+    """Whether this host's node keeps running in ``agree``, because it may be the only one that has block N."""
     client: str = ""
     reason: str = ""
 
@@ -218,8 +220,12 @@ def _choose_last_block(plan: p.Plan, state: State) -> Result:
             state,
             f"block {newest_produced} was produced, but the newest block that a member still has is {newest_held}",
         )
-    state = dataclasses.replace(state, phase=AGREE, n=newest_held, ready=False)
-    return _request_last_block(plan, state, (p.Reach(newest_held, ""), p.Note("frozen", (("n", newest_held),))))
+    # ``Reach`` stops this host's node. The participants' heights do not prove that they can do without it, because they
+    # may include blocks that are only in a Raft log.
+    is_serving = state.own_height == newest_held and bool(state.peers) and not plan.trust
+    state = dataclasses.replace(state, phase=AGREE, n=newest_held, ready=False, is_serving=is_serving)
+    reach = () if is_serving else (p.Reach(newest_held, ""),)
+    return _request_last_block(plan, state, (*reach, p.Note("frozen", (("n", newest_held),))))
 
 
 def _on_frozen(plan: p.Plan, state: State, event: p.Frozen) -> Result:
@@ -264,7 +270,10 @@ def _on_ack(plan: p.Plan, state: State, event: p.Ack) -> Result:
         for participant in state.peers
         if peer.id == plan.first and not participant.acked
     )
-    return _commit_if_agreed(plan, state, (*reach_messages, p.Note("acknowledged", (("member", peer.id),))))
+    actions: tuple[p.Action, ...] = (*reach_messages, p.Note("acknowledged", (("member", peer.id),)))
+    if state.is_serving and all(participant.acked for participant in state.peers):
+        return dataclasses.replace(state, is_serving=False), (p.Reach(state.n, ""), *actions)
+    return _commit_if_agreed(plan, state, actions)
 
 
 def _on_reached(plan: p.Plan, state: State, event: p.Reached) -> Result:

@@ -31,6 +31,7 @@ from .._system.wait import boot_clock
 from . import election, record
 from .node import NodeUnit, end_holders, free_the_ports
 from .protocol import CLUSTER, SINGLE, Committed, Failed, Frozen, IntakeClosed, Paused, Reached, Returned, Started
+from .refetch import RefetchTimer
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable
@@ -152,7 +153,7 @@ class Machine:
         if not settings.leads:
             return IntakeClosed()
         scrape_time = boot_clock() + settings.scrape_interval
-        deadline = scrape_time + min(settings.limits.freeze, 5 * settings.block_time + 1)
+        deadline = scrape_time + min(settings.limits.freeze, 5 * settings.block_wait + 1)
         scraped_height: int | None = None
         while boot_clock() < deadline and not token.is_set():
             height = self.head()
@@ -301,7 +302,7 @@ class Machine:
         settings = self.settings
         self._target = n
         try:
-            deadline = boot_clock() + min(settings.block_time, CATCH_UP_TIMEOUT_S)
+            deadline = boot_clock() + min(settings.block_wait, CATCH_UP_TIMEOUT_S)
             while boot_clock() < deadline and (height := self.head()) is not None and height < n:
                 time.sleep(POLL_INTERVAL_S / 4)
             self.marks["block"] = boot_clock()
@@ -354,6 +355,7 @@ class Machine:
         timeout = self.settings.limits.agree / (4 if self.settings.to == CLUSTER else 1)
         deadline = boot_clock() + timeout
         last_response = "no answer yet"
+        refetch, has_restarted = RefetchTimer(self.settings.block_time), False
         while not token.is_set():
             try:
                 height, head = int(self.client.state()["height"]), self.client.p2p_head()
@@ -364,7 +366,15 @@ class Machine:
                     block_hash = str(head["hash"] or "")
                     if digest and block_hash != digest:
                         raise HostError(f"its node has block {n} with hash {block_hash} instead of {digest}")
+                    if has_restarted:
+                        self.unit.remember_start()
                     return block_hash
+                if self.settings.to == SINGLE and refetch.is_due(height, head["height"], boot_clock()):
+                    # Wait for the stop, so that the next response is from the new process.
+                    systemd.stop(self.settings.service, timeout=self.settings.stop_limit, run=self.run)
+                    self.start_node()
+                    has_restarted = True
+                    self.journal("refetching", {"height": height, "n": n})
             except RpcError as exc:
                 last_response = exc.message
             if boot_clock() >= deadline:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import math
 import os
 import time
 import typing as t
@@ -21,6 +22,8 @@ from .protocol import CLUSTER, SINGLE, Limits, Plan
 FOLDER = "handover"
 WATCHDOG = 15
 """Seconds without a watchdog notification after which systemd kills the process."""
+MIN_BLOCK_WAIT_S = 1.0
+"""Limits that count blocks do not shrink below this block time, because polls, disks and networks get no faster."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -90,10 +93,20 @@ class Settings:
             floor=self.floor,
             clients=bool(self.execution_rpc),
             intake=bool(self.intake_ports),
+            max_lag=self.scale_blocks(Plan.max_lag),
             block_time=self.block_time,
             fingerprints=tuple(sorted(self.fingerprints.items())),
             limits=self.limits,
         )
+
+    @property
+    def block_wait(self) -> float:
+        """Seconds that a timeout allows for one block."""
+        return max(self.block_time, MIN_BLOCK_WAIT_S)
+
+    def scale_blocks(self, count: int) -> int:
+        """Return how many blocks the chain produces in the time that is allowed for ``count`` blocks."""
+        return math.ceil(count * (self.block_wait / (self.block_time or MIN_BLOCK_WAIT_S)))
 
     @property
     def longest(self) -> float:

@@ -22,6 +22,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
     Head,
     Lost,
     Plan,
+    Reach,
     Return,
     Send,
     Timer,
@@ -75,6 +76,20 @@ def test_search_shortcuts_omit_no_end_state(to: str) -> None:
 
 
 # ---- one safeguard removed ------------------------------------------------------------------------------------------
+
+
+def test_detects_abort_if_a_node_asks_its_peers_only_once() -> None:
+    assert search_handover(SINGLE, faults=0, asks_again=False).broken.startswith("a rollback completes")
+
+
+def test_detects_abort_if_the_only_node_with_the_last_block_stops() -> None:
+    def stop_early(plan: Plan, state: coordinator.State, event: Event) -> coordinator.Result:
+        after, actions = coordinator.step(plan, state, event)
+        if after.is_serving:
+            return dataclasses.replace(after, is_serving=False), (*actions, Reach(after.n, ""))
+        return after, actions
+
+    assert search_handover(SINGLE, faults=0, lead=stop_early).broken.startswith("a rollback completes")
 
 
 def test_detects_lost_block_if_raft_logs_are_ignored() -> None:

@@ -185,6 +185,18 @@ def test_intake_stays_closed_until_accepted_transactions_are_in_blocks(scene):
     assert env.node.commands.count(f"nft delete table inet {env.settings.table}") == 1
 
 
+def test_short_stall_of_a_fast_chain_does_not_abort_the_cutover(scene, monkeypatch):
+    env, heights = scene(scrape_interval=0), [5, 5, 5, 5, 7]
+    monkeypatch.setattr(host, "boot_clock", lambda: 100.0 - len(heights))  # a second for each poll
+    monkeypatch.setattr(env.host, "head", lambda: heights.pop(0))
+    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
+
+
+@pytest.mark.parametrize(("block_time", "blocks"), [(0.1, 30), (0.5, 6), (1, 3), (12, 3)])
+def test_joiner_may_lag_by_three_blocks_or_three_seconds(tmp_path, block_time, blocks):
+    assert member(tmp_path, block_time=block_time).plan.max_lag == blocks
+
+
 def test_intake_waits_for_two_blocks_after_the_last_scrape(scene, monkeypatch):
     env = scene(scrape_interval=0, block_time=1000, limits=Limits(freeze=10))
     heights = iter([5, 6, 7])
