@@ -211,13 +211,16 @@ def mode(lab: Settings, host: Host) -> str | None:
     return os.path.basename(os.readlink(link)) if link.is_symlink() else None
 
 
-def cluster_problems(lab: Settings, n: int, digest: str, members: Sequence[Host] = ()) -> list[str]:
-    """Check that the members (default: all) are one healthy cluster that continues from block `n`. Return problems."""
+def cluster_problems(lab: Settings, n: int, digest: str, members: Sequence[Host] = (), since: int = 1) -> list[str]:
+    """Check that the members (default: all) are one healthy cluster that continues from block `n`. Return problems.
+
+    `since`: the first block that is compared.
+    """
     members = members or lab.hosts
     wait_for_height(lab, n + PROGRESS_BLOCKS, members)
     tip = min(found for host in members if (found := height(lab, host)) is not None)
     problems = (
-        disagreements(lab, 1, tip, members)
+        disagreements(lab, since, tip, members)
         + find_double_signing(lab)
         + find_blocked_intake(lab)
         + _wait_for_handovers(lab)

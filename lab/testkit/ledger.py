@@ -80,6 +80,10 @@ class Ledger:
         self.read_stores(hosts, first)
         self.read_logs(hosts)
         self.read_da()
+        return self.describe_second_blocks()
+
+    def describe_second_blocks(self) -> list[str]:
+        """Describe up to five heights that have two blocks in what was read so far."""
         twice = [
             f"two blocks were published at height {height}"
             for height, times in self.published.items()
