@@ -363,11 +363,6 @@ celestia: $(VENV)/.ready ## test against a private Celestia network; S="PYTEST A
 	trap '$(LAB) down' EXIT
 	$(BIN)/python $(PYTEST) -rP lab/celestia $(S)
 
-.PHONY: vm
-vm: standin ## test cutover, power cut and rollback with a virtual member (SELinux, XFS); needs an idle machine
-	.ci/tools vm
-	LAB_NAME=$(call own-lab,vm) $(BIN)/python -m lab.vm
-
 .PHONY: clean
 clean: ## remove build output and the lab; cached host images are kept
 	if [ -x $(BIN)/python ]; then $(LAB) down; fi
