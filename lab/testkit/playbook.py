@@ -151,7 +151,7 @@ class Controller:
         collections: Path | None = None,
         settings: Mapping[str, object] | None = None,
     ) -> None:
-        self.lab, self.directory, self._playbook = lab, directory, playbook
+        self.lab, self.directory, self.playbook = lab, directory, playbook
         self._binary = ansible or ansible_binary("ansible-playbook")
         self._cwd = cwd or lab.checkout
         self.home, self.tmp, self.reports = directory / "home", directory / "tmp", directory / "reports"
@@ -200,7 +200,7 @@ class Controller:
         """Start a run, with a log named after `name`. The inventory defaults to the controller's own."""
         self._number += 1
         log = self.directory / f"{self._number:02d}-{name}.log"
-        argv = [str(self._binary), self._playbook, "-i", str(inventory or self.inventory), *arguments]
+        argv = [str(self._binary), self.playbook, "-i", str(inventory or self.inventory), *arguments]
         with log.open("wb") as output:
             process = subprocess.Popen(
                 argv,

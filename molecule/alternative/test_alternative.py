@@ -11,8 +11,6 @@ from __future__ import annotations
 import json
 import re
 import shutil
-import subprocess
-import tarfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -22,10 +20,11 @@ import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan.plan import shorten
 from lab import fleet, machine, traffic
-from lab.settings import CHECKOUT, Host, Settings
+from lab.settings import Host, Settings
 from lab.testkit import history
 from lab.testkit.awx import Workflow
 from lab.testkit.playbook import Controller, ansible_binary
+from lab.testkit.tarball import build_tarball, install_tarball
 
 LAYOUT = "alternative"
 NEWEST = ".venv-next"
@@ -36,45 +35,14 @@ RATE = 5.0
 
 @pytest.fixture(scope="module")
 def tarball(directory: Path) -> Path:
-    """The collection, built from this checkout."""
-    argv: list[str | Path] = [
-        ansible_binary("ansible-galaxy", NEWEST),
-        "collection",
-        "build",
-        "--output-path",
-        directory / "built",
-        CHECKOUT,
-    ]
-    subprocess.run(argv, check=True, timeout=120, stdout=subprocess.DEVNULL)
-    (found,) = (directory / "built").glob("*.tar.gz")
-    return found
+    return build_tarball(directory, NEWEST)
 
 
 @pytest.fixture(scope="module")
 def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
-    """A controller with an empty working directory and the collection installed beside it."""
-    collections, empty = directory / "collections", directory / "empty"
-    empty.mkdir()
-    found = Controller(
-        lab,
-        directory,
-        playbook="evnode.sequencer_ha.migrate",
-        ansible=ansible_binary("ansible-playbook", NEWEST),
-        cwd=empty,
-        collections=collections,
-    )
+    found = install_tarball(lab, directory, tarball, NEWEST)
     # An operator may have configured another strategy for other playbooks.
     found.environment["ANSIBLE_STRATEGY"] = "free"
-    argv: list[str | Path] = [
-        ansible_binary("ansible-galaxy", NEWEST),
-        "collection",
-        "install",
-        "--offline",
-        "-p",
-        collections,
-        tarball,
-    ]
-    subprocess.run(argv, check=True, timeout=120, stdout=subprocess.DEVNULL, cwd=empty, env=found.environment)
     return found
 
 
@@ -99,16 +67,6 @@ def migration(lab: Settings, workflow: Workflow) -> int:
     assert code == 0, output
     assert len(output.splitlines()) <= 40, output
     return first
-
-
-def test_tarball_contains_only_the_collection(tarball: Path) -> None:
-    with tarfile.open(tarball) as archive:
-        tops = {name.split("/")[0] for name in archive.getnames()}
-    assert {"MANIFEST.json", "README.md", "meta", "playbooks", "plugins", "roles"} <= tops
-    assert tops <= {
-        *("CHANGELOG.md", "FILES.json", "LICENSE", "MANIFEST.json", "README.md", "SECURITY.md"),
-        *("awx", "changelogs", "docs", "inventory.example", "meta", "monitoring", "playbooks", "plugins", "roles"),
-    }
 
 
 def plan_words(controller: Controller) -> list[str]:

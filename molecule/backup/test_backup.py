@@ -10,25 +10,31 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
-import json
 import os
-import re
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
-from lab import chain, execution, fleet, full_node, machine, traffic
+from lab import chain, execution, fleet, machine, traffic
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import archive, history, leaks
-from lab.testkit.playbook import Controller, Outcome
+from lab.testkit.playbook import Controller
+from lab.testkit.recovery import (
+    BACKUP,
+    Recovery,
+    destroy_members,
+    download_backup,
+    prepare_recovery,
+    save_secrets,
+    upload_backup,
+)
 
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
 VOLATILE = False  # or else the checkpoint copies every file
-BACKUP = "/root/backup"
 OVERRIDES = {"jwt_file": "/etc/ethereum/jwt.hex"} if EXECUTION else {}
 # The full node keeps dialling the old members' port.
 WITHOUT_PEERS = {"evnode_extra_peers": [], "evnode_config_overrides": {"p2p.listen_address": "/ip4/0.0.0.0/tcp/7677"}}
@@ -63,93 +69,16 @@ def controller(lab: Settings, directory: Path) -> Controller:
 def cluster(lab: Settings, controller: Controller, directory: Path) -> Settings:
     layout, first = lab.layout, lab.hosts[0]
     archive.pack(first, directory / "unit.tar", "-C", "/", f"etc/systemd/system/{layout.unit}.service")
-    (directory / "secrets").mkdir()
-    files = {"signer.json": f"{layout.home}/config/signer.json", "passphrase": layout.passphrase_file}
-    for name, path in {**files, **({"jwt": "/etc/ethereum/jwt.hex"} if EXECUTION else {})}.items():
-        (directory / "secrets" / name).write_text(shell(first, f"cat {path}"), encoding="utf-8")
+    save_secrets(lab, directory / "secrets")
     outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
     assert outcome.code == 0, outcome.errors()
     assert "data is now a symlink, so a backup of it contains no blocks" in outcome.text
     return controller.lab
 
 
-@dataclasses.dataclass
-class Recovery:
-    """The operator's side of a restore onto node-1."""
-
-    lab: Settings
-    controller: Controller
-    witness: Host
-    settings: dict[str, object]
-
-    def arguments(self, **settings: object) -> list[str]:
-        return ["--tags", "restore", "-e", json.dumps({**self.settings, **settings})]
-
-    def run(self, name: str, *options: str, **settings: object) -> Outcome:
-        return self.controller.run(name, *self.arguments(**settings), *options)
-
-    def confirmation(self) -> dict[str, object]:
-        return {"evnode_restore_height": self.height(), "evnode_restore_old_hosts_destroyed": True}
-
-    def height(self) -> int:
-        return history.height(self.lab, self.witness) or 0
-
-    def destroy_members(self) -> None:
-        fleet.run_on_each(self.lab.hosts, machine.power_cut)
-        for host in self.lab.hosts:
-            fleet.replace(self.lab, host)
-        if EXECUTION:
-            execution.up(self.lab)
-
-    def restore_and_migrate(self, number: int, note: Callable[[str], None], **settings: object) -> None:
-        lab, first = self.lab, self.lab.hosts[0]
-        waiting = self.run("unconfirmed", **settings)
-        last = self.height()
-        assert waiting.code != 0 and f"-e evnode_restore_height={last} " in waiting.text, waiting.errors()
-        assert history.mode(lab, first) == "follower" and not history.produced(lab, first)
-        public = history.blocks(lab, self.witness, 1, last)
-        confirmed = {**settings, **self.confirmation()}
-        restored = self.run("confirmed", **confirmed)
-        assert restored.code == 0, restored.errors()
-        assert history.produced(lab, first)[0] == last + 1
-        again = self.run("again", **confirmed)
-        assert (again.code, again.count("changed")) == (0, 0), again.errors()
-        migrated = self.controller.run(
-            "migrate", "-e", json.dumps({"evnode_extra_peers": self.settings["evnode_extra_peers"]})
-        )
-        assert migrated.code == 0, migrated.errors()
-        for host in lab.hosts:
-            shell(host, f"test -s {lab.layout.home}/raft-{number}/raft-log.db")
-        top, nodes = (history.height(lab, first) or 0) + 3, [*lab.hosts, self.witness]
-        history.wait_for_height(lab, top, nodes)
-        assert history.blocks(lab, self.witness, 1, last) == public
-        assert history.disagreements(lab, 1, top, nodes) == []
-        assert history.find_double_signing(lab) == []
-        note(
-            f"cluster {number}: synced to {last} in {waiting.seconds:.0f} s, confirmed in {restored.seconds:.0f} s, "
-            f"migrated in {migrated.seconds:.0f} s; the full node and all members agree on blocks 1 to {top}"
-        )
-
-
 @pytest.fixture(scope="module")
 def recovery(lab: Settings, cluster: Settings, controller: Controller, directory: Path) -> Recovery:
-    witness, layout = lab.hosts[3], lab.layout
-    full_node.start(cluster, witness, controller)
-    path = machine.root(witness) / layout.home.lstrip("/") / "config/evnode.yaml"
-    rpc = {"rpc.address": f"0.0.0.0:{layout.ports['rpc']}"}
-    path.write_text(chain.edit_yaml(path.read_text(encoding="utf-8"), rpc), encoding="utf-8")
-    shell(witness, f"systemctl restart {layout.unit}")
-    chain.wait_for_blocks(lab, witness, above=1)
-    peer_id = chain.node(lab, witness).call("/evnode.v1.P2PService/GetNetInfo", {})["netInfo"]["id"]
-    settings: dict[str, object] = {
-        "evnode_restore_from": BACKUP,
-        "evnode_program": str(chain.binary(lab)),
-        "evnode_restore_secrets": str(directory / "secrets"),
-        "evnode_restore_full_nodes": [f"{witness.address}:{layout.ports['rpc']}"],
-        "evnode_extra_peers": [f"/ip4/{witness.address}/tcp/{layout.ports['p2p']}/p2p/{peer_id}"],
-        "evnode_overrides": OVERRIDES,
-    }
-    return Recovery(cluster, controller, witness, settings)
+    return prepare_recovery(controller, lab.hosts[3], directory / "secrets", evnode_overrides=OVERRIDES)
 
 
 def test_an_archive_of_each_home_has_the_blocks_and_the_configuration(cluster: Settings) -> None:
@@ -157,7 +86,9 @@ def test_an_archive_of_each_home_has_the_blocks_and_the_configuration(cluster: S
         assert archive.missing_from_home(cluster, host) == []
 
 
-@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="the stand-in node has no command unsafe-clean")
+@pytest.mark.skipif(
+    not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in node has no command unsafe-clean"
+)
 def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Settings) -> None:
     layout = cluster.layout
     for host in cluster.hosts:
@@ -200,10 +131,7 @@ def test_a_backup_under_traffic_changes_no_leader(
     assert "does NOT contain the signing key" in outcome.text
     assert history.leaders(lab) == before
     note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.max_block_gap_s(lab, first, begin):.2f} s")
-    name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
-    shell(lab.host(name), f"cd {path}; sha256sum --check --quiet SHA256SUMS; test ! -e secrets")
-    archive.pack(lab.host(name), directory / "backup.tar", "-C", path, ".")
-    wanted = int(path.rpartition("-")[2]) + 100
+    wanted = download_backup(lab, outcome, directory / "backup.tar") + 100
     with Sender(first) if EXECUTION else contextlib.nullcontext():
         history.wait_for_height(lab, wanted, [recovery.witness], timeout=600)
     traffic.stop(lab)
@@ -217,11 +145,9 @@ def test_a_restore_is_refused_while_a_member_exists(recovery: Recovery) -> None:
 @pytest.fixture(scope="module")
 def blank(recovery: Recovery, directory: Path) -> Host:
     """node-1 after the loss of all members, with the backup on it."""
-    recovery.destroy_members()
-    first = recovery.lab.hosts[0]
-    shell(first, f"mkdir -m 700 {BACKUP}")
-    archive.unpack(first, directory / "backup.tar", BACKUP)
-    return first
+    destroy_members(recovery.lab)
+    upload_backup(recovery.lab.hosts[0], directory / "backup.tar")
+    return recovery.lab.hosts[0]
 
 
 def test_bad_input_is_refused_before_anything_changes(recovery: Recovery, blank: Host, directory: Path) -> None:
@@ -256,7 +182,9 @@ def test_an_interrupted_restore_starts_no_sequencer(recovery: Recovery, blank: H
     assert history.mode(recovery.lab, blank) == "follower"
 
 
-@pytest.mark.skipif(bool(os.environ.get("EVNODE_BINARY")), reason="the real node catches up from the DA layer")
+@pytest.mark.skipif(
+    bool(os.environ.get("EVNODE_BINARY")), reason="not applicable: the real node catches up from the DA layer"
+)
 def test_block_production_is_refused_behind_a_full_node_or_without_one(recovery: Recovery, blank: Host) -> None:
     alone = {**WITHOUT_PEERS, "evnode_health_timeout": 10, **recovery.confirmation()}
     behind = recovery.run("behind", **alone, evnode_restore_accept_fork=["da", "full_nodes"])
@@ -278,7 +206,7 @@ def test_the_backup_becomes_a_new_cluster_without_a_fork(
     assert not [log.name for log in directory.glob("*.log") if scanner.in_file(log)]
 
 
-@pytest.mark.skipif(bool(EXECUTION), reason="a node home does not contain the execution client's data")
+@pytest.mark.skipif(bool(EXECUTION), reason="not applicable: a node home does not contain the execution client's data")
 def test_the_home_of_a_member_becomes_a_new_cluster(
     recovery: Recovery, directory: Path, note: Callable[[str], None]
 ) -> None:
@@ -287,7 +215,7 @@ def test_the_home_of_a_member_becomes_a_new_cluster(
     shell(follower, f"systemctl stop {layout.unit}")
     archive.pack(follower, directory / "home.tar", "-C", "/", layout.home.lstrip("/"))
     history.wait_for_height(lab, recovery.height() + 5, [recovery.witness])
-    recovery.destroy_members()
+    destroy_members(lab)
     shell(first, f"useradd --system --user-group --create-home {layout.user}")
     archive.unpack(first, directory / "home.tar", "/")
     settings = {"evnode_restore_from": layout.home, "evnode_restore_secrets": ""}

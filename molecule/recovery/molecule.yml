@@ -1,0 +1,5 @@
+---
+# Maintenance, rebuild, replacement, backup and restore, with the installed collection.
+verifier:
+  name: testinfra
+  directory: .

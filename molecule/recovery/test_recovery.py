@@ -1,0 +1,120 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One cluster goes through maintenance, a rebuild, a replacement, a backup and a restore.
+
+The collection is installed from its tarball. The tests build on each other. node-4 is a full node outside the cluster.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import tarfile
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from lab import fleet, machine
+from lab.settings import Host, Settings
+from lab.testkit import history, leaks, power
+from lab.testkit.playbook import Controller, Outcome
+from lab.testkit.recovery import destroy_members, download_backup, prepare_recovery, save_secrets, upload_backup
+from lab.testkit.tarball import build_tarball, install_tarball
+
+
+@pytest.fixture(scope="module")
+def tarball(directory: Path) -> Path:
+    return build_tarball(directory)
+
+
+@pytest.fixture(scope="module")
+def controller(lab: Settings, directory: Path, tarball: Path) -> Controller:
+    members = dataclasses.replace(lab, size=3)
+    machine.power_cut(lab.hosts[4])
+    fleet.write_inventory(members)
+    return install_tarball(members, directory, tarball)
+
+
+def run_playbook(controller: Controller, name: str, *arguments: str) -> Outcome:
+    controller.playbook = f"evnode.sequencer_ha.{name}"
+    outcome = controller.run(name, *arguments)
+    assert outcome.code == 0, outcome.errors()
+    return outcome
+
+
+@pytest.fixture(scope="module")
+def cluster(controller: Controller) -> Settings:
+    run_playbook(controller, "migrate")
+    return controller.lab
+
+
+def find_problems(cluster: Settings) -> list[str]:
+    """Return why the members are not one cluster that is producing blocks, with the same ones from height 1 on."""
+    power.wait_for_leader(cluster)
+    receipt = history.receipt(cluster, cluster.hosts[0])
+    return history.cluster_problems(cluster, receipt["n"], receipt["hash"])
+
+
+def find_following_joiner(cluster: Settings) -> Host:
+    leader = power.wait_for_leader(cluster)
+    return next(host for host in cluster.hosts[1:] if host != leader)
+
+
+def test_tarball_contains_only_the_collection(tarball: Path) -> None:
+    with tarfile.open(tarball) as archive:
+        tops = {name.split("/")[0] for name in archive.getnames()}
+    assert {"MANIFEST.json", "README.md", "meta", "playbooks", "plugins", "roles"} <= tops
+    assert tops <= {
+        *("CHANGELOG.md", "FILES.json", "LICENSE", "MANIFEST.json", "README.md", "SECURITY.md"),
+        *("awx", "changelogs", "docs", "inventory.example", "meta", "monitoring", "playbooks", "plugins", "roles"),
+    }
+
+
+def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, controller: Controller) -> None:
+    member = power.wait_for_leader(cluster)
+    run_playbook(controller, "maintenance", "-e", f"evnode_maintenance={member.name}")
+    machine.shutdown(member)
+    fleet.power_on(cluster, [member])
+    power.wait_for_leader(cluster, [host for host in cluster.hosts if host != member])
+    assert not machine.pids(member, f"{cluster.layout.unit}.service")
+    run_playbook(controller, "resume", "-e", f"evnode_maintenance={member.name}")
+    assert find_problems(cluster) == []
+
+
+def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controller: Controller) -> None:
+    member = find_following_joiner(cluster)
+    run_playbook(controller, "rebuild", "-e", f"evnode_rebuild={member.name}")
+    home = machine.root(member) / cluster.layout.home.lstrip("/")
+    assert len([path for path in home.glob("*.before-rebuild-*") if any(path.iterdir())]) == 2
+    assert find_problems(cluster) == []
+
+
+def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controller: Controller) -> None:
+    lost, cutover = find_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
+    fleet.replace(cluster, lost)
+    run_playbook(controller, "migrate", "-e", f"evnode_wiped={lost.name}")
+    assert history.receipt(cluster, cluster.hosts[0])["n"] == cutover["n"]
+    assert find_problems(cluster) == []
+
+
+def test_a_backup_is_restored_after_the_loss_of_all_members(
+    lab: Settings, cluster: Settings, controller: Controller, directory: Path, note: Callable[[str], None]
+) -> None:
+    backup = run_playbook(controller, "backup")
+    height = download_backup(cluster, backup, directory / "backup.tar")
+    checksum = re.findall(r"evnode_restore_sha256=(\w+)", backup.text)[0]
+    assert find_problems(cluster) == []
+
+    save_secrets(cluster, directory / "secrets")
+    controller.playbook = "evnode.sequencer_ha.migrate"  # Recovery selects its operations by tag
+    recovery = prepare_recovery(controller, lab.hosts[3], directory / "secrets", evnode_restore_sha256=checksum)
+    # The full node has blocks that the backup lacks.
+    history.wait_for_height(cluster, history.height(cluster, cluster.hosts[0]) or height, [recovery.witness])
+    destroy_members(cluster)
+    upload_backup(cluster.hosts[0], directory / "backup.tar")
+    recovery.restore(note)
+
+    scanner = leaks.SecretScanner(leaks.secrets_of(cluster))
+    assert not [log.name for log in directory.glob("*.log") if scanner.in_file(log)]
