@@ -93,10 +93,6 @@ geth: $(VENV)/.ready ## build the execution client for LAB_EXECUTION=geth
 	cd lab/geth
 	$(GO) build -ldflags='-s -w' -o ../../build/geth/geth github.com/ethereum/go-ethereum/cmd/geth
 
-.PHONY: try-geth
-try-geth: $(VENV)/.ready
-	$(NICE) $(MAKE) geth || echo "make geth: FAILED, so no EVM chain will be tested"
-
 .PHONY: lab
 lab: $(VENV)/.lab ## boot five lab hosts without a chain
 	$(LAB) up
@@ -130,8 +126,8 @@ demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab st
 	echo "Cut the power of a member:          $(LAB) power-cut node-1"
 	echo "Take it all down:                   make lab-down"
 
-# Run two independent targets at a time, and keep the output of each together.
-TOGETHER := --jobs=2 --output-sync=target
+# Run two independent targets at a time, and keep the output of each together. One failure does not hide the others.
+TOGETHER := --keep-going --jobs=2 --output-sync=target
 LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint-go lint-alerts
 
 .PHONY: lint
@@ -145,11 +141,13 @@ quick-lint: $(VENV)/.ready
 
 .PHONY: lint-style
 lint-style:
-	$(BIN)/ruff check .
-	$(BIN)/ruff format --check .
-	$(BIN)/yamllint --strict .
-	$(BIN)/antsibull-changelog lint
-	$(PYTHON) -m lab.docs --check
+	status=0
+	$(BIN)/ruff check . || status=1
+	$(BIN)/ruff format --check . || status=1
+	$(BIN)/yamllint --strict . || status=1
+	$(BIN)/antsibull-changelog lint || status=1
+	$(PYTHON) -m lab.docs --check || status=1
+	exit $$status
 
 .PHONY: docs
 docs: $(VENV)/.lab ## regenerate the tables of checks and settings in docs/reference/
@@ -198,7 +196,7 @@ sanity: $(VENV)/.ready ## run ansible-test sanity on a copy of the tree
 
 # The target that waits the most starts first.
 UNITS := unit-systemd unit-target unit-controller unit-oldest unit-next model unit-integration
-PYTEST := -m pytest -q -p no:cacheprovider
+PYTEST := -m pytest -q -p no:cacheprovider --continue-on-collection-errors
 # These tests boot containers and mostly wait, which leaves the CPU to other targets.
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*/*_in_systemd.py)
 
@@ -249,12 +247,7 @@ unit-target:
 
 .PHONY: unit-integration
 unit-integration:
-	if [ -x /usr/sbin/sshd ] && [ "$$(id -u)" = 0 ]; then
-	    $(BIN)/python $(PYTEST) tests/integration
-	else
-	    echo "no sshd, or not root: the one-time ssh server is tested in the lab only"
-	    $(BIN)/python $(PYTEST) tests/integration --ignore=tests/integration/store
-	fi
+	$(BIN)/python $(PYTEST) tests/integration
 
 .PHONY: model
 model: $(VENV)/.ready ## model-check the cutover and the rollback with five members and two faults
@@ -268,7 +261,7 @@ conformance: standin ## test the behaviour of the stand-in node, or of EVNODE_BI
 	$(BIN)/python $(PYTEST) lab/conformance --durations=10
 
 .PHONY: scenarios
-scenarios: standin ## run the Molecule scenarios; S="NAME ..." selects some
+scenarios: standin ## run the Molecule scenarios of CI, or those in S="NAME ..."
 	.ci/tools
 	$(BIN)/python -m lab.scenarios $(S)
 
@@ -286,16 +279,22 @@ test-all: ## run what CI runs: linters, unit tests, model check, conformance, sc
 	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)
 
 .PHONY: test-extended
-test-extended: ## run every scenario and case, including those that test-all leaves out to save time
-	$(MAKE) geth
-	$(MAKE) scenarios S=--extended
+test-extended: ## run every scenario and case that has not passed with this code yet; S="NAME ..." selects some
+	$(MAKE) geth $(OLDEST)/.ready $(NEXT)/.ready
+	$(MAKE) scenarios S="--extended $(S)"
+
+# A JSON list, for the matrix of the nightly workflow.
+.PHONY: list-scenarios
+list-scenarios:
+	names=$$(printf '"%s",' $(patsubst molecule/%/molecule.yml,%,$(wildcard molecule/*/molecule.yml)))
+	echo "[$${names%,}]"
 
 # Build the prerequisites (1), then run the tests (2). Tests with real clocks mostly wait, and the others run under nice
 # to leave them the CPU.
 define together
 	$(MAKE) --jobs=3 --output-sync=target $(1) || { echo "make $@: FAILED before the first test"; exit 1; }
 	prepared=$$SECONDS
-	$(MAKE) --jobs=3 --output-sync=target NICE='nice -n 10' $(2) || { echo "make $@: FAILED"; exit 1; }
+	$(MAKE) --keep-going --jobs=3 --output-sync=target NICE='nice -n 10' $(2) || { echo "make $@: FAILED after $$SECONDS s; search for '***' above"; exit 1; }
 	echo "make $@: passed in $$SECONDS s, $$prepared s of them to install and build"
 endef
 
@@ -310,8 +309,15 @@ defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; 
 
 .PHONY: conformance-and-scenarios
 conformance-and-scenarios:
-	$(MAKE) conformance try-geth
-	$(MAKE) --output-sync=none scenarios
+	status=0
+	$(MAKE) --jobs=2 conformance proxy-image || status=1
+	$(MAKE) --output-sync=none scenarios || status=1
+	exit $$status
+
+# Built in advance, or a lab would wait for it.
+.PHONY: proxy-image
+proxy-image:
+	LAB_PACKAGES=haproxy $(NICE) $(LAB) image >/dev/null
 
 stalls leaders power: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
 

@@ -22,6 +22,7 @@ build_ignore:
   - .ci
   - .config
   - .git
+  - .github
   - .gitignore
   - .mypy_cache
   - .pytest_cache
@@ -31,6 +32,7 @@ build_ignore:
   - ansible.cfg
   - build
   - collections
+  - conftest.py
   - inventory
   - lab
   - CONTRIBUTING.md

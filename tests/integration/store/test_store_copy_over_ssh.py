@@ -32,7 +32,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.proces
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.copy_stop import StopPolicy
 from tests.unit.plugins.module_utils.store_copy.test_store_copy import Node
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root can start a server as another account")
+pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not os.path.exists("/usr/sbin/sshd"), reason="needs root and sshd")
 ADDRESS = "127.0.0.1"
 # A host may have several addresses. Unless bound to this one, the kernel would connect from the source's address.
 READER = "127.0.0.2"

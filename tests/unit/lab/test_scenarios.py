@@ -5,8 +5,12 @@
 
 from __future__ import annotations
 
+import subprocess
+
 import pytest
 
+from lab import scenarios
+from lab.errors import LabError
 from lab.scenarios import select
 
 KNOWN = ["ports", "migrate", "gates"]
@@ -14,7 +18,64 @@ KNOWN = ["ports", "migrate", "gates"]
 
 @pytest.mark.parametrize(
     ("argv", "selected"),
-    [([], ["migrate", "gates"]), (["gates", "ports"], ["ports", "gates"]), (["--extended"], KNOWN)],
+    [
+        ([], ["migrate", "gates"]),
+        (["gates", "ports"], ["ports", "gates"]),
+        (["--extended"], KNOWN),
+        (["--extended", "ports"], ["ports"]),
+    ],
 )
 def test_an_extended_scenario_runs_only_on_request(argv, selected):
     assert select(KNOWN, argv) == selected
+
+
+def test_every_regular_scenario_exists():
+    assert set(scenarios.REGULAR) <= set(scenarios.find(scenarios.CHECKOUT / "molecule"))
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """Run the command without labs, and return its exit code and the scenarios that it has started."""
+    subprocess.run(["git", "init", "--quiet", tmp_path], check=True)
+    (tmp_path / ".gitignore").write_text("build\n")
+    monkeypatch.setattr(scenarios, "CHECKOUT", tmp_path)
+    monkeypatch.setattr(scenarios, "find", lambda _directory: KNOWN)
+    monkeypatch.setattr(scenarios, "exit_on_sigterm", lambda: None)
+    monkeypatch.setattr(scenarios.fleet, "down", lambda _lab: None)
+    monkeypatch.setenv("LABS", "1")
+    monkeypatch.setenv("LAB_EXTENDED", "")
+
+    def run_main(*argv, **outcomes):
+        started = []
+
+        def run_scenario(name, _lab):
+            started.append(name)
+            if isinstance(outcomes.get(name), BaseException):
+                raise outcomes[name]
+            return scenarios.Result(name, outcomes.get(name, 0), 1.0)
+
+        monkeypatch.setattr(scenarios, "_run", run_scenario)
+        return scenarios.main(argv), started
+
+    return run_main
+
+
+@pytest.mark.parametrize("failure", [2, LabError("the lab is stuck")])
+def test_a_failure_does_not_stop_the_other_scenarios(run, failure):
+    assert run(migrate=failure) == (1, ["migrate", "gates"])
+
+
+def test_an_extended_run_resumes_with_what_has_not_passed(run):
+    with pytest.raises(KeyboardInterrupt):
+        run("--extended", migrate=2, gates=KeyboardInterrupt())
+    assert run("--extended") == (0, ["migrate", "gates"])
+    assert run("--extended") == (0, [])
+    assert run() == (0, ["migrate", "gates"])
+
+
+def test_other_code_or_another_node_repeats_everything(run, tmp_path, monkeypatch):
+    for text in ("old", "new"):
+        (tmp_path / "code.py").write_text(text)
+        assert run("--extended") == (0, KNOWN)
+    monkeypatch.setenv("EVNODE_BINARY", "another")
+    assert run("--extended") == (0, KNOWN)
