@@ -19,7 +19,7 @@ from lab.settings import from_environment
 @pytest.fixture(scope="module")
 def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     if not os.environ.get("EVNODE_BINARY"):
-        pytest.skip("needs EVNODE_BINARY, because the stand-in node does not publish real blobs")
+        pytest.skip("not applicable: needs EVNODE_BINARY, because the stand-in node does not publish real blobs")
     lab = from_environment()
     fleet.down(lab)
     fleet.up(lab)

@@ -184,7 +184,7 @@ def test_application_flags_are_accepted_with_those_of_the_node(bench: Bench) -> 
     shown = bench.run("start", "--help")
     # The evm node has other flags of its own, and needs an execution client before it starts at all.
     if "--kv-endpoint " not in shown.stdout + shown.stderr:
-        pytest.skip("this binary has no --kv-endpoint")
+        pytest.skip("not applicable: this binary has no --kv-endpoint")
     node = bench.sequencer()
     port = free_port()
     node.start("--kv-endpoint", f"127.0.0.1:{port}")

@@ -46,7 +46,7 @@ def test_a_sequencer_with_a_rejected_token_stays_ready_and_submits_nothing(
     assert not metadata(sequencer, "last-submitted-header-height")
 
 
-@pytest.mark.skipif(IS_REAL_NODE, reason="ev-node needs a DA node that serves WebSocket calls")
+@pytest.mark.skipif(IS_REAL_NODE, reason="not applicable: ev-node needs a DA node that serves WebSocket calls")
 def test_a_sequencer_submits_with_its_token(bench: Bench, da: da_standin.StandinDa) -> None:
     sequencer = bench.sequencer()
     sequencer.write_config(da={"address": da.url(), "auth_token": da.new_token()})
@@ -70,7 +70,9 @@ def test_a_follower_logs_the_source_of_its_blocks(bench: Bench) -> None:
     assert metadata(sequencer, "lst-prnd-b") is None
 
 
-@pytest.mark.skipif(not (IS_REAL_NODE and os.environ.get("DA_COMMAND")), reason="only ev-node with a DA node prunes")
+@pytest.mark.skipif(
+    not (IS_REAL_NODE and os.environ.get("DA_COMMAND")), reason="not applicable: only ev-node with a DA node prunes"
+)
 def test_a_pruning_node_reports_the_last_pruned_block(bench: Bench) -> None:
     sequencer = bench.sequencer()
     sequencer.write_config(pruning={"pruning_mode": "all", "pruning_keep_recent": 5, "pruning_interval": "1s"})

@@ -41,7 +41,7 @@ def test_the_sequencer_moves_into_a_unit(sequencer: Sequencer, note: Callable[[s
 
 def test_the_client_has_moved_too_and_containers_that_stay_find_it(sequencer: Sequencer) -> None:
     if not sequencer.has_client:
-        pytest.skip("this chain has no execution client")
+        pytest.skip("not applicable: this chain has no execution client")
     assert sequencer.client(sequencer.host)[0] >= len(sequencer.blocks)
     network = "$(docker network ls --quiet --filter label=com.docker.compose.project)"
     ask = (
@@ -59,7 +59,7 @@ def test_nobody_starts_the_old_process_by_accident(sequencer: Sequencer) -> None
 
 def test_a_cluster_is_made_of_it_and_goes_back_to_the_unit(sequencer: Sequencer) -> None:
     if not sequencer.has_client:
-        pytest.skip("its unit is one like any other, without anything that new machines need")
+        pytest.skip("not applicable: its unit is one like any other, without anything that new machines need")
     sequencer.migrate_and_roll_back()
 
 

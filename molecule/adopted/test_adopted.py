@@ -73,7 +73,7 @@ def nothing_gained(taken: Taken) -> Iterator[None]:
 
 def test_a_line_for_root_is_refused_in_a_sentence(taken: Taken) -> None:
     if taken.is_container:
-        pytest.skip("the command line of a container is the operator's")
+        pytest.skip("not applicable: the command line of a container is the operator's")
     taken.act("start_with_a_line_for_root")
     chain.wait_for_blocks(taken.lab, taken.host, above=1)
     outcome = taken.run("line", "--tags", "adopt")
@@ -87,7 +87,7 @@ def test_a_line_for_root_is_refused_in_a_sentence(taken: Taken) -> None:
 @pytest.mark.parametrize(("kind", "name"), [("device", "a device"), ("hard_link", "a hard link")])
 def test_what_is_not_the_nodes_is_refused_while_the_chain_goes_on(taken: Taken, kind: str, name: str) -> None:
     if kind == "device" and not taken.is_container:
-        pytest.skip("no account can make devices")
+        pytest.skip("not applicable: no account can make devices")
     taken.act(f"put_in_{kind}")
     for arguments in (["--check"], []):
         outcome = taken.run(kind, "--tags", "adopt", *arguments)

@@ -39,7 +39,7 @@ def test_nobody_starts_the_old_process_by_accident(sequencer: Sequencer) -> None
 
 def test_new_machines_run_the_programs_too(sequencer: Sequencer) -> None:
     if not sequencer.has_client:
-        pytest.skip("its program runs on every host")
+        pytest.skip("not applicable: its program runs on every host")
     for host in sequencer.lab.hosts:
         assert not (machine.root(host) / compose.LOADER.lstrip("/")).exists()
     sequencer.migrate_and_roll_back()

@@ -71,7 +71,7 @@ def test_a_failure_on_the_last_member_reverts_all(lab, controller):
     kill_the_leader(lab)
 
 
-@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="the stand-in does not fail like this")
+@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in does not fail like this")
 def test_a_value_that_fails_only_on_a_leader(lab, controller):
     outcome = restart(controller, "leader-only", {"evnode_config_overrides": {"node.scrape_interval": "0s"}})
     assert outcome.code != 0 and "did not produce blocks as the leader" in outcome.text, outcome.errors()
@@ -147,7 +147,7 @@ def test_maintenance(lab, controller):
 
 
 @pytest.mark.extended
-@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="the stand-in does not freeze")
+@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in does not freeze")
 def test_a_rollback_repairs_a_frozen_sequencer_host(lab, controller):
     """The host becomes the leader before it has read the last submissions."""
     host, other = lab.hosts[:2]

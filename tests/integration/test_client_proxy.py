@@ -151,7 +151,7 @@ def is_peered():
 @pytest.fixture(params=["10.87.255.", "fd00:87::"])
 def world(request, tmp_path, monkeypatch, is_peered):
     if ":" in request.param and not has_ipv6():
-        pytest.skip("no IPv6")
+        pytest.skip("not applicable: no IPv6")
     monkeypatch.setattr(client_proxy, "PROXY_DIR", str(tmp_path))
     with contextlib.ExitStack() as stack:
         yield World(stack, request.param, is_peered)

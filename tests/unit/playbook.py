@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -21,10 +22,15 @@ def run(directory: Path, playbook: str, *arguments: str, **environment: str) -> 
     return subprocess.run(argv, capture_output=True, timeout=600, check=False, **options)
 
 
-def start(directory: Path, playbook: str, *arguments: str, **environment: str) -> subprocess.Popen[str]:
-    """Like ``run``, but without waiting, and with stderr merged into stdout. Use it as a context manager."""
+@contextlib.contextmanager
+def start(directory: Path, playbook: str, *arguments: str, **environment: str) -> Iterator[subprocess.Popen[str]]:
+    """Like ``run``, but without waiting, and with stderr merged into stdout. The run is killed with the context."""
     argv, options = _popen_arguments(directory, playbook, arguments, environment)
-    return subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options)
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
 
 
 def _popen_arguments(

@@ -30,6 +30,16 @@ USER, GROUP = getpass.getuser(), grp.getgrgid(os.getegid()).gr_name
 """The account that runs the tests."""
 
 
+@pytest.fixture(autouse=True)
+def _caller_stands_in_for_root() -> Iterator[None]:
+    """Host code gives its files to root. An ordinary user cannot, and keeps them instead."""
+    fchown = os.fchown
+    with pytest.MonkeyPatch.context() as patch:
+        if os.geteuid() != 0:
+            patch.setattr(os, "fchown", lambda fd, uid, gid: fchown(fd, uid or -1, gid or -1))
+        yield
+
+
 def write_script(path: Path, text: str, interpreter: str = "/bin/sh") -> Path:
     """Write a script that every account can execute."""
     path.parent.mkdir(parents=True, exist_ok=True)

@@ -58,12 +58,20 @@ def test_the_engine_api_is_never_a_client_port():
     assert client("geth", {"authrpc.port": "8546"}).rpc_ports == {8545}
 
 
-def test_the_id_is_the_public_key():
-    curves = pytest.importorskip("cryptography.hazmat.primitives.asymmetric.ec")
-    for seed in range(5):
-        key = random.Random(seed).getrandbits(255)
-        public = curves.derive_private_key(key, curves.SECP256K1()).public_key().public_numbers()
-        assert derive_id(f"{key:064x}\n") == f"{public.x:064x}{public.y:064x}"
+# Computed with the cryptography package, which the tests of host code do not have.
+PUBLIC_KEYS = [
+    "8c39d0be264eaa5ee7123d146c5f7922b52acc0a6f1e5e9edf42cdba621ed567"
+    "d89e26609d8b9f90be4d874b4bad1ae40d41b1c79406c1bc16fefc714e85e288",
+    "3f11202442bbe158e925f03462c486511c88261878c724ea84f719d7dcf8927f"
+    "7465d95424383a8e44d8e9f47690f5be5deea2f67e5c67f5a4e074bf4ece4486",
+    "d53ec86d45e735f3733bc1552edbab817f4adccd502ed244cd2a29de21277b08"
+    "4b0ef0f5352f53c45740faf5086277c8b47f63c8ff107a18045500155120ccd0",
+]
+
+
+@pytest.mark.parametrize("seed", range(len(PUBLIC_KEYS)))
+def test_the_id_is_the_public_key(seed):
+    assert derive_id(f"{random.Random(seed).getrandbits(255):064x}\n") == PUBLIC_KEYS[seed]
 
 
 @pytest.mark.parametrize("key", ["", "0" * 64, "f" * 64, "secret"])

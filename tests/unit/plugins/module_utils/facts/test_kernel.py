@@ -37,7 +37,7 @@ def test_without_ss_the_feature_is_unknown() -> None:
 def test_the_probe_closes_no_other_connection() -> None:
     with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()) as client:
         if not kernel.can_destroy_sockets():
-            pytest.skip("ss --kill does not work on this machine")
+            pytest.skip("not applicable: ss --kill does not work on this machine")
         assert client.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == 0
 
 

@@ -102,7 +102,7 @@ def test_a_mount_inside_the_store_is_part_of_it(store: Path) -> None:
 @needs_root
 def test_a_hung_file_system_does_not_block_the_search(store: Path, tmp_path: Path) -> None:
     if not os.path.exists("/dev/fuse"):
-        pytest.skip("needs FUSE")
+        pytest.skip("not applicable: needs FUSE")
     mount = tmp_path / "dead"
     mount.mkdir()
     server = os.open("/dev/fuse", os.O_RDWR)

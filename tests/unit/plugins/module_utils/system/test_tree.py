@@ -141,7 +141,7 @@ def test_a_mount_in_a_tree_is_refused(home: Path, public_dir: Path, kind: str) -
 def test_an_immutable_file_is_detected_in_advance(home: Path) -> None:
     key = home / "config" / "signer.json"
     if subprocess.run(["chattr", "+i", key], stderr=subprocess.DEVNULL).returncode:
-        pytest.skip("the file system has no immutable files")
+        pytest.skip("not applicable: the file system has no immutable files")
     try:
         assert f"run chattr -i -a {key}" in tree.find_unsuitable_entry(str(home))
     finally:

@@ -28,5 +28,5 @@ def test_only_write_access_is_an_exposure(public_dir, rights: int, is_trusted: b
     try:
         os.setxattr(binary, "system.posix_acl_access", data)
     except OSError as exc:
-        pytest.skip(f"no access control lists here: {exc.strerror}")
+        pytest.skip(f"not applicable: no access control lists here: {exc.strerror}")
     assert (trust.exposure(str(binary), CHAIN) is None) is is_trusted
