@@ -14,7 +14,6 @@ import ipaddress
 import json
 import os
 import platform
-import re
 import secrets
 import socket
 import types
@@ -40,7 +39,7 @@ from .._system.process import run as _run
 from .._system.procfs import PROC, find_socket_holders, listening_sockets, status
 from .._system.selinux import missing_rules
 from .._system.service_account import service_account
-from .._system.systemd import show
+from .._system.systemd import show, systemd_version
 from .._system.trusted_path import TrustedPath, from_unit, join
 from . import client_unit as _client_unit
 from . import kernel, secret_storage, strays
@@ -228,12 +227,6 @@ def find_listeners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> di
         str(ports[inode]): f"{(_read_lines(f'{proc}/{pid}/comm') or ['?'])[0].strip()}[{pid}]"
         for pid, inode in find_socket_holders(ports, proc)
     }
-
-
-def systemd_version(run: Runner = _run) -> int | None:
-    """Return systemd's version number, or None if there is no systemd."""
-    match = re.match(r"systemd (\d+)", _stdout_of(run, "systemctl", "--version"))
-    return int(match.group(1)) if match else None
 
 
 def _paths_to_write(request: HostQuery) -> list[str]:

@@ -33,6 +33,7 @@ from .._system.files import (
 from .._system.paths import DROP_IN, MARK, ORIGINAL_CONFIG, is_managed_unit
 from .._system.process import run as _run
 from .._system.service_account import service_account
+from .._system.systemd import systemd_version
 from .._system.trusted_path import TrustedPath, join, parent
 from .._system.unit_writer import environment_file, variables_from
 from . import mode as _mode
@@ -81,7 +82,8 @@ def _install(member: Member, check: bool, run: Runner) -> Outcome:
     if member.role == "sequencer":
         _require_same_config(member, check=check)
         settings = _operator_settings(member, run)
-    texts = {**drop_in_texts(member), member.unit_path: unit_text(member, settings)}
+    version = systemd_version(run)
+    texts = {**drop_in_texts(member, version), member.unit_path: unit_text(member, settings, version)}
     before = {path: read_bytes(path) or b"" for path in texts}
     unit_changes = [path for path, text in texts.items() if needs_write(path, text.encode(), mode=0o644)]
     link_before = _with_yaml_rights(member, _describe)

@@ -36,6 +36,9 @@ if t.TYPE_CHECKING:
 Settings = list[tuple[str, Value]]
 
 MIN_STOP_SECONDS = 30
+# Raft's log store prints this after every successful write. Anchored, so that an error which quotes it is kept.
+_LOG_NOISE = "^[0-9/]+ [0-9:]+ Rollback failed: tx closed$"
+_MIN_SYSTEMD_FOR_LOG_FILTER = 253
 
 # Directories that ProtectSystem=full makes read-only, and that ProtectHome= makes inaccessible.
 _READ_ONLY = ("/usr", "/boot", "/efi", "/etc")
@@ -54,12 +57,12 @@ _RESET = (
 )  # fmt: skip
 
 
-def unit_text(member: Member, settings: Sequence[tuple[str, str]] = ()) -> str:
+def unit_text(member: Member, settings: Sequence[tuple[str, str]] = (), systemd_version: int | None = None) -> str:
     """Return the text of ``member.unit_path``; ``settings`` are those of the operator's own unit, for the sequencer."""
-    return _sequencer_drop_in(member, settings) if member.role == "sequencer" else _joiner_unit(member)
+    return _sequencer_drop_in(member, settings, systemd_version) if member.role == "sequencer" else _joiner_unit(member)
 
 
-def drop_in_texts(member: Member) -> dict[TrustedPath, str]:
+def drop_in_texts(member: Member, systemd_version: int | None = None) -> dict[TrustedPath, str]:
     """Return the drop-ins that repeat a joiner's unit, by their paths; none for the sequencer."""
     if member.role == "sequencer":
         return {}
@@ -94,6 +97,7 @@ def drop_in_texts(member: Member) -> dict[TrustedPath, str]:
                     ("ExecStart", ""),
                     _crash_loop_delay(member),
                     *_node_service(member),
+                    *_log_filter(systemd_version),
                 ],
             },
             comments=[hint],
@@ -117,13 +121,22 @@ def _crash_loop_delay(member: Member) -> tuple[str, Value]:
     return "ExecStartPre", Command(crash_loop.delay_command(member.unit, link_path(member.config_dir, member.unit)))
 
 
+def _log_filter(systemd_version: int | None) -> Settings:
+    """An older systemd would warn about the unknown setting at every reload."""
+    if (systemd_version or 0) < _MIN_SYSTEMD_FOR_LOG_FILTER:
+        return []
+    return [("LogFilterPatterns", f"~{_LOG_NOISE}")]
+
+
 def _node_service(member: Member) -> Settings:
     """Return the settings with which the unit starts and stops the node in the mode that the mode link selects."""
     stop = member.profile.get("timeout_stop_s", MIN_STOP_SECONDS)
     return [
         ("EnvironmentFile", f"{member.config_dir}/{member.unit}/current/args.env"),
         ("ExecStart", Command([str(member.profile["binary"])], arguments_from=unit_file.ARGUMENTS_VARIABLE)),
-        ("Restart", "on-failure"),
+        # ev-node exits with status 0 on a SIGTERM from anywhere. systemd never restarts a unit that it has stopped.
+        ("Restart", "always"),
+        ("RestartPreventExitStatus", ""),
         ("RestartSec", "2"),
         ("KillSignal", "SIGTERM"),
         # A node that is killed loses what it had not yet written.
@@ -134,7 +147,7 @@ def _node_service(member: Member) -> Settings:
 # --- the sequencer ---------------------------------------------------------------------------------------------------
 
 
-def _sequencer_drop_in(member: Member, settings: Sequence[tuple[str, str]]) -> str:
+def _sequencer_drop_in(member: Member, settings: Sequence[tuple[str, str]], systemd_version: int | None) -> str:
     return unit(
         {
             "Unit": _common_unit(member),
@@ -146,6 +159,7 @@ def _sequencer_drop_in(member: Member, settings: Sequence[tuple[str, str]]) -> s
                 ("ExecStartPre", Command(_delay_command(member))),
                 ("TimeoutStartSec", "infinity"),
                 *_node_service(member),
+                *_log_filter(systemd_version),
                 *_lift_restrictions(member, settings),
             ],
         },

@@ -257,3 +257,12 @@ def network_of(pid: int) -> Iterator[None]:
             yield
         finally:
             namespaces.enter("net", original.fileno(), "The network namespace of the host")
+
+
+def systemd_version(run: Runner = _run) -> int | None:
+    """Return systemd's version number, or None if there is no systemd."""
+    try:
+        match = re.match(r"systemd (\d+)", run(["systemctl", "--version"]).stdout)
+    except HaError:
+        return None
+    return int(match[1]) if match else None

@@ -128,16 +128,33 @@ def test_a_unit_for_a_script_starts_the_node_as_the_script_did(sequencer: Tree, 
     assert not member_unit.install(sequencer.plan("sequencer")).changed
 
 
+@pytest.mark.parametrize("role", ["sequencer", "joiner"])
+def test_only_the_noise_of_the_raft_log_is_filtered_and_only_if_systemd_can(sequencer: Tree, role: str) -> None:
+    plan = sequencer.plan(role)
+
+    def install_filters(version: int) -> list[str]:
+        write_script(sequencer.root / "bin" / "systemctl", f'[ "$1" != --version ] || echo systemd {version}')
+        member_unit.install(plan)
+        with open(plan.last_drop_in, encoding="utf-8") as file:
+            return values_of(file.read(), "LogFilterPatterns")
+
+    assert install_filters(252) == []
+    (denied,) = install_filters(253)
+    noise = "2026/01/02 03:04:05 Rollback failed: tx closed"
+    lines = [noise, f"Error: {noise}", noise.replace("tx closed", "input/output error"), "INF produced block height=7"]
+    assert denied[0] == "~" and [line for line in lines if re.search(denied[1:], line)] == [noise]
+
+
 def test_the_drop_in_resets_the_command_and_takes_it_from_the_mode(sequencer: Tree) -> None:
     plan = sequencer.plan("sequencer")
     outcome = member_unit.install(plan)
-    base = "[Service]\nExecStart=/opt/chain/bin/node start --old\nTimeoutStopSec=10\nRestart=always\n"
+    base = "[Service]\nExecStart=/opt/chain/bin/node start --old\nTimeoutStopSec=10\nRestart=no\n"
     merged = base + read_unit(plan)
     assert outcome.reload is True
     assert values_of(merged, "ExecStart") == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
     assert values_of(merged, "EnvironmentFile")[-1:] == [f"{plan.config_dir}/chain/current/args.env"]
     assert values_of(merged, "TimeoutStopSec")[-1:] == ["30"]
-    assert values_of(merged, "Restart")[-1:] == ["on-failure"]
+    assert values_of(merged, "Restart")[-1:] == ["always"]
     assert values_of(merged, "ConditionPathExists") == [
         "!/run/evnode-ha/chain/frozen",
         f"!{sequencer.root}/state/chain/.copying",

@@ -26,6 +26,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
     LONG_LEASE,
     MAX_FIRST_ELECTION_S,
     RESTART_DELAY,
+    fence_path,
 )
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
 
@@ -162,6 +163,27 @@ def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_le
     assert first.delays == [MAX_FIRST_ELECTION_S]
 
 
+def test_a_node_restarts_after_a_sigterm_unless_it_was_stopped_or_fenced(private_systemd: PrivateSystemd) -> None:
+    plain, stopped, fenced = (Sequencer(private_systemd, name, yaml="") for name in ("plain", "stopped", "fenced"))
+    exempt = Sequencer(private_systemd, "exempt", "RestartPreventExitStatus=SIGTERM", yaml="")
+    scripted = Sequencer(private_systemd, "scripted", "Type=oneshot\nRemainAfterExit=yes", yaml="")
+    first = Sequencer(private_systemd, "first", delay="600")
+    private_systemd.boot()
+    for unit in (stopped, fenced, plain, exempt, scripted, first):
+        unit.start()
+        unit.wait_for(STARTED)
+    private_systemd.run("systemctl", "stop", stopped.service)
+    private_systemd.run("touch", fence_path("fenced"))
+    for unit in (fenced, plain, exempt, scripted, first):
+        private_systemd.run("sh", "-c", f"kill -TERM {private_systemd.show(unit.service, 'MainPID')}")
+    for unit in (plain, exempt, scripted):
+        private_systemd.wait(lambda unit=unit: private_systemd.show(unit.service, "NRestarts") == "1", "restarted")
+        unit.wait_for(STARTED)
+    first.awaits_delays([600])
+    private_systemd.wait(lambda: private_systemd.show(fenced.service, "ConditionResult") == "no", "the fence held")
+    assert [private_systemd.show(unit.service, "MainPID") for unit in (stopped, fenced)] == ["0", "0"]
+
+
 def test_the_first_leader_stops_waiting_once_another_member_leads(private_systemd: PrivateSystemd) -> None:
     plain = Sequencer(private_systemd, "plain", delay="600")
     restricted = Sequencer(private_systemd, "restricted", "ProtectSystem=strict", delay="600")
@@ -232,7 +254,7 @@ def test_a_joiners_node_gets_the_variables_that_only_root_can_read(private_syste
     variables = unit_writer.environment_file(values)
     plan = Member(profile=profile, cluster={"raft_dir": "/srv/raft"}, name="node-2")
     # The container is not fully booted.
-    own = "[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=file:/root/out\n"
+    own = "[Unit]\nDefaultDependencies=no\n[Service]\nRestart=no\nStandardOutput=file:/root/out\n"
     private_systemd.write(
         {
             plan.unit_path: _member_unit.unit_text(plan),
