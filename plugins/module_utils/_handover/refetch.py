@@ -13,6 +13,8 @@ from __future__ import annotations
 
 MIN_DELAY_S = 0.3
 """A node opens its RPC port before it asks its peers, so it needs this long to show that it got nothing."""
+MIN_REPEAT_DELAY_S = 2.0
+"""A restarted node that was not connected in time asks again after 1 s. Another restart would only interrupt that."""
 EXECUTION_DELAY_S = 2.0
 """Added if the node has a header above its height. It is then executing that block, unless it lacks the data."""
 
@@ -34,5 +36,5 @@ class RefetchTimer:
         if now - self._progress_at < delay_s:
             return False
         # The delay doubles, so that a node that is only slow gets the time that it needs.
-        self._progress, self._delay_s = None, 2 * self._delay_s
+        self._progress, self._delay_s = None, max(MIN_REPEAT_DELAY_S, 2 * self._delay_s)
         return True

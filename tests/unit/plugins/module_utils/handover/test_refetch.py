@@ -11,7 +11,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.refe
 
 @pytest.mark.parametrize(
     ("block_time_s", "header", "restarts"),
-    [(0.1, 20, [0.5, 1.5, 3.0, 5.75]), (1.0, 20, [2.0, 6.25]), (0.1, 21, [2.5, 5.5])],
+    [(0.1, 20, [0.5, 2.75, 7.0]), (1.0, 20, [2.0, 6.25]), (0.1, 21, [2.5, 6.75])],
     ids=["fast blocks", "its block is too recent to ask", "it may be executing the block"],
 )
 def test_stuck_node_is_restarted_with_a_growing_delay(block_time_s, header, restarts):
