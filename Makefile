@@ -336,8 +336,8 @@ chaos: standin ## inject faults into runs; N=77 SEED=0 LABS=2 [EVNODE_BINARY=…
 	LAB_NAME=$(call own-lab,chaos) $(PYTHON) -m lab.chaos $(call count,--cases)
 
 .PHONY: trips
-trips: standin ## migrate and roll back one chain N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,trips) $(PYTHON) -m lab.chaos.trips $(call count,--trips)
+trips: standin ## migrate and roll back one chain N times; N=10 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
+	LAB_NAME=$(call own-lab,trips) $(PYTHON) -m lab.chaos.trips --block-ms $(BLOCK_MS) $(call count,--trips)
 
 .PHONY: stalls
 stalls: standin ## freeze one node briefly during cutovers [EVNODE_BINARY=… DA_COMMAND=…]
