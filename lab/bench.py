@@ -45,7 +45,8 @@ def export_tree(revision: str) -> Path:
     if not directory.exists():
         archive = subprocess.run(["git", "archive", revision], cwd=CHECKOUT, capture_output=True, check=False)
         if archive.returncode:
-            raise LabError(f"--against {revision}: {archive.stderr.decode(errors='replace').strip()}")
+            error = archive.stderr.decode(errors="replace").strip()
+            raise LabError(f"cannot export {revision}: {error}. In a shallow clone, run `git fetch --unshallow`")
         directory.mkdir(parents=True)
         subprocess.run(["tar", "--extract", "--directory", directory], input=archive.stdout, check=True)
     return directory

@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 import base64
+import dataclasses
 import json
 import re
-import subprocess
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -18,15 +18,20 @@ import yaml
 
 from lab import chain, fleet, machine
 from lab.bench import export_tree
+from lab.image import Spec
 from lab.settings import CHECKOUT, Host, Settings
-from lab.testkit import archive, history, power, raft_access
+from lab.testkit import archive, history, power, raft_access, recovery
+from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
-# Only the newest released commit can migrate a host with systemd 255 or later, so all clusters run on Debian 12.
-DEBIAN = "12"
+PACKAGES = "haproxy"
+# Releases before data format 5 cannot migrate a host with systemd 255 or later.
+OLDER_IMAGE = Spec("12")
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
-NEWEST = "06dca0a"
+NEWEST = "2d1b2e4"
+# The commits that can write a backup.
+WITH_BACKUP = ("06dca0a", NEWEST)
 # The last commit that did not record the original configuration.
 UNRECORDED = "0b49b61"
 # The settings that the collection generates differently than a released commit did.
@@ -41,6 +46,8 @@ class Cluster(NamedTuple):
     """Runs today's collection with the inventory of that commit."""
     units: dict[str, str]
     """What `units` returned while the chain had a single sequencer."""
+    old: Controller
+    """Runs the collection of that commit."""
 
 
 def units(lab: Settings) -> dict[str, str]:
@@ -59,28 +66,25 @@ def units(lab: Settings) -> dict[str, str]:
 
 @pytest.fixture(
     scope="module",
-    params=[pytest.param(name, marks=() if name == NEWEST else pytest.mark.extended) for name in RELEASES],
+    params=[NEWEST, *(pytest.param(name, marks=pytest.mark.extended) for name in RELEASES if name != NEWEST)],
 )
 def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Cluster:
     return create_cluster(request.param, lab, directory / request.param, is_new_lab=request.param == NEWEST)
 
 
 def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: bool) -> Cluster:
-    has_commit = subprocess.run(
-        ["git", "cat-file", "-e", f"{release}^{{commit}}"], cwd=CHECKOUT, capture_output=True, check=False
-    )
-    if has_commit.returncode:
-        pytest.skip(f"this checkout has no history with the commit {release}")
     if not is_new_lab:
         fleet.down(lab)
-        chain.up(lab)
+        chain.up(dataclasses.replace(lab, image=OLDER_IMAGE))
     defaults = json.loads(RELEASES[release].read_text(encoding="utf-8"))["settings"]
     settings = {name: value for name, value in defaults.items() if "{{" not in str(value)}
+    if release == NEWEST:
+        settings["evnode_client_proxy"] = True
     before = units(lab)
     source = export_tree(release)
     old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
     today = Controller(lab, directory / "today", settings=settings)
-    if release == NEWEST:
+    if release in ("06dca0a", NEWEST):
         plan = ("plan", "--tags", "plan", "--skip-tags", "preflight")
         (approval,) = set(re.findall(r"evnode_approved_plan=\w+", old.run(*plan).text))
         approved = today.run(*plan, "-e", approval)
@@ -92,7 +96,13 @@ def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: 
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()
-    return Cluster(release, today, before)
+    if release in WITH_BACKUP:
+        power.wait_for_leader(lab)
+        outcome = old.run("backup", "--tags", "backup")
+        assert outcome.code == 0, outcome.errors()
+        recovery.download_backup(lab, outcome, old.directory / "backup.tar")
+        recovery.save_secrets(lab, old.directory / "secrets")
+    return Cluster(release, today, before, old)
 
 
 def problems(lab: Settings) -> list[str]:
@@ -146,11 +156,11 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
     assert all(REGENERATED.fullmatch(key) for keys in changed.values() for key in keys), changed
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
-    assert cluster.release not in (NEWEST, UNRECORDED) or restarted == []
+    assert cluster.release not in (UNRECORDED, "06dca0a", NEWEST) or restarted == []
     assert restarted or raft_access.read_term(lab) == term, "the upgrade caused an election"
     assert "can reach the members' Raft port" not in outcome.text, outcome.tail()
     warns = "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
-    assert warns == (cluster.release != NEWEST)
+    assert warns == (cluster.release not in WITH_BACKUP)
     for host in lab.hosts:
         assert archive.missing_from_home(lab, host) == []
     return outcome
@@ -177,6 +187,7 @@ COMMANDS = {
     "79788e7": (run_without_tags,),
     "0b49b61": (run_without_tags, restart),
     "06dca0a": (run_without_tags, restart),
+    "2d1b2e4": (run_without_tags, restart),
 }
 
 
@@ -192,10 +203,20 @@ def test_commands_of_today_run_the_cluster(
         note(f"{cluster.release}, {command.__name__}: {gap:.2f} s longest block interval")
 
 
+def test_the_proxy_of_a_follower_still_reaches_the_leader(lab: Settings, cluster: Cluster) -> None:
+    if cluster.release != NEWEST:
+        pytest.skip("not applicable: this release has no proxy")
+    leader = power.wait_for_leader(lab)
+    with Client(lab, next(host for host in lab.hosts if host != leader)) as client:
+        power.wait_for_leader(lab)
+    count = client.count()
+    assert (count.errors, count.lost) == ([], [])
+
+
 @pytest.mark.extended
 def test_the_rules_for_local_accounts_survive_a_reboot_and_a_failover(lab: Settings, cluster: Cluster) -> None:
-    if cluster.release != NEWEST:
-        pytest.skip("the rules do not depend on the release")
+    if cluster.release != "06dca0a":
+        pytest.skip("not applicable: one release that lacks the rules is enough")
     assert raft_access.find_problems(lab) == []
     leader = power.wait_for_leader(lab)
     follower = next(host for host in lab.hosts if host != leader)
@@ -218,6 +239,7 @@ def test_every_member_has_the_original_configuration(lab: Settings, cluster: Clu
     assert base64.b64decode(record["yaml"]) == (state[0] / "original" / "evnode.yaml").read_bytes()
 
 
+@pytest.mark.extended
 def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> None:
     outcome = cluster.today.run("backup", "--tags", "backup")
     assert outcome.code == 0, outcome.errors()
@@ -234,9 +256,38 @@ def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster:
     outcome = cluster.today.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert history.single_problems(lab, produced, cluster=True) == []
-    outcome = cluster.today.run("remove", "--tags", "remove")
+    without_proxy = ("-e", "evnode_client_proxy=false")
+    if cluster.release == NEWEST:
+        outcome = cluster.today.run("proxy-off", "--tags", "clients", *without_proxy)
+        assert outcome.code == 0, outcome.errors()
+    outcome = cluster.today.run("remove", "--tags", "remove", *without_proxy)
     assert outcome.code == 0, outcome.errors()
     assert units(lab) == cluster.units
+
+
+def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) -> None:
+    if cluster.release not in WITH_BACKUP:
+        pytest.skip("not applicable: this release has no backups")
+    host = lab.hosts[0]
+    produced = history.blocks(lab, host, 1, history.height(lab, host) or 0)
+    recovery.destroy_members(lab)
+    recovery.upload_backup(host, cluster.old.directory / "backup.tar")
+    saved = json.loads(machine.execute(host, ["cat", f"{recovery.BACKUP}/manifest.json"]).stdout)["height"]
+    settings = {
+        "evnode_restore_from": recovery.BACKUP,
+        "evnode_restore_secrets": str(cluster.old.directory / "secrets"),
+        "evnode_program": str(chain.binary(lab)),
+        "evnode_restore_old_hosts_destroyed": True,
+        "evnode_restore_accept_fork": ["full_nodes"],  # this chain has none
+    }
+    restore = ("restore", "--tags", "restore", "-e", json.dumps(settings))
+    waiting = cluster.today.run(*restore)
+    confirmation = re.search(r"evnode_restore_height=(\d+)", waiting.text)
+    assert confirmation and int(confirmation[1]) >= saved, waiting.errors()
+    outcome = cluster.today.run(*restore, "-e", confirmation[0])
+    assert outcome.code == 0, outcome.errors()
+    assert history.produced(lab, host)[0] == int(confirmation[1]) + 1
+    assert history.blocks(lab, host, 1, saved) == produced[:saved]
 
 
 @pytest.mark.extended
