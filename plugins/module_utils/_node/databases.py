@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import time
 import typing as t
 from collections.abc import Iterator
 
@@ -18,6 +19,9 @@ _TABLES = (".sst", ".ldb")
 """Immutable files, which a database flushes itself before it uses them. There may be thousands."""
 _VALUE_LOG, _WRITE_AHEAD_LOG = ".vlog", ".mem"
 _MAX_DEPTH = 3
+_DIRECTORY_TICK_NS = 2_000_000_000  # some file systems record only whole seconds
+
+_Marker = tuple[int, int]
 
 
 def list_databases(store: str) -> list[str]:
@@ -42,13 +46,15 @@ class Flusher:
     def __init__(self, store: str) -> None:
         self._store = store
         self._flushed: dict[str, tuple[int, int, int]] = {}
+        self._groups: list[list[str]] = []
+        self._listed: dict[str, _Marker | None] = {store: None}
+        """The directories in which the files of ``_groups`` were found."""
 
     def flush(self) -> None:
         """Raise OSError if the directory is missing, or a file cannot be flushed."""
         flushed = {}
-        databases = [_list_files(os.path.join(self._store, name), _MAX_DEPTH) for name in list_databases(self._store)]
         # Listed before the first flush. The longer the flushes are apart, the likelier a block comes between them.
-        for paths in [sorted(files, key=_flush_order) for files in (_list_files(self._store, 0), *databases)]:
+        for paths in self._list_groups():
             active_logs = [path for path in paths if path.endswith(_VALUE_LOG)][-1:]
             for path in paths:
                 with contextlib.suppress(FileNotFoundError):  # a running database deletes files
@@ -62,18 +68,39 @@ class Flusher:
                         flushed[path] = state
         self._flushed = flushed
 
+    def _list_groups(self) -> list[list[str]]:
+        """Return the files of each database in flush order. Listing thousands of tables takes too long per block."""
+        if not all(marker and marker == _read_marker(directory) for directory, marker in self._listed.items()):
+            listed: dict[str, _Marker | None] = {}
+            groups = [list(_list_files(self._store, 0, listed))]
+            for name in list_databases(self._store):
+                groups.append(list(_list_files(os.path.join(self._store, name), _MAX_DEPTH, listed)))
+            self._groups, self._listed = [sorted(files, key=_flush_order) for files in groups], listed
+        return self._groups
+
+
+def _read_marker(directory: str) -> _Marker | None:
+    """Return a directory's inode and mtime. None if it has just changed: the next change could get the same time."""
+    try:
+        status = os.stat(directory)
+    except OSError:
+        return None
+    is_recent = abs(time.time_ns() - status.st_mtime_ns) < _DIRECTORY_TICK_NS
+    return None if is_recent else (status.st_ino, status.st_mtime_ns)
+
 
 def _flush_order(path: str) -> tuple[bool, str]:
     return path.endswith(_WRITE_AHEAD_LOG), path
 
 
-def _list_files(directory: str, depth: int) -> Iterator[str]:
+def _list_files(directory: str, depth: int, listed: dict[str, _Marker | None]) -> Iterator[str]:
+    listed[directory] = _read_marker(directory)
     with contextlib.suppress(FileNotFoundError), os.scandir(directory) as entries:
         for entry in entries:
             if entry.is_file(follow_symlinks=False) and not entry.name.endswith(_TABLES):
                 yield entry.path
             elif depth and entry.is_dir(follow_symlinks=False):
-                yield from _list_files(entry.path, depth - 1)
+                yield from _list_files(entry.path, depth - 1, listed)
 
 
 def _flush_file(path: str) -> None:

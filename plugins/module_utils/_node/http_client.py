@@ -130,6 +130,20 @@ def request(
         raise HttpError("bad_answer", url, printable(str(exc) or repr(exc))) from exc
 
 
+def exchange(host: str, port: int, message: bytes, *, timeout: float, max_bytes: int) -> bytes:
+    """Send an HTTP/1.0 request, and return the unparsed start of its reply. Raise OSError."""
+    deadline, reply = time.monotonic() + timeout, b""
+    with _connect(host, port, deadline) as sock:
+        sock.sendall(message)
+        while len(reply) < max_bytes:
+            sock.settimeout(_remaining_s(deadline))
+            chunk = sock.recv(max_bytes - len(reply))
+            if not chunk:
+                break
+            reply += chunk
+    return reply
+
+
 def mask_url(url: str) -> str:
     """Return a URL with its credentials masked, for use in messages."""
     return printable(str(without_secrets("", url)))

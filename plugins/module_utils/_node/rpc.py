@@ -14,6 +14,7 @@ import base64
 import functools
 import math
 import re
+import socket
 import typing as t
 
 from .._system.errors import HaError, printable
@@ -31,6 +32,11 @@ _P2P = "/evnode.v1.P2PService/"
 _CONFIG = "/evnode.v1.ConfigService/"
 _NUMBER = re.compile(r"[0-9]{1,20}")
 _MAX_TEXT_LENGTH = 500
+_STATE_REQUEST = (
+    f"POST {_STORE}GetState HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{{}}".encode()
+)
+_STATE_HEIGHT = re.compile(rb'HTTP/1\.[01] 200 .*?"lastBlockHeight": *"([0-9]{1,20})"', re.DOTALL)
+_STATE_HEAD_BYTES = 4096
 
 
 class RpcError(HaError):
@@ -66,7 +72,9 @@ class NodeClient:
     def __init__(self, address: str, *, timeout: float = 2.0, total: float = math.inf) -> None:
         """``address`` is host:port. ``timeout`` limits each request, and ``total`` all requests together."""
         self.address = address
-        url = f"http://{join_address(*split_address(address))}"
+        self._host, self._port = split_address(address)
+        self._timeout = timeout
+        url = f"http://{join_address(self._host, self._port)}"
         self._server = http_client.Server(url, timeout=timeout, total=total)
 
     @_validate_reply
@@ -77,6 +85,19 @@ class NodeClient:
             "height": _parse_uint64(state.get("lastBlockHeight")),
             "next_proposer": _parse_text(state.get("nextProposerAddress")),
         }
+
+    def poll_height(self) -> int:
+        """Return the height like ``state``, for services that ask at each block: parsing takes most of its CPU time."""
+        try:
+            reply = http_client.exchange(
+                self._host, int(self._port), _STATE_REQUEST, timeout=self._timeout, max_bytes=_STATE_HEAD_BYTES
+            )
+        except socket.timeout:
+            raise RpcError("timeout", f"{self.address} gave no answer within {self._timeout:g} s") from None
+        except (OSError, ValueError):
+            reply = b""  # ``state`` has the precise error
+        match = _STATE_HEIGHT.match(reply)
+        return int(match[1] if match else self.state()["height"])
 
     @_validate_reply
     def block(self, height: int) -> dict[str, t.Any]:

@@ -109,7 +109,7 @@ class FailoverMonitor:
         if now - self._grown_at < _HOLDOFF_AFTER_BLOCK_S * min(1.0, self._block_time_s):
             return
         try:
-            height = int(self._node.state()["height"])
+            height = self._node.poll_height()
         except HaError:
             self._has_served_rpc = self._has_served_rpc and _responds(self._own_address, _MIN_PROBE_TIMEOUT_S)
             if self._has_served_rpc and now >= self._holdoff_until:

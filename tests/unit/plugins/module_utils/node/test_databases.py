@@ -97,3 +97,16 @@ def test_a_file_that_could_not_be_flushed_is_tried_again(create, flush):
 def test_a_missing_store_is_an_error(tmp_path):
     with pytest.raises(FileNotFoundError):
         Flusher(str(tmp_path / "missing")).flush()
+
+
+@pytest.mark.parametrize("new_file", ["file", "app/2.mem", "app/sub/file", "other/1.mem"])
+def test_directories_are_listed_again_only_after_a_change(create, flush, tmp_path, monkeypatch, new_file):
+    create("app/1.mem", "app/sub/1.sst")
+    for directory in ("", "app", "app/sub"):
+        os.utime(tmp_path / directory, (7, 7))
+    flush()
+    with monkeypatch.context() as patch:
+        patch.delattr(os, "scandir")
+        assert flush() == ["app/1.mem"]
+    create(new_file)
+    assert new_file in flush()

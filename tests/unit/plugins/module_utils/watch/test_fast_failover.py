@@ -54,10 +54,10 @@ class Cluster:
     def _is_there(self, address):
         return self.clock.now < DIES_S or self.name(address) not in self.gone
 
-    def state(self):
+    def poll_height(self):
         if self.grows is None and self.clock.now > DIES_S:
             raise RpcError("refused", "down")
-        return {"height": int(self.clock.now if self.grows else min(self.clock.now, DIES_S))}
+        return int(self.clock.now if self.grows else min(self.clock.now, DIES_S))
 
     def responds(self, address, _timeout_s):
         if self.clock.now < self.slow_until:
